@@ -289,9 +289,9 @@ Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
 Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) {
   const LevelState* level = scope.level;
   Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
-  // HAVING, ORDER BY and DISTINCT ON may use an output, where no input is called so.
-  if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr &&
-      (!resolved.ok() || !resolved->local)) {
+  // Expressions in HAVING, ORDER BY and DISTINCT ON may use an output, where no column of this
+  // query or of an outer one is called so.
+  if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr && !resolved.ok()) {
     const ScopeColumn* output = nullptr;
     for (const ScopeColumn& column : *level->outputs) {
       if (SameName(column.name, e.path[0])) output = &column;

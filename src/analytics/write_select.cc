@@ -39,14 +39,15 @@ std::string Direction(const sql::OrderItem& item) {
                      key.nulls_first ? "FIRST" : "LAST");
 }
 
-// The one output of that name, as a position from 1; 0 when there is none or several.
+// The one output of that name, as a position from 1; 0 when there is none, or there are several
+// that differ.
 size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
   size_t position = 0;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!SameName(columns[i].name, e.path[0])) continue;
-    if (position != 0) return 0;
-    position = i + 1;
+    if (position != 0 && columns[position - 1].sql != columns[i].sql) return 0;
+    if (position == 0) position = i + 1;
   }
   return position;
 }
@@ -390,7 +391,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
       if (IsWholeNumber(on)) {
         KDB_ASSIGN_OR_RETURN(size_t ordinal, Ordinal(on, items.size(), "SELECT DISTINCT ON"));
         text = NoPosition(items[ordinal - 1].sql);
-      } else if (const size_t output = OutputPosition(on, query.columns); output != 0) {
+      } else if (const size_t output = OutputPosition(on, outputs); output != 0) {
         text = NoPosition(items[output - 1].sql);  // as in ORDER BY, an output goes before an input
       } else {
         KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
@@ -505,20 +506,18 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
 
 Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
                                const std::vector<ScopeColumn>& columns, std::string* sql) {
+  const std::vector<ScopeColumn>& outputs = scope != nullptr ? *scope->level->outputs : columns;
   for (size_t i = 0; i < order.size(); ++i) {
     const sql::OrderItem& item = order[i];
     ordered_ = true;
     *sql += i > 0 ? ", " : " ORDER BY ";
-    size_t position = OutputPosition(*item.expr, columns);
+    size_t position = OutputPosition(*item.expr, outputs);
     if (IsWholeNumber(*item.expr)) {
       KDB_ASSIGN_OR_RETURN(position, Ordinal(*item.expr, columns.size(), "ORDER BY"));
     } else if (item.expr->kind == sql::ExprKind::kLiteral) {
       return InvalidSql("non-integer constant in ORDER BY");
     }
-    KDB_RETURN_IF_ERROR(CheckOneOutput(
-        *item.expr, scope != nullptr && scope->level != nullptr && scope->level->outputs != nullptr
-                        ? *scope->level->outputs
-                        : columns));
+    KDB_RETURN_IF_ERROR(CheckOneOutput(*item.expr, outputs));
     if (position != 0) {
       *sql += std::to_string(position);
     } else if (scope == nullptr) {

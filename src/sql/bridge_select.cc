@@ -1,10 +1,13 @@
 // SELECT, VALUES, set operations, FROM.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
+#include "base/ascii.h"
 #include "expr/functions.h"
 #include "sql/bridge.h"
+#include "sql/build.h"
 
 namespace kalamdb::sql {
 namespace {
@@ -25,6 +28,25 @@ void MakeOneRow(TableRef* table) {
   table->lateral = !table->function->args.empty();
   table->subquery = std::make_unique<Select>();
   table->subquery->items.push_back({std::move(table->function), table->alias});
+}
+
+// The name that a node is, if it is one without a qualifier; else empty.
+std::string_view BareName(const PgNode* node) {
+  if (CaseOf(node) != PG_QUERY__NODE__NODE_COLUMN_REF || node->column_ref->n_fields != 1) return {};
+  const PgNode* const field = node->column_ref->fields[0];
+  return CaseOf(field) == PG_QUERY__NODE__NODE_STRING ? field->string->sval : "";
+}
+
+// A bare name in ORDER BY or DISTINCT ON means an output before anything in FROM. So where an
+// output is called like the query of TakeNamedQuery, `key` gets back the name that `written` is.
+void PreferOutput(const PgNode* written, const Select& select, ExprPtr* key) {
+  const std::string name = AsciiLower(BareName(written));
+  if (name.empty() || *key == nullptr || (*key)->kind == ExprKind::kColumn) return;
+  const auto is_called_so = [&](const SelectItem& item) {
+    if (!item.alias.empty()) return AsciiLower(item.alias) == name;
+    return item.expr->kind == ExprKind::kColumn && item.expr->path.back() == name;
+  };
+  if (std::ranges::any_of(select.items, is_called_so)) *key = BuildColumn({name});
 }
 
 }  // namespace
@@ -78,6 +100,14 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
     SelectBody(m, insert_source, select.get());
   }
   select->order_by = ToOrder({m.sort_clause, m.n_sort_clause});
+  if (named_query_.call != nullptr && !failed()) {
+    for (size_t i = 0; i < select->order_by.size(); ++i) {
+      PreferOutput(m.sort_clause[i]->sort_by->node, *select, &select->order_by[i].expr);
+    }
+    for (size_t i = 0; i < select->distinct_on.size(); ++i) {
+      PreferOutput(m.distinct_clause[i], *select, &select->distinct_on[i]);
+    }
+  }
   if (m.limit_offset != nullptr) select->offset = ToExpr(m.limit_offset);
   if (m.limit_count != nullptr) {
     select->limit = ToExpr(m.limit_count);
@@ -161,6 +191,11 @@ std::vector<SelectItem> Bridge::ToItems(PgNodes targets) {
     SelectItem item;
     item.expr = ToExpr(target.val);
     item.alias = AliasName(target.name);
+    // The call that stands for a named query keeps that name.
+    if (item.alias.empty() && !failed() && item.expr->kind == ExprKind::kCall &&
+        !BareName(target.val).empty()) {
+      item.alias = named_query_.name;
+    }
     // Names are folded, and clients look for "createdAt" as they wrote it.
     if (dialect_ == Dialect::kPostgres && item.alias.empty() && !failed() &&
         CaseOf(target.val) == PG_QUERY__NODE__NODE_COLUMN_REF &&

@@ -199,3 +199,29 @@ SELECT corr(y, x)::text, regr_slope(y, x)::text, regr_intercept(y, x)::text, reg
 FROM (VALUES ('NaN'::double, 1::double), (2, 2)) v(y, x)
 ----
 NaN|NaN|NaN|NaN|0.5|NaN
+
+# A bare name in ORDER BY means an output. Within an expression it means a column, also an outer one.
+
+query
+SELECT (SELECT g AS a FROM generate_series(1, 20) g ORDER BY abs(g - a), g LIMIT 1), (SELECT g AS a FROM generate_series(1, 20) g ORDER BY a DESC LIMIT 1)
+FROM t ORDER BY id
+----
+10|20
+20|20
+
+query
+SELECT id AS q FROM t, to_tsquery('cat') q ORDER BY q DESC
+----
+2
+1
+
+query
+SELECT DISTINCT ON (q) id AS q FROM t, to_tsquery('cat') q ORDER BY q
+----
+1
+2
+
+query
+SELECT x.q FROM (SELECT q FROM t, to_tsquery('cat') q WHERE id = 1) x
+----
+'cat'
