@@ -269,13 +269,15 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
     types.push_back(std::move(described));
     columns.push_back(std::move(column));
   }
-  KDB_RETURN_IF_ERROR(sink.Begin(columns));
 
   std::vector<Datum> cells(width);
   Arena arena;
   uint64_t rows = 0;
-  while (true) {
+  for (bool first = true;; first = false) {
     DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
+    // The caller reports the error of a result. Until the sink has begun, another engine may try.
+    const bool failed = chunk.get() == nullptr && api.result_error(result) != nullptr;
+    if (first && !failed) KDB_RETURN_IF_ERROR(sink.Begin(columns));
     if (chunk.get() == nullptr) return Status::Ok();
     std::vector<VectorReader> readers;
     readers.reserve(width);

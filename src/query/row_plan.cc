@@ -149,6 +149,31 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   return RunStreamed(context, limit, sink, truncated);
 }
 
+std::vector<size_t> RowPlan::OrderOfTies() const {
+  if (scan_.table == nullptr || aggregated_ || scan_.FetchesByKey()) return {};
+  const Schema& schema = *scan_.table->schema;
+  const std::optional<size_t> key = schema.primary_key();
+  if (!key || scan_.table->kind == TableKind::kStream) return {schema.seq_ordinal()};
+  if (sorts_by_default_) return {*key};
+  if (scan_.by_seq || scan_.path.kind == AccessPath::Kind::kSeqRange) return {schema.seq_ordinal()};
+  if (scan_.path.kind != AccessPath::Kind::kIndex) return {*key};
+  std::vector<size_t> order = IndexOrder(*scan_.table, scan_.path);
+  if (std::ranges::find(order, *key) == order.end()) order.clear();
+  return order;
+}
+
+bool RowPlan::ChangesSequences() const {
+  const auto changes = [](const expr::ExprPtr& e) {
+    return e != nullptr && e->changes_per_row() && expr::HasNode(*e, [](const expr::Expr& node) {
+             return node.name() == "nextval" || node.name() == "setval";
+           });
+  };
+  return changes(scan_.predicate) || std::ranges::any_of(outputs_, changes, &OutputExpr::expr) ||
+         std::ranges::any_of(sort_exprs_, changes, &OutputExpr::expr) ||
+         std::ranges::any_of(
+             aggregates_, [&](const Aggregate& a) { return changes(a.arg) || changes(a.filter); });
+}
+
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
   constexpr uint64_t kFewRows = 1000;
   if (scan_.table == nullptr || scan_.FetchesByKey() || context.walks_segments) return false;
@@ -159,7 +184,12 @@ Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& 
   AppendVisiblePrefix(*scan_.table, context, &scope);
   KDB_ASSIGN_OR_RETURN(const bool cold,
                        sources_.store->HasColdRows(context.view.snapshot(), scope));
-  if (!cold || scan_.path.kind != AccessPath::Kind::kIndex) return cold;
+  if (!cold) return false;
+  // DuckDB takes values for rows that it then drops, and EngineFallback would take them again.
+  if (ChangesSequences()) return false;
+  if (scan_.path.kind != AccessPath::Kind::kIndex) return true;
+  const bool page = !aggregated_ && (limit_ != nullptr || offset_ != nullptr);
+  if (page && sort_exprs_.empty() && OrderOfTies().empty()) return false;
   KDB_ASSIGN_OR_RETURN(const bool few_entries, LeadsToFew(sources_, scan_, context));
   return !few_entries;
 }

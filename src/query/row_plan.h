@@ -45,13 +45,17 @@ class RowPlan final : public SelectPlan {
   [[nodiscard]] size_t memory_bytes() const override;
   Status Explain(Explanation* out) const override;
   [[nodiscard]] const ScanSpec& scan() const { return scan_; }
+  // The columns by which rows come where ORDER BY leaves their order open; descending if the scan is
+  // reversed. Empty: the rows are not those of a stored table, or no columns tell their order.
+  [[nodiscard]] std::vector<size_t> OrderOfTies() const;
 
  private:
   friend class RowPlanner;
 
   // Whether the run reads so many rows, some of them in segments, that the analytical engine is the
-  // better choice.
+  // better choice, and it would give the same rows.
   Result<bool> IsForAnalytics(const RunContext& context, const RowLimit& limit) const;
+  [[nodiscard]] bool ChangesSequences() const;
   Result<RowLimit> EvalLimit(const RunContext& context) const;
   // Each row of FROM that WHERE lets through; false from `visit` stops.
   template <typename Visit>
@@ -72,6 +76,7 @@ class RowPlan final : public SelectPlan {
   bool aggregated_ = false;
   std::vector<OutputExpr> sort_exprs_;  // empty: rows come in the wanted order
   std::vector<SortKey> sort_keys_;
+  bool sorts_by_default_ = false;  // there is no ORDER BY, and sort_exprs_ is the primary key
   expr::ExprPtr limit_, offset_;   // BIGINT
   uint64_t configured_limit_ = 0;  // 0: none
   uint64_t units_per_row_ = 0;     // to compute one row of the result

@@ -253,6 +253,7 @@ class RowPlanner {
       if (!pk || !output.plain || output.ordinal != *pk) continue;
       plan_->sort_exprs_.push_back(output);
       plan_->sort_keys_.push_back(SortKey{});
+      plan_->sorts_by_default_ = true;
       break;
     }
     return Status::Ok();

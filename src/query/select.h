@@ -49,6 +49,8 @@ using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
 //   2. the analytical engine, if the run outgrew the row engine. It spills to disk;
 //   3. the row engine, if the analytical one ran out of memory. DuckDB sorts segments to give their
 //      rows in the order of keys. The row engine is slower, but needs no memory for that.
+//      After step 2 also if DuckDB refuses the query or fails in it: it has limits of its own, and
+//      computes values for rows that LIMIT excludes. A flush must not make such a query fail.
 class EngineFallback {
  public:
   // Call it with the outcome of planning and running, unless rows have left that cannot be taken
@@ -57,7 +59,8 @@ class EngineFallback {
   bool TryNext(Status* outcome, PlanOptions* options, RunContext* context);
 
  private:
-  Status out_of_memory_;  // the error that led to step 3
+  bool moved_ = false;   // step 2 was taken
+  Status of_analytics_;  // the error that led to step 3
 };
 
 // `analytics` may be null (minimal build): what needs it is then refused with kNotImplemented.

@@ -225,3 +225,85 @@ query
 SELECT x.q FROM (SELECT q FROM t, to_tsquery('cat') q WHERE id = 1) x
 ----
 'cat'
+
+# Pages fit together, whichever engine answers them. The rows are written against the order of their keys.
+
+statement ok
+CREATE TABLE p (id INT PRIMARY KEY, v INT, w INT);
+CREATE INDEX ON p (w);
+CREATE VIEW pv AS SELECT v FROM p;
+INSERT INTO p SELECT i, i, -i / 2 FROM generate_series(3000, 1, -1) x(i)
+
+query
+SELECT v FROM p LIMIT 2 OFFSET 998
+----
+999
+1000
+
+query
+SELECT v FROM p LIMIT 2 OFFSET 1000
+----
+1001
+1002
+
+query
+SELECT v AS id FROM pv OFFSET 2998
+----
+2999
+3000
+
+query
+SELECT v FROM p WHERE v > 5 LIMIT 2
+----
+6
+7
+
+query
+SELECT v FROM p WHERE w < 0 LIMIT 3 OFFSET 1001
+----
+1998
+1999
+1996
+
+query
+SELECT v FROM p ORDER BY v % 2 LIMIT 2 OFFSET 1200
+----
+2402
+2404
+
+# What the row engine can answer, it answers after a flush too.
+
+statement ok
+CREATE TABLE u (id INT PRIMARY KEY, n INT, d DATE);
+INSERT INTO u VALUES (1, 5, '2020-01-01'), (2, 0, '500000-01-01')
+
+query
+SELECT id, 10 / n FROM u ORDER BY n DESC LIMIT 1
+----
+1|2
+
+query
+SELECT id FROM u WHERE d > now()
+----
+2
+
+query
+SELECT n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n + n FROM u WHERE n > 0
+----
+1000
+
+statement error division by zero
+SELECT sum(10 / n) FROM u
+
+statement ok
+CREATE SEQUENCE once
+
+query
+SELECT nextval('once') FROM u WHERE n >= 0 LIMIT 1
+----
+1
+
+query
+SELECT nextval('once')
+----
+2
