@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "expr/functions.h"
 #include "sql/expr_children.h"
 
@@ -23,6 +25,11 @@ bool HasSubquery(const sql::Expr& e) {
 
 bool IsVolatile(const sql::Expr& e) {
   return sql::AnyNode(e, [](const sql::Expr& n) {
+    if (n.kind == sql::ExprKind::kSubquery) {
+      // DuckDB runs each copy of a subquery.
+      return std::ranges::any_of(
+          n.subquery->items, [](const sql::SelectItem& item) { return IsVolatile(*item.expr); });
+    }
     return n.kind == sql::ExprKind::kCall &&
            expr::VolatilityOf(n.name, n.args.size()) == expr::Volatility::kPerRow;
   });

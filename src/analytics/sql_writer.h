@@ -250,10 +250,14 @@ class SqlWriter {
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
                                       const Scope& scope);
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
-  // `cast` is one to an array type, and `arg` its written operand.
-  Fragment CastToArray(const sql::Expr& cast, Fragment arg);
+  // `arg` was written for `operand`. The array has `depth` dimensions, and elements of type `to`.
+  Fragment CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to, int depth,
+                       bool try_cast);
   // If one is a bare text and the other a date or timestamp, casts the text to that type.
   void TypeTextBesideInstant(Fragment* a, Fragment* b);
+  // Casts a bare text that a function takes beside an array to the type of its elements.
+  void TypeTextBesideArray(const expr::FunctionInfo& function,
+                           const std::vector<const sql::Expr*>& asts, Args* args);
   // Brings texts, whole numbers and written decimals to the type of what they meet.
   void Unify(const std::vector<const sql::Expr*>& asts, Args* args);
   // Writes fractional literals next to a DECIMAL with their exact digits.

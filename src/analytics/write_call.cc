@@ -251,6 +251,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     const DataType element = TypeSeries(&args);
     return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
   }
+  TypeTextBesideArray(function, asts, &args);
   if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
@@ -490,13 +491,14 @@ Result<DataType> SqlWriter::EvaluatedType(std::string_view name,
   std::optional<DataType> found;
   for (const TypeKind kind :
        {TypeKind::kText, TypeKind::kBytes, TypeKind::kBoolean, TypeKind::kBigInt, TypeKind::kDouble,
-        TypeKind::kTimestamp, TypeKind::kNull}) {
+        TypeKind::kDecimal, TypeKind::kTimestamp, TypeKind::kNull}) {
     // NULL fits where the others do not, and tells little of the result.
     if (kind == TypeKind::kNull && found) break;
+    const DataType one = kind == TypeKind::kDecimal ? DataType::Decimal(18, 3) : DataType::Of(kind);
     Args tried = args;
     for (Fragment& arg : tried) {
       // The row engine reads an interval as its text.
-      if (!arg.type) arg.type = DataType::Of(arg.interval ? TypeKind::kText : kind);
+      if (!arg.type) arg.type = arg.interval ? DataType::Of(TypeKind::kText) : one;
     }
     const std::optional<Result<DataType>> type = RowEngineType(name, asts, tried);
     if (!type || !type->ok()) continue;

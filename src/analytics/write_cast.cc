@@ -10,6 +10,15 @@
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
+namespace {
+
+// Whether a text value may begin like a number. Only a literal shows that it does not.
+bool MayBeNumber(const sql::Expr& text) {
+  return text.kind != sql::ExprKind::kLiteral ||
+         text.value.datum().text().find_first_of(" +-.0123456789") == 0;
+}
+
+}  // namespace
 
 Fragment SpelledFragment(const std::string& spelling) {
   return Fragment::Of("(" + spelling + ")", query::SpelledDecimal(spelling));
@@ -116,10 +125,29 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
   for (size_t i = 0; kind == TypeKind::kDecimal && i < args->size(); ++i) {
     if ((*args)[i].text_value) target = expr::TypeOfText(*Probe(*asts[i], (*args)[i], i), *target);
   }
-  for (Fragment& arg : *args) {
+  for (size_t i = 0; i < args->size(); ++i) {
+    Fragment& arg = (*args)[i];
+    if (arg.text_value && kind == TypeKind::kList && target->element().kind != TypeKind::kNull) {
+      arg = CastToArray(*asts[i], std::move(arg), target->element(), 1, false);
+    }
     const bool number_for_instant = IsInstant(kind) && arg.type && IsInteger(arg.type->kind);
     const bool text_for_value = arg.text_value && !IsTextual(kind) && kind != TypeKind::kList;
     if (number_for_instant || text_for_value) arg = Cast(arg, *target, false);
+  }
+}
+
+void SqlWriter::TypeTextBesideArray(const expr::FunctionInfo& function,
+                                    const std::vector<const sql::Expr*>& asts, Args* args) {
+  const bool first = function.array == expr::ArrayArgument::kFirst;
+  if (args->size() != 2 || (!first && function.array != expr::ArrayArgument::kSecond)) return;
+  const size_t i = first ? 1 : 0;
+  Fragment& text = (*args)[i];
+  const std::optional<DataType> element = ElementType((*args)[1 - i]);
+  if (!text.text_value || !element) return;
+  if (function.name.ends_with("cat")) {  // it joins two arrays
+    Unify(asts, args);
+  } else if (!IsTextual(element->kind)) {
+    text = Cast(text, expr::TypeOfText(*Probe(*asts[i], text, i), *element), false);
   }
 }
 
@@ -128,6 +156,13 @@ Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Ex
   const auto known = [](const Fragment& arg) { return arg.type && !arg.Is(TypeKind::kList); };
   if (!known((*args)[0]) || !known((*args)[1])) {
     Unify(asts, args);
+    for (size_t i = 0; i < 2; ++i) {
+      const Fragment& other = (*args)[1 - i];
+      if (other.type || other.interval || !(*args)[i].text_value || !MayBeNumber(*asts[i]))
+        continue;
+      // DuckDB would round the text to the other type, or read it as an interval of its own.
+      return NeedsKnownType("what is compared with this text");
+    }
     return Status::Ok();
   }
   SpellDecimals(asts, args);
@@ -256,20 +291,19 @@ Fragment SqlWriter::Cast(const Fragment& arg, const DataType& to, bool try_cast)
 
 // DuckDB only splits a text into elements. Each of them is then cast as a single value is, because
 // DuckDB's own casts round '1.6' to an integer and take any text for JSON.
-Fragment SqlWriter::CastToArray(const sql::Expr& cast, Fragment arg) {
-  const sql::Expr& operand = *cast.args[0];
+Fragment SqlWriter::CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to,
+                                int depth, bool try_cast) {
   const auto native = [&](const std::string& sql, const DataType& element) {
     std::string type = DuckDbTypeName(element);
-    for (int i = 0; i < cast.array_depth; ++i) type += "[]";
-    return fmt::format("{}({} AS {})", cast.is_try ? "TRY_CAST" : "CAST", sql, type);
+    for (int i = 0; i < depth; ++i) type += "[]";
+    return fmt::format("{}({} AS {})", try_cast ? "TRY_CAST" : "CAST", sql, type);
   };
-  const DataType type =
-      cast.array_depth == 1 ? DataType::ListOf(cast.type) : DataType::Of(TypeKind::kList);
+  const DataType type = depth == 1 ? DataType::ListOf(to) : DataType::Of(TypeKind::kList);
   Fragment element = Fragment::Of("kdb_element");
   if (arg.type && IsTextual(arg.type->kind)) {
     element.type = DataType::Of(TypeKind::kText);
     const bool literal = operand.kind == sql::ExprKind::kLiteral;
-    if (!literal || operand.value.datum().text().find('\\') != std::string_view::npos) {
+    if (!literal || operand.value.datum().text().find_first_of("\\{") != std::string_view::npos) {
       arg.sql = EvaluatedCall("[]", {arg.sql}, *element.type);
     }
     if (!literal && operand.kind != sql::ExprKind::kParam) {
@@ -278,17 +312,17 @@ Fragment SqlWriter::CastToArray(const sql::Expr& cast, Fragment arg) {
     arg.sql = native(arg.sql, *element.type);
   } else if (!arg.Is(TypeKind::kList) ||
              (operand.kind == sql::ExprKind::kArray && operand.args.empty())) {
-    return Fragment::Of(native(arg.sql, cast.type), type);
+    return Fragment::Of(native(arg.sql, to), type);
   } else {
     element.type = ElementType(arg);
   }
-  if (element.type == cast.type) return Fragment::Of(native(arg.sql, cast.type), type);
-  std::string sql = Cast(element, cast.type, cast.is_try).sql;
-  for (int level = cast.array_depth; level-- > 0;) {
+  if (element.type == to) return Fragment::Of(native(arg.sql, to), type);
+  std::string sql = Cast(element, to, try_cast).sql;
+  for (int level = depth; level-- > 0;) {
     sql = fmt::format("list_transform({}, lambda {}: {})", level == 0 ? arg.sql : element.sql,
                       element.sql, sql);
   }
-  return Fragment::Of(native(sql, cast.type), type);
+  return Fragment::Of(native(sql, to), type);
 }
 
 }  // namespace kalamdb::analytics

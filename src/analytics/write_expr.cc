@@ -39,18 +39,12 @@ bool TooManyDigits(const std::vector<Fragment>& args) {
   return decimals && whole + fraction > kMaxDecimalPrecision;
 }
 
-// Whether DuckDB would compare the operands otherwise than the row engine does. It gives a text the
-// type of the other side by its own casts, which matters where that type is not known here. It
-// merges two bounds into a BETWEEN, which fails or finds nothing among embeddings.
-bool ComparesOtherwise(std::string_view op, const std::vector<const sql::Expr*>& asts,
-                       const std::vector<Fragment>& args) {
+// Whether DuckDB would compare the operands otherwise than the row engine does. It merges two
+// bounds into a BETWEEN, which fails or finds nothing among embeddings.
+bool ComparesOtherwise(std::string_view op, const std::vector<Fragment>& args) {
+  const auto is_embedding = [](const Fragment& arg) { return arg.Is(TypeKind::kEmbedding); };
   const bool orders = IsOneOf(op, {"<", "<=", ">", ">=", "between"});
-  for (size_t i = 0; i < args.size(); ++i) {
-    if (orders && args[i].Is(TypeKind::kEmbedding)) return true;
-    const bool unknown = !args[i].type && !args[i].interval && asts[i]->kind != sql::ExprKind::kRow;
-    if (unknown && std::ranges::any_of(args, &Fragment::text_value)) return true;
-  }
-  return TooManyDigits(args);
+  return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(args);
 }
 
 std::optional<DataType> CommonType(const std::vector<Fragment>& args, size_t from, size_t step) {
@@ -136,7 +130,8 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     case sql::ExprKind::kCast: {
       const sql::Expr& operand = *e.args.at(0);
       KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(operand, scope));
-      if (e.array_depth > 0) return CastToArray(e, std::move(arg));
+      if (e.array_depth > 0)
+        return CastToArray(operand, std::move(arg), e.type, e.array_depth, e.is_try);
       if (e.type.kind == TypeKind::kDecimal) {
         // The digits that are written, not the nearest double.
         if (std::string spelling = query::FractionSpelling(operand); !spelling.empty()) {
@@ -334,7 +329,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   if ((op == "and" || op == "or") && n >= 1) return WriteJunction(op == "and", e, args, scope);
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
-    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
     // DuckDB makes a comparison for each element.
     RepeatedOperands operands(e, scope);
     if (IsVolatile(*asts[0])) {
@@ -364,7 +359,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   }
   if (op == "between" && n == 3) {
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
-    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
         fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql), Bool());
   }
@@ -377,7 +372,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
        {"=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"}) {
     if (op != comparison) continue;
     KDB_RETURN_IF_ERROR(Align(op, asts, &args));
-    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
     if (op == "is distinct from") {
       // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
       // others: a column that is null everywhere.

@@ -27,6 +27,17 @@ SELECT ('{' || a || ',NULL}')::int[], ARRAY[a]::text[], ARRAY[a / 4.0]::int[], '
 ----
 [10,null]|["10"]|[2]|[[1],[2,3]]|[null,10]|[]|NULL|[null]
 
+statement error 1.6
+SELECT array_contains(ARRAY[2], '1.6')
+
+statement error 1.6
+SELECT ARRAY[2] = '[1.6]'
+
+query
+SELECT ARRAY[2] = '{2}', array_append(ARRAY[1], '2'), array_cat(ARRAY[1], '{2,3}')
+----
+true|[1,2]|[1,2,3]
+
 # One parser reads intervals.
 
 statement ok
@@ -115,8 +126,11 @@ SELECT bit_and(a) = '10.4' FROM t
 statement error 1.4
 SELECT array_max(ARRAY[1]) = '1.4'
 
-statement error 1.4
+statement error needs a known type
 SELECT (ARRAY[ARRAY[1]])[1][1] = '1.4'
+
+statement error needs a known type
+SELECT round((ARRAY[ARRAY[1.5]])[1][1])
 
 query
 SELECT lag(a, 1, (SELECT stddev(a) FROM t)) OVER (ORDER BY id) > 14.1 FROM t
@@ -178,6 +192,16 @@ query
 SELECT nextval('sq') > ANY('{100,200,300}'), nextval('sq')
 ----
 false|2
+
+query
+SELECT nullif((SELECT nextval('sq')), 0)
+----
+3
+
+query
+SELECT nextval('sq')
+----
+4
 
 query
 SELECT count(*) FROM generate_series(1, 200) g WHERE nullif((random() * 1.4)::int, (SELECT 1)) = 1
