@@ -8,7 +8,6 @@
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "ddl/transaction_tables.h"
 #include "ddl/type_statements.h"
 #include "dml/default_value.h"
 #include "scan/row_rules.h"
@@ -28,7 +27,7 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
   if (!change.depends_on_rows()) return {};
   const storage::ReadView rows = RowsToJudge(deps, table);
   if (change.not_null) return CheckNoNulls(rows, table, *change.not_null, stop);
-  if (deps.transaction_tables != nullptr) deps.transaction_tables->RelyOnRows(table.id);
+  deps.committer->RelyOnRows(table.id);
   return query::ScanAllOwners(
       rows, table, stop, [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
         // A row that was written after the change has its own value.

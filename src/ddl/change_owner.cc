@@ -24,7 +24,7 @@ Status GiveRelation(const Deps& deps, const Scope& scope, const sql::TableName& 
   if (view) {
     view->created_by = user;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareView(*view));
-    return deps.executor->Execute(std::move(change));
+    return CommitChange(deps, std::move(change));
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, name));
   catalog::TableInfo wanted = *table;
@@ -40,7 +40,7 @@ Status GiveType(const Deps& deps, const sql::TableName& name, const std::string&
   KDB_ASSIGN_OR_RETURN(auto type, deps.sources.catalog->FindType(name.schema, name.table));
   if (!type) return NotFound(fmt::format("type \"{}.{}\" does not exist", name.schema, name.table));
   type->created_by = user;
-  return deps.executor->Execute(catalog::Catalog::PrepareType(*type));
+  return CommitChange(deps, catalog::Catalog::PrepareType(*type));
 }
 
 }  // namespace

@@ -112,7 +112,6 @@ Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::Tabl
                                 Constraint constraint) {
   table_ = table;
   constraint_ = std::move(constraint);
-  if (deps_.transaction_tables != nullptr) return {};
   jobs::JobRequest request;
   request.type = kValidationJob;
   request.parameters = jobs::Parameters()
@@ -122,9 +121,7 @@ Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::Tabl
                            .Number("column", constraint_.column)
                            .Text("name", constraint_.name)
                            .Finish();
-  KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps_.jobs->AddTo(change, std::move(request)));
-  job_.emplace(std::move(job));
-  return {};
+  return deps_.committer->AddJobForRows(deps_, change, std::move(request), &job_);
 }
 
 Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
@@ -138,7 +135,7 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
     catalog::MetaChange change;
     job_->Withdraw(&change);
     // If this commit fails, the job runs and finds nothing to drop.
-    (void)deps_.executor->Execute(std::move(change));
+    (void)CommitChange(deps_, std::move(change));
   }
   return scanned;
 }

@@ -21,7 +21,7 @@ Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange c
                      std::string action, std::string target, std::string details) {
   deps.audit->AddTo(
       &change, MakeAuditEntry(scope, std::move(action), std::move(target), std::move(details)));
-  return deps.executor->Execute(std::move(change));
+  return CommitChange(deps, std::move(change));
 }
 
 void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what) {

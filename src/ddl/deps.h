@@ -12,14 +12,13 @@
 #include "binder/statement_scope.h"
 #include "catalog/catalog.h"
 #include "config/config.h"
+#include "ddl/committer.h"
 #include "ddl/report.h"
 #include "jobs/jobs.h"
 #include "query/analytics.h"
 #include "shard/executor.h"
 
 namespace kalamdb::ddl {
-
-class TransactionTables;
 
 using Scope = query::StatementScope;
 
@@ -34,8 +33,8 @@ struct Deps {
   auth::Users* users = nullptr;
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
-  // Of the statement's transaction; null: DDL commits by itself.
-  TransactionTables* transaction_tables = nullptr;
+  // Every change of the catalog goes here and not to `executor`, so that a transaction gets it.
+  Committer* committer = AtOnce();
   // Executes the command of a transaction. The account's next statement may begin meanwhile.
   Status (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
 };
@@ -58,7 +57,11 @@ std::string CountedAccount(const Scope& scope);
 auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::string target,
                                 std::string details = {});
 
-// Commits `change` together with its entry in the audit log, and waits for that.
+// Committer::Apply, for a change that has its audit entry elsewhere or needs none.
+inline Status CommitChange(const Deps& deps, catalog::MetaChange change) {
+  return deps.committer->Apply(deps, std::move(change));
+}
+// The same for `change` together with its entry in the audit log.
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details = {});
 

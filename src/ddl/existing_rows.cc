@@ -6,7 +6,6 @@
 
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
-#include "ddl/transaction_tables.h"
 #include "scan/scan.h"
 #include "types/row_codec.h"
 
@@ -21,15 +20,6 @@ Status HasNullRows(const Column& column) {
 }
 
 }  // namespace
-
-storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table) {
-  if (deps.transaction_tables == nullptr) return storage::ReadView(deps.sources.store);
-  return deps.transaction_tables->RowsToJudge(table.id);
-}
-
-bool HasRowsToEnter(const Deps& deps, const catalog::TableInfo& table) {
-  return deps.transaction_tables == nullptr || !deps.transaction_tables->HasMade(table.id);
-}
 
 Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
                     const StopToken& stop) {

@@ -11,10 +11,9 @@ namespace kalamdb::ddl {
 
 // The rows that a new rule of the table must be checked against. In a transaction these are the
 // rows that it sees, and COMMIT checks the rules again on the newest rows.
-storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table);
-
-// Whether a new index of the table lacks entries at first (IndexInfo::building).
-bool HasRowsToEnter(const Deps& deps, const catalog::TableInfo& table);
+inline storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table) {
+  return deps.committer->RowsToJudge(deps, table.id);
+}
 
 // kConstraintViolation: a row fails one of the table's checks, or lacks a value that is NOT NULL.
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,

@@ -16,7 +16,6 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "ddl/transaction_tables.h"
 #include "jobs/parameters.h"
 #include "scan/scan.h"
 #include "sql/names.h"
@@ -321,7 +320,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     index.unique = s.index.unique;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;
-    index.building = HasRowsToEnter(deps, *table);
+    index.building = !deps.committer->HasMade(table->id);
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
     KDB_RETURN_IF_ERROR(CheckNameIsUnique(wanted, wanted.indexes.back().name));
@@ -341,20 +340,14 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
 
     deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
                                               fmt::format("Table: {}", changed->qualified())));
-    if (deps.transaction_tables != nullptr) {
-      KDB_RETURN_IF_ERROR(deps.transaction_tables->Stage(change));
-      lock.unlock();
-      // COMMIT enters the committed rows.
-      KDB_RETURN_IF_ERROR(deps.transaction_tables->Follow(change, &stop));
-      return Report{created};
-    }
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
     request.failure = failure;
-    KDB_ASSIGN_OR_RETURN(const jobs::JobTicket ticket,
-                         deps.jobs->AddTo(&change, std::move(request)));
-    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-    job = ticket.id();
+    std::optional<jobs::JobTicket> build;
+    KDB_RETURN_IF_ERROR(deps.committer->AddJobForRows(deps, &change, std::move(request), &build));
+    KDB_RETURN_IF_ERROR(deps.committer->ApplyIndex(deps, std::move(change), std::move(lock), stop));
+    if (!build) return Report{created};
+    job = build->id();
   }
   KDB_ASSIGN_OR_RETURN(const std::optional<jobs::JobRecord> done, deps.jobs->Wait(job, stop));
   if (!done) {
@@ -412,13 +405,12 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
   catalog::TablePtr unread;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(table, std::move(wanted), &unread));
-  if (deps.transaction_tables == nullptr && !index.building) {
+  if (!index.building) {
     jobs::JobRequest request = JobFor(*table, index);
     request.idempotency_key.clear();  // the job that built the index may not have ended yet
-    KDB_ASSIGN_OR_RETURN(jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(request)));
-    rebuild->emplace(std::move(job));
+    KDB_RETURN_IF_ERROR(deps.committer->AddJobForRows(deps, &change, std::move(request), rebuild));
   }
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(change)));
   return deps.sources.catalog->FindTableById(table->id);
 }
 

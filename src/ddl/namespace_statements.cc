@@ -6,7 +6,6 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "ddl/transaction_tables.h"
 #include "jobs/cleanup.h"
 #include "sql/names.h"
 
@@ -150,7 +149,7 @@ Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::Dr
   Report report{fmt::format("Namespace '{}' dropped successfully", s.name)};
   if (cleanup) {
     report.job_ids = {cleanup->id()};
-    ReleaseJob(deps, std::move(*cleanup));
+    deps.committer->StartJob(std::move(*cleanup));
   }
   return report;
 }

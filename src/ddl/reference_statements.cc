@@ -14,7 +14,6 @@
 #include "ddl/index_statements.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
-#include "ddl/transaction_tables.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -40,10 +39,9 @@ struct Referred {
 
 // Those that have all rows, at the latest when the statement's change is committed.
 std::vector<IndexInfo> ReliableIndexes(const Deps& deps, const TableInfo& table) {
-  const TransactionTables* const own = deps.transaction_tables;
   std::vector<IndexInfo> indexes = table.indexes;
   std::erase_if(indexes, [&](const IndexInfo& index) {
-    return !index.plain() || (index.building && (own == nullptr || !own->HasMade(table.id, index)));
+    return !index.plain() || (index.building && !deps.committer->HasMadeIndex(table.id, index));
   });
   return indexes;
 }
@@ -254,7 +252,7 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
       const catalog::ReferenceInfo planned,
       ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
   KDB_RETURN_IF_ERROR(WithReference(*table, planned).status());  // before its index is made
-  const bool proves_now = deps.transaction_tables == nullptr;
+  const bool proves_now = !deps.committer->stages();
   if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
   if (planned.entries == 0) {
     const auto columns = catalog::ColumnNames(*table, planned.columns);

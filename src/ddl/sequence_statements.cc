@@ -58,7 +58,7 @@ Status ApplyOptions(const Deps& deps, const sql::SequenceOptions& o, SequenceInf
   if (!is_new && !o.restart.given) return {};
   s->first = first;
   s->counter = deps.sources.ids->Snowflake();
-  if (deps.transaction_tables != nullptr) deps.transaction_tables->KeepCounter(s->counter);
+  deps.committer->KeepCounter(s->counter);
   return {};
 }
 
@@ -203,7 +203,7 @@ Status ChangeSequence(const Deps& deps, SequenceInfo sequence,
   if (former != 0 && former != sequence.counter) {
     change.batch.Delete(storage::Family::kMeta, catalog::SequenceCounterKey(former));
   }
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(change)));
   return RenewCopies(deps, sequence, /*disown=*/false);
 }
 
@@ -248,8 +248,8 @@ Result<Report> AlterSequence(const Deps& deps, const Scope& scope, const sql::Al
 Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
                             const StopToken& stop) {
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    KDB_RETURN_IF_ERROR(staged.transaction_tables->RelyOn(
-        catalog::SequenceKey(NamespaceOf(s.name, scope), s.name.table)));
+    KDB_RETURN_IF_ERROR(
+        staged.committer->RelyOn(catalog::SequenceKey(NamespaceOf(s.name, scope), s.name.table)));
     const auto found = FindForScope(staged, scope, s.name, SequenceUse::kChange);
     if (found.code() == ErrorCode::kNotFound && s.if_exists)
       return NoSequenceSkipped(s.name, scope);

@@ -64,7 +64,7 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
                                                        table, std::move(wanted), &changed));
-  return deps.executor->Execute(std::move(change));
+  return CommitChange(deps, std::move(change));
 }
 
 std::optional<bool> FlagOf(const boost::json::value& option) {

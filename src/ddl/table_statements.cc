@@ -208,7 +208,7 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "DROP_TABLE", table->qualified(),
                     fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
-  ReleaseJob(deps, std::move(cleanup));
+  deps.committer->StartJob(std::move(cleanup));
   return Report{
       fmt::format("Table {} dropped successfully. Cleanup job: {}", table->qualified(), job),
       {job}};

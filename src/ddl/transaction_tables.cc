@@ -58,8 +58,7 @@ TransactionTables::TransactionTables(const Deps& deps, shard::Transaction* work,
       staged_(deps),
       memory_(memory) {
   staged_.sources.catalog = &catalog_;
-  staged_.executor = this;
-  staged_.transaction_tables = this;
+  staged_.committer = this;
 }
 
 TransactionTables::~TransactionTables() {
@@ -71,7 +70,7 @@ TransactionTables::~TransactionTables() {
   }
 }
 
-storage::ReadView TransactionTables::RowsToJudge(TableId table) {
+storage::ReadView TransactionTables::RowsToJudge(const Deps&, TableId table) {
   judged_.insert(table);
   return work_.view();
 }
@@ -81,7 +80,7 @@ bool TransactionTables::HasMade(TableId table) const {
   return staged != catalog_.tables().end() && staged->second.committed == nullptr;
 }
 
-bool TransactionTables::HasMade(TableId table, const catalog::IndexInfo& index) const {
+bool TransactionTables::HasMadeIndex(TableId table, const catalog::IndexInfo& index) const {
   const auto staged = catalog_.tables().find(table);
   return staged != catalog_.tables().end() && staged->second.IsNew(index);
 }
@@ -93,12 +92,16 @@ Result<TableId> TransactionTables::TakeTableId() {
   return id;
 }
 
-void TransactionTables::Submit(shard::Command command) {
-  shard::CommandOutcome outcome;
-  outcome.status = command.meta && command.rows.empty() ? Stage(*command.meta)
-                                                        : InternalError("rows are not staged here");
-  if (outcome.status.ok()) outcome.status = Follow(*command.meta, nullptr);
-  if (command.done) command.done(std::move(outcome));
+Status TransactionTables::Apply(const Deps&, catalog::MetaChange change) {
+  KDB_RETURN_IF_ERROR(Stage(change));
+  return Follow(change, nullptr);
+}
+
+Status TransactionTables::ApplyIndex(const Deps&, catalog::MetaChange change,
+                                     std::unique_lock<std::mutex> lock, const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(Stage(change));
+  lock.unlock();
+  return Follow(change, &stop);
 }
 
 Status TransactionTables::Stage(const catalog::MetaChange& change) {
@@ -257,7 +260,7 @@ Status TransactionTables::Finish(int64_t replaced_millis) {
 
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
                           const DdlSteps& steps) {
-  if (deps.transaction_tables != nullptr) return steps(deps);
+  if (deps.committer->stages()) return steps(deps);
   for (int attempt = 1;; ++attempt) {
     KDB_RETURN_IF_ERROR(stop.Check());
     shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
@@ -270,10 +273,6 @@ Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken&
     if (attempt == kMaxDdlAttempts)
       return Status(ErrorCode::kConflict, std::string(outcome.message()));
   }
-}
-
-void ReleaseJob(const Deps& deps, jobs::JobTicket job) {
-  if (deps.transaction_tables != nullptr) deps.transaction_tables->Keep(std::move(job));
 }
 
 Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables) {

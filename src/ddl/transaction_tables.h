@@ -14,7 +14,7 @@
 
 namespace kalamdb::ddl {
 
-class TransactionTables final : public shard::CommandExecutor {
+class TransactionTables final : public Committer {
  public:
   // `deps` and `memory` outlive it; `memory` may be null. `work` has the transaction's rows.
   TransactionTables(const Deps& deps, shard::Transaction* work, MemoryBudget* memory);
@@ -23,37 +23,32 @@ class TransactionTables final : public shard::CommandExecutor {
   // The Deps for the transaction's statements: they see its tables, and their commits are staged
   // here.
   [[nodiscard]] const Deps& deps() const { return staged_; }
-  // Keeps the job of a submitted change. The job begins when the transaction has committed.
-  void Keep(jobs::JobTicket job) { jobs_.push_back(std::move(job)); }
 
-  // The counter of a sequence is deleted unless the transaction commits.
-  void KeepCounter(int64_t counter) { counters_.push_back(counter); }
-  // COMMIT fails if somebody else changes this record of the catalog.
-  Status RelyOn(const std::string& key) { return catalog_.RelyOn(key); }
-  // The same for the rows of this table.
-  void RelyOnRows(TableId table) { relied_on_.insert(table); }
-  // See existing_rows.h.
-  storage::ReadView RowsToJudge(TableId table);
-  // Whether the table has no committed rows, because the transaction has created or emptied it.
-  [[nodiscard]] bool HasMade(TableId table) const;
-  [[nodiscard]] bool HasMade(TableId table, const catalog::IndexInfo& index) const;
-
-  // The two steps of Submit. The first needs the catalog's lock. The second enters the
-  // transaction's own rows into new indexes, which takes long with expressions, and needs none.
-  // `stop` may be null.
-  Status Stage(const catalog::MetaChange& change);
-  Status Follow(const catalog::MetaChange& change, const StopToken* stop);
-  // For changes of tables alone.
-  void Submit(shard::Command command) override;
-  void AddMetaListener(catalog::MetaListener* listener) override {
-    deps_.executor->AddMetaListener(listener);
+  [[nodiscard]] bool stages() const override { return true; }
+  Status Apply(const Deps&, catalog::MetaChange change) override;
+  Status ApplyIndex(const Deps&, catalog::MetaChange change, std::unique_lock<std::mutex> lock,
+                    const StopToken& stop) override;
+  Status AddJobForRows(const Deps&, catalog::MetaChange*, jobs::JobRequest,
+                       std::optional<jobs::JobTicket>*) override {
+    return {};
   }
+  void StartJob(jobs::JobTicket job) override { jobs_.push_back(std::move(job)); }
+  storage::ReadView RowsToJudge(const Deps&, TableId table) override;
+  [[nodiscard]] bool HasMade(TableId table) const override;
+  [[nodiscard]] bool HasMadeIndex(TableId table, const catalog::IndexInfo& index) const override;
+  Status RelyOn(const std::string& key) override { return catalog_.RelyOn(key); }
+  void RelyOnRows(TableId table) override { relied_on_.insert(table); }
+  void KeepCounter(int64_t counter) override { counters_.push_back(counter); }
 
   // Commits the changes together with the transaction's rows, within the limits of the caller's
   // role. kConflict: somebody else has changed what the changes depend on.
   Status Commit(const Scope& caller, const StopToken& stop);
 
  private:
+  // The two steps of Apply. The first needs the catalog's lock. The second brings the transaction's
+  // own rows in line with the changed tables, and needs none. `stop` may be null.
+  Status Stage(const catalog::MetaChange& change);
+  Status Follow(const catalog::MetaChange& change, const StopToken* stop);
   // Tries the new rules of a table on its newest rows, and adds to `rows` what the writer has to
   // do for its new indexes and references.
   Status Prove(const catalog::StagedCatalog::StagedTable& table, const Scope& caller,
@@ -85,9 +80,6 @@ class TransactionTables final : public shard::CommandExecutor {
 using DdlSteps = std::function<Result<Report>(const Deps& staged)>;
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
                           const DdlSteps& steps);
-
-// Starts the job of a submitted change: now, or when the transaction has committed.
-void ReleaseJob(const Deps& deps, jobs::JobTicket job);
 
 // Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create
 // more.

@@ -71,7 +71,7 @@ Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "TRUNCATE_TABLE", table->qualified(),
                     fmt::format("Type: {}, Cleanup Job: {}", TableKindTitle(table->kind), job)));
-  ReleaseJob(deps, std::move(cleanup));
+  deps.committer->StartJob(std::move(cleanup));
   KDB_RETURN_IF_ERROR(RedirectReferences(deps, *emptied));
   sql::SequenceOptions restart;
   restart.restart.given = true;

@@ -10,7 +10,6 @@
 #include "catalog/meta_keys.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
-#include "ddl/transaction_tables.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
 #include "sql/names.h"
@@ -188,9 +187,7 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
         .At(column->type_offset);
   }
   KDB_RETURN_IF_ERROR(type.status());
-  if (deps.transaction_tables != nullptr) {
-    KDB_RETURN_IF_ERROR(deps.transaction_tables->RelyOn(catalog::TypeKey(ns, name.table)));
-  }
+  KDB_RETURN_IF_ERROR(deps.committer->RelyOn(catalog::TypeKey(ns, name.table)));
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition));
   column->type = known.column.type;
   column->not_null = column->not_null || known.column.not_null;
