@@ -4,6 +4,7 @@
 #include "ddl/column_change.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
+#include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"

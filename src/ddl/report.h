@@ -21,4 +21,7 @@ struct Report {
   }
 };
 
+// Names the clauses without effect, if there are any.
+Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses);
+
 }  // namespace kalamdb::ddl

@@ -67,6 +67,15 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
   return CommitChange(deps, std::move(change));
 }
 
+Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables) {
+  const uint64_t most = deps.config->limits.max_tables_per_namespace;
+  if (most == 0 || tables < most) return {};
+  return InvalidOperation(fmt::format(
+      "Namespace '{}' has {} tables: limits.max_tables_per_namespace allows more to administrators "
+      "only",
+      ns, tables));
+}
+
 std::optional<bool> FlagOf(const boost::json::value& option) {
   if (option.is_bool()) return option.get_bool();
   if (option == "true" || option == "false") return option == "true";

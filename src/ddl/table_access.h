@@ -31,6 +31,10 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
 // statement that has its audit entry elsewhere. With the catalog's lock held.
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted);
 
+// Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create
+// more.
+Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables);
+
 // The namespace option for applications whose users write their own SQL.
 inline constexpr std::string_view kUsersCreateTables = "users_create_tables";
 // It is on by default, except where sign-up is open to everybody.

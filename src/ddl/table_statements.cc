@@ -46,13 +46,6 @@ std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view
 
 }  // namespace
 
-Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses) {
-  if (clauses.empty()) return report;
-  report.message += fmt::format(" (without effect: {})", fmt::join(clauses, ", "));
-  report.warns = true;
-  return report;
-}
-
 Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& given) {
   sql::CreateTable s = given;
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));

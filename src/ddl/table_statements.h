@@ -34,15 +34,4 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const sql::AlterTable& s);
 
-// No row has a _seq of a later time.
-Result<int64_t> NewestTime(const Deps& deps);
-// TableInfo::replaced_millis must be later than the commit that empties a table, or a client that
-// saw the last rows could resume without noticing. TimeAfterCommit guesses such a time.
-// CorrectReplacedTime sets a later one if the commit took longer; it needs the catalog's lock.
-Result<int64_t> TimeAfterCommit(const Deps& deps);
-Status CorrectReplacedTime(const Deps& deps, TableId table, int64_t guessed_millis);
-
-// Names the clauses without effect, if there are any.
-Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses);
-
 }  // namespace kalamdb::ddl

@@ -4,9 +4,9 @@
 #include "catalog/postings.h"
 #include "catalog/table_record.h"
 #include "ddl/existing_rows.h"
+#include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
-#include "ddl/table_statements.h"
 #include "dml/write_memory.h"
 #include "shard/counters.h"
 
@@ -273,15 +273,6 @@ Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken&
     if (attempt == kMaxDdlAttempts)
       return Status(ErrorCode::kConflict, std::string(outcome.message()));
   }
-}
-
-Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables) {
-  const uint64_t most = deps.config->limits.max_tables_per_namespace;
-  if (most == 0 || tables < most) return {};
-  return InvalidOperation(fmt::format(
-      "Namespace '{}' has {} tables: limits.max_tables_per_namespace allows more to administrators "
-      "only",
-      ns, tables));
 }
 
 }  // namespace kalamdb::ddl

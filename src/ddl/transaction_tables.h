@@ -81,8 +81,4 @@ using DdlSteps = std::function<Result<Report>(const Deps& staged)>;
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,
                           const DdlSteps& steps);
 
-// Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create
-// more.
-Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables);
-
 }  // namespace kalamdb::ddl

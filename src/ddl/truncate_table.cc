@@ -1,17 +1,14 @@
 // TRUNCATE: the table gets a new id, and a job deletes the rows of the former one.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <set>
 
-#include "base/snowflake.h"
 #include "ddl/reference_statements.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "jobs/cleanup.h"
-#include "shard/shard_map.h"
 
 namespace kalamdb::ddl {
 
@@ -86,26 +83,6 @@ Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool
 }
 
 }  // namespace
-
-Result<int64_t> NewestTime(const Deps& deps) {
-  KDB_ASSIGN_OR_RETURN(const int64_t newest,
-                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
-  return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
-}
-
-Result<int64_t> TimeAfterCommit(const Deps& deps) {
-  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
-  return now + shard::kCommitMillis;
-}
-
-Status CorrectReplacedTime(const Deps& deps, TableId id, int64_t guessed_millis) {
-  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
-  if (now < guessed_millis) return {};
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
-  catalog::TableInfo wanted = *table;
-  wanted.replaced_millis = now + 1;
-  return ReplaceTable(deps, table, std::move(wanted));
-}
 
 Result<Report> TruncateTable(const Deps& deps, const Scope& scope, const sql::TruncateTable& s,
                              const StopToken& stop) {

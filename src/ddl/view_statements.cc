@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "catalog/staged_catalog.h"
+#include "ddl/replaced_time.h"
 #include "ddl/table_access.h"
-#include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "query/view.h"
 #include "sql/names.h"

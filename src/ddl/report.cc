@@ -1,0 +1,14 @@
+#include "ddl/report.h"
+
+#include <fmt/format.h>
+
+namespace kalamdb::ddl {
+
+Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses) {
+  if (clauses.empty()) return report;
+  report.message += fmt::format(" (without effect: {})", fmt::join(clauses, ", "));
+  report.warns = true;
+  return report;
+}
+
+}  // namespace kalamdb::ddl
