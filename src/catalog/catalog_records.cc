@@ -1,8 +1,8 @@
-// The part of Catalog that caches nothing: namespaces, views, types, sequences, topics and
-// storages.
+// The part of Catalog that caches nothing: it finds namespaces, and finds and changes views, types,
+// sequences, topics and storages.
 #include <fmt/format.h>
 
-#include "catalog/catalog.h"
+#include "catalog/catalog_impl.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 
@@ -103,6 +103,15 @@ Result<MetaChange> Catalog::PrepareDropTopic(const TopicInfo& topic) {
                          PrepareChangeRules(table, std::move(wanted), &changed));
     change.batch.Append(part.batch);
   }
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareView(const ViewInfo& view) {
+  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, view.ns));
+  KDB_ASSIGN_OR_RETURN(const bool replaces, Exists(ViewKey(view.ns, view.name)));
+  if (!replaces) KDB_RETURN_IF_ERROR(CheckFree(view.ns, view.name));
+  MetaChange change;
+  change.batch.Put(Family::kMeta, ViewKey(view.ns, view.name), EncodeView(view));
   return change;
 }
 

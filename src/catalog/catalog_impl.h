@@ -1,0 +1,137 @@
+// The inside of Catalog: the cache of tables, and how a table gets from its record into memory and
+// back. Private to src/catalog.
+#pragma once
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <atomic>
+
+#include "base/bytes.h"
+#include "catalog/catalog.h"
+#include "catalog/counter_record.h"
+#include "catalog/meta_keys.h"
+#include "catalog/prepared_tables.h"
+#include "catalog/ready_moments.h"
+#include "catalog/schema_interner.h"
+#include "catalog/table_cache.h"
+#include "catalog/table_record.h"
+
+namespace kalamdb::catalog {
+
+// kNotFound: there is no such namespace.
+Status CheckHasNamespace(const Catalog& catalog, std::string_view ns);
+
+struct Catalog::Impl {
+  // A table's record holds every version of its schema, and each ALTER writes it anew.
+  static constexpr size_t kMaxTableRecordBytes = 4 << 20;
+  // How often a load may be overtaken by DDL statements before it gives up.
+  static constexpr int kMaxLoads = 32;
+
+  Impl(storage::HotStore* s, size_t cache_bytes) : store(s), cache(kMaxCachedTables, cache_bytes) {}
+
+  storage::HotStore* store;
+  SchemaInterner interner;
+  TableCache cache;
+  std::mutex ddl;
+  std::function<void(const TableInfo&, const TablePtr&)> on_changed;
+  std::function<void()> on_view_changed;
+  TermBinder bind_terms;
+  std::atomic<uint64_t> views_version{0};
+  // Commit thread only: the table that the last reported table replaced; 0: none.
+  TableId emptied = 0;
+
+  PreparedTables prepared{kMaxTableRecordBytes};
+
+  ReadyMoments ready_moments;
+
+  // Sets what a record does not hold.
+  Status Complete(TableInfo* table) const {
+    ready_moments.CopyInto(table);
+    const bool has_terms = !std::ranges::all_of(table->indexes, &IndexInfo::plain) ||
+                           std::ranges::any_of(table->routes, [](const RouteInfo& r) {
+                             return !r.filter.text.empty();
+                           });
+    if (!has_terms) return {};
+    return bind_terms ? bind_terms(table) : InternalError("nobody binds expressions of indexes");
+  }
+
+  // A table that is stored can be read and dropped, even if one of its expressions cannot be bound.
+  Status CompleteStored(TableInfo* table) const {
+    const Status status = Complete(table);
+    return table->CheckBound().ok() ? status : Status();
+  }
+
+  // `bounded`: the record has grown. A change that does not enlarge it is never refused.
+  Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
+                  bool bounded = false) {
+    KDB_RETURN_IF_ERROR(Complete(table.get()));
+    std::string record = EncodeTable(*table);
+    if (bounded && record.size() > kMaxTableRecordBytes) {
+      return InvalidOperation(fmt::format("Table {} has had {} versions, which is all it may have",
+                                          table->qualified(), table->versions.size() - 1));
+    }
+    batch->Put(storage::Family::kMeta, TableKey(table->id), record);
+    prepared.Add(table, std::move(record));
+    return {};
+  }
+
+  // Null: the record cannot be read.
+  TablePtr Decode(TableId id, std::string_view record) {
+    const auto decoded = DecodeTable(id, record, &interner);
+    return decoded.ok() && CompleteStored(decoded->get()).ok() ? TablePtr(*decoded) : nullptr;
+  }
+
+  // Reads until no DDL statement came between. `read` gets a snapshot and returns the table.
+  template <typename Read>
+  Result<TablePtr> Load(Read&& read) {
+    for (int i = 0; i < kMaxLoads; ++i) {
+      const uint64_t epoch = cache.epoch();
+      const storage::SnapshotPtr snapshot = store->GetSnapshot();
+      KDB_ASSIGN_OR_RETURN(const std::shared_ptr<TableInfo> loaded, read(*snapshot));
+      if (TablePtr table = cache.Insert(loaded, epoch)) return table;
+    }
+    return Status(ErrorCode::kUnavailable, "the catalog is changing too fast to be read");
+  }
+
+  Result<std::shared_ptr<TableInfo>> ReadTable(TableId id, const storage::Snapshot& snapshot,
+                                               SchemaInterner* schemas) const {
+    std::string record;
+    KDB_ASSIGN_OR_RETURN(const bool found,
+                         store->Get(storage::Family::kMeta, TableKey(id), &snapshot, &record));
+    if (!found) return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
+    KDB_ASSIGN_OR_RETURN(std::shared_ptr<TableInfo> table, DecodeTable(id, record, schemas));
+    // Without shared schemas it is for a list, and nobody writes rows with it.
+    if (schemas != nullptr) KDB_RETURN_IF_ERROR(CompleteStored(table.get()));
+    return table;
+  }
+
+  // Ids of the tables of `ns` (all when empty) in order of names.
+  Status WalkNames(std::string_view ns, const storage::Snapshot* snapshot,
+                   const std::function<bool(TableId)>& visit) const {
+    const std::string prefix = TableNamePrefix(ns);
+    storage::Iterator it =
+        store->NewIterator(storage::Family::kMeta, prefix, storage::PrefixEnd(prefix), snapshot);
+    for (it.SeekToFirst(); it.Valid(); it.Next()) {
+      if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
+      if (!visit(LoadBigEndian32(it.value().data()))) return Status::Ok();
+    }
+    return it.status();
+  }
+
+  Result<TableId> NextTableId() const {
+    KDB_ASSIGN_OR_RETURN(const int64_t last, ReadCounter(*store, CounterKey(kTableIdCounter)));
+    // The last id stays free: a table's rows end where those of the next id begin.
+    if (last >= UINT32_MAX - 1) return InternalError("all table ids are used up");
+    return static_cast<TableId>(last + 1);
+  }
+
+  // The shared copy of a schema that came from outside.
+  Result<SchemaPtr> Share(const Schema& schema) {
+    std::string columns;
+    EncodeColumns(schema, &columns);
+    return interner.Intern(schema.version(), columns);
+  }
+};
+
+}  // namespace kalamdb::catalog

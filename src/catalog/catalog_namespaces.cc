@@ -1,0 +1,97 @@
+// The part of Catalog that prepares changes of namespaces, and the first records of a store.
+#include "catalog/catalog_impl.h"
+#include "catalog/meta_keys.h"
+#include "catalog/records.h"
+#include "catalog/table_writes.h"
+
+namespace kalamdb::catalog {
+
+using storage::Family;
+
+Status CheckHasNamespace(const Catalog& catalog, std::string_view ns) {
+  KDB_ASSIGN_OR_RETURN(const Catalog::Record record, catalog.ReadRecord(NamespaceKey(ns)));
+  if (record) return {};
+  return NotFound(fmt::format("Namespace '{}' not found", ns), Reason::kUndefinedNamespace);
+}
+
+Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64_t now_millis) {
+  MetaChange change;
+  KDB_ASSIGN_OR_RETURN(const bool there, Exists(NamespaceKey("default")));
+  if (there) {
+    // The data directory may have been moved, or come from a backup.
+    KDB_ASSIGN_OR_RETURN(std::optional<StorageInfo> known, FindStorage(kLocalStorage));
+    if (!known || known->base_directory == local.base_directory) return change;
+    known->base_directory = local.base_directory;
+    change.batch.Put(Family::kMeta, StorageKey(known->id), EncodeStorage(*known));
+    return change;
+  }
+  for (const char* name : {"default", "dba"}) {
+    NamespaceInfo ns;
+    ns.name = name;
+    ns.created_millis = now_millis;
+    change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
+  }
+  StorageInfo storage;
+  storage.id = kLocalStorage;
+  storage.name = "Local Filesystem";
+  storage.description = "Default local filesystem storage";
+  storage.type = "filesystem";
+  storage.base_directory = local.base_directory;
+  storage.shared_template = local.shared_template;
+  storage.user_template = local.user_template;
+  storage.created_millis = storage.updated_millis = now_millis;
+  change.batch.Put(Family::kMeta, StorageKey(storage.id), EncodeStorage(storage));
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
+  KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns.name)));
+  if (exists)
+    return AlreadyExists(fmt::format("Namespace '{}' already exists", ns.name),
+                         Reason::kDuplicateNamespace);
+  MetaChange change;
+  change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareAlterNamespace(const NamespaceInfo& ns) {
+  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, ns.name));
+  MetaChange change;
+  change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
+                                                 std::vector<TableId>* dropped) {
+  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, ns));
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, NamespaceKey(ns));
+
+  std::vector<TablePtr> tables;
+  std::vector<const TableInfo*> referring;
+  KDB_RETURN_IF_ERROR(ForEachTable(ns, [&](const TableInfo& table) {
+    tables.push_back(std::make_shared<TableInfo>(table));
+    if (!table.references.empty()) referring.push_back(tables.back().get());
+    return true;
+  }));
+  // Before the tables are deleted, for they may refer to each other.
+  KDB_RETURN_IF_ERROR(ChangeReferrers(referring, 0, &change.batch));
+  for (const TablePtr& table : tables) DeleteTable(*table, &change.batch);
+  KDB_ASSIGN_OR_RETURN(const std::vector<ViewInfo> views, ListViews());
+  for (const ViewInfo& view : views) {
+    if (view.ns == ns) change.batch.Delete(Family::kMeta, ViewKey(ns, view.name));
+  }
+  KDB_ASSIGN_OR_RETURN(const std::vector<TypeInfo> types, ListTypes());
+  for (const TypeInfo& type : types) {
+    if (type.ns == ns) change.batch.Delete(Family::kMeta, TypeKey(ns, type.name));
+  }
+  KDB_ASSIGN_OR_RETURN(const std::vector<SequenceInfo> sequences, ListSequences());
+  for (const SequenceInfo& sequence : sequences) {
+    if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
+  }
+  for (const TablePtr& table : tables) dropped->push_back(table->id);
+  DeleteRows(tables, &change.batch);
+  return change;
+}
+
+}  // namespace kalamdb::catalog

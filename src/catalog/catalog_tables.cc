@@ -1,0 +1,238 @@
+// The part of Catalog that prepares changes of tables.
+#include <map>
+
+#include "catalog/catalog_impl.h"
+#include "catalog/meta_keys.h"
+#include "catalog/table_writes.h"
+
+namespace kalamdb::catalog {
+namespace {
+
+using storage::Family;
+
+// Makes the table a referrer of itself for those of `references` that stay within it.
+void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* table) {
+  for (const ReferenceInfo& r : references) {
+    if (r.table != 0) continue;
+    table->referrers.push_back({r.name, 0, r.entries, table->KeyColumns(r.key), r.on_delete});
+  }
+}
+
+TableInfo WithoutReferencesOf(TableInfo table, const TableInfo& other) {
+  for (const ReferenceInfo& known : other.references) {
+    std::erase_if(table.references, [&](const ReferenceInfo& r) { return r.name == known.name; });
+  }
+  return table;
+}
+
+Status StaleTable(const TableInfo& table) {
+  return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
+}
+
+bool SameVersionAndColumns(const Schema& a, const Schema& b) {
+  if (a.version() != b.version()) return false;
+  std::string x, y;
+  EncodeColumns(a, &x);
+  EncodeColumns(b, &y);
+  return x == y;
+}
+
+}  // namespace
+
+Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
+
+Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
+                                storage::WriteBatch* batch) {
+  // A table that is referred to twice still gets only one record.
+  std::map<TableId, std::shared_ptr<TableInfo>> changed;
+  std::vector<std::pair<const TableInfo*, const ReferenceInfo*>> references;
+  for (const TableInfo* const table : tables) {
+    for (const ReferenceInfo& r : table->references) {
+      if (r.table != 0) references.emplace_back(table, &r);
+    }
+  }
+  for (const auto& [table, of] : references) {
+    const ReferenceInfo& reference = *of;
+    std::shared_ptr<TableInfo>& other = changed[reference.table];
+    if (other == nullptr) {
+      const Result<TablePtr> found = FindTableById(reference.table);
+      if (found.code() == ErrorCode::kTableNotFound) continue;  // its namespace was dropped
+      KDB_RETURN_IF_ERROR(found.status());
+      other = std::make_shared<TableInfo>(**found);
+    }
+    const TableId former = table->id;
+    const auto is_this = [&](const ReferrerInfo& r) {
+      return r.table == former && r.name == reference.name;
+    };
+    if (id == 0) {
+      std::erase_if(other->referrers, is_this);
+      continue;
+    }
+    const auto known = std::find_if(other->referrers.begin(), other->referrers.end(), is_this);
+    if (known != other->referrers.end()) {
+      known->table = id;
+      continue;
+    }
+    ReferrerInfo& referrer = other->referrers.emplace_back();
+    referrer.name = reference.name;
+    referrer.table = id;
+    referrer.entries = reference.entries;
+    referrer.columns = other->KeyColumns(reference.key);
+    referrer.on_delete = reference.on_delete;
+  }
+  for (const auto& [other_id, other] : changed) {
+    if (other != nullptr) KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));
+  }
+  return {};
+}
+
+Result<MetaChange> Catalog::PrepareTableId(TableId* id) {
+  KDB_ASSIGN_OR_RETURN(*id, impl_->NextTableId());
+  MetaChange change;
+  PutTableId(*id, &change.batch);
+  // Whatever is kept under the id is committed later, and is lost with it.
+  change.durable = false;
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
+                                               std::vector<Column> columns, TablePtr* created) {
+  auto table = std::make_shared<TableInfo>(std::move(table_without_schema));
+  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, table->ns));
+  KDB_RETURN_IF_ERROR(CheckFree(table->ns, table->name));
+  KDB_RETURN_IF_ERROR(CheckRowWidth("A table", columns.size()));
+  KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
+  uint32_t column_id = 0;
+  for (Column& c : columns) c.id = ++column_id;
+  const bool has_key =
+      std::any_of(columns.begin(), columns.end(), [](const Column& c) { return c.primary_key; });
+  if (!has_key && table->kind != TableKind::kStream) columns.push_back(RowIdColumn(++column_id));
+  columns.push_back(SeqColumn(++column_id));
+  columns.push_back(DeletedColumn(++column_id));
+  KDB_ASSIGN_OR_RETURN(table->schema, impl_->Share(Schema(1, std::move(columns))));
+  table->versions = {table->schema};
+  table->version_millis = {table->created_millis};
+
+  MetaChange change;
+  PutTableId(table->id, &change.batch);
+  PutTableName(*table, &change.batch);
+  AddOwnReferrers(table->references, table.get());
+  KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, table->id, &change.batch));
+  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  *created = table;
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr schema,
+                                              const TableOptions& options, int64_t now_millis,
+                                              TablePtr* altered, const TableInfo* rules) {
+  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  auto table = std::make_shared<TableInfo>(*old);
+  table->options = options;
+  if (rules != nullptr) {
+    table->checks = rules->checks;
+    table->sequences = rules->sequences;
+  }
+  if (options.access_level != old->options.access_level) ++table->policy_version;
+  if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {
+    // The columns that an unbound expression reads are unknown.
+    KDB_RETURN_IF_ERROR(old->CheckBound());
+    KDB_RETURN_IF_ERROR(CheckRowWidth("A table", schema->stored().size()));
+    if (schema->version() != old->schema->version() + 1) {
+      return InternalError(fmt::format("schema version {} after {} of {}", schema->version(),
+                                       old->schema->version(), old->qualified()));
+    }
+    KDB_ASSIGN_OR_RETURN(table->schema, impl_->Share(*schema));
+    table->versions.push_back(table->schema);
+    table->version_millis.push_back(now_millis);
+  }
+  MetaChange change;
+  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch, table->schema != old->schema));
+  for (const Column& column : old->schema->columns()) {
+    if (column.type.kind != TypeKind::kFile || table->schema->FindById(column.id)) continue;
+    change.batch.Put(storage::Family::kMeta, DroppedFileColumnKey(old->id, column.id), {});
+  }
+  *altered = table;
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wanted,
+                                               TablePtr* changed) {
+  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  auto table = std::make_shared<TableInfo>(std::move(wanted));
+  for (IndexInfo& index : table->indexes) {
+    if (index.number == 0) index.number = ++table->last_index;
+  }
+  ++table->policy_version;
+  MetaChange change;
+  const TableInfo gone = WithoutReferencesOf(*old, *table);
+  const TableInfo added = WithoutReferencesOf(*table, *old);
+  if (!gone.references.empty() && !added.references.empty()) {
+    return InternalError("one change adds references, or drops them");
+  }
+  AddOwnReferrers(added.references, table.get());
+  KDB_RETURN_IF_ERROR(ChangeReferrers({&added}, table->id, &change.batch));
+  for (const ReferenceInfo& r : gone.references) {
+    std::erase_if(table->referrers,
+                  [&](const ReferrerInfo& own) { return own.table == 0 && own.name == r.name; });
+  }
+  KDB_RETURN_IF_ERROR(ChangeReferrers({&gone}, 0, &change.batch));
+  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  for (const IndexInfo& index : old->indexes) {
+    if (table->FindIndex(index.name) != nullptr) continue;
+    const std::string entries = storage::IndexPrefix(old->id, index.number);
+    change.batch.DeleteRange(index.family, entries, storage::PrefixEnd(entries));
+  }
+  *changed = table;
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareRenameTable(const TablePtr& old, const std::string& name,
+                                               int64_t replaced_millis, TablePtr* renamed) {
+  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  auto table = std::make_shared<TableInfo>(*old);
+  table->name = name;
+  table->replaced_millis = std::max(table->replaced_millis, replaced_millis);
+  KDB_RETURN_IF_ERROR(CheckFree(table->ns, name));
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, TableNameKey(old->ns, old->name));
+  PutTableName(*table, &change.batch);
+  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  *renamed = table;
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
+  if (table->stale.load(std::memory_order_acquire)) return StaleTable(*table);
+  MetaChange change;
+  KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
+  DeleteTable(*table, &change.batch);
+  DeleteRows({table}, &change.batch);
+  return change;
+}
+
+Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
+                                              TablePtr* emptied) {
+  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  auto table = std::make_shared<TableInfo>(*old);
+  KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
+  table->emptied_id = old->id;
+  table->replaced_millis = replaced_millis;
+  for (IndexInfo& index : table->indexes) index.building = false;
+  MetaChange change;
+  KDB_RETURN_IF_ERROR(ChangeReferrers({old.get()}, table->id, &change.batch));
+  PutTableId(table->id, &change.batch);
+  PutTableName(*table, &change.batch);
+  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  change.batch.Delete(Family::kMeta, TableKey(old->id));
+  *emptied = table;
+  return change;
+}
+
+MetaChange Catalog::PrepareDeleteRows(const TablePtr& table) {
+  MetaChange change;
+  DeleteRows({table}, &change.batch);
+  return change;
+}
+
+}  // namespace kalamdb::catalog
