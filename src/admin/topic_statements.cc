@@ -6,7 +6,6 @@
 
 #include "admin/handmade_columns.h"
 #include "base/ascii.h"
-#include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "topics/broker.h"
 #include "topics/retention.h"
@@ -143,7 +142,6 @@ Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
       return InvalidOperation(
           fmt::format("One kind of change of a table may feed {} topics", kMaxTopicsOfTable));
     }
-    KDB_RETURN_IF_ERROR(ddl::CheckRuleBytes(wanted));
   }
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(

@@ -3,6 +3,7 @@
 
 #include "catalog/catalog_impl.h"
 #include "catalog/meta_keys.h"
+#include "catalog/table_rules.h"
 #include "catalog/table_writes.h"
 
 namespace kalamdb::catalog {
@@ -101,6 +102,7 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, table->ns));
   KDB_RETURN_IF_ERROR(CheckFree(table->ns, table->name));
   KDB_RETURN_IF_ERROR(CheckRowWidth("A table", columns.size()));
+  KDB_RETURN_IF_ERROR(CheckRules(nullptr, *table));
   KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
   uint32_t column_id = 0;
   for (Column& c : columns) c.id = ++column_id;
@@ -132,6 +134,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   if (rules != nullptr) {
     table->checks = rules->checks;
     table->sequences = rules->sequences;
+    KDB_RETURN_IF_ERROR(CheckRules(old.get(), *table));
   }
   if (options.access_level != old->options.access_level) ++table->policy_version;
   if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {
@@ -159,6 +162,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
 Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wanted,
                                                TablePtr* changed) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  KDB_RETURN_IF_ERROR(CheckRules(old.get(), wanted));
   auto table = std::make_shared<TableInfo>(std::move(wanted));
   for (IndexInfo& index : table->indexes) {
     if (index.number == 0) index.number = ++table->last_index;

@@ -63,7 +63,7 @@ class Alteration {
       }
     }
     KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
-    if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecks(checks, *change, s.column.name));
+    if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecksOfType(checks, *change, s.column.name));
     catalog::MetaChange with;
     if (change->depends_on_rows()) {
       const auto kind =
@@ -100,7 +100,7 @@ class Alteration {
     KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps_));
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareRenameTable(
                                                          table_, name, now + 1, &renamed));
-    KDB_RETURN_IF_ERROR(CheckRules(*renamed));
+    KDB_RETURN_IF_ERROR(CheckRulesCompile(*renamed));
     Report report = Altered(what);
     KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
     return report;
@@ -129,13 +129,13 @@ class Alteration {
   }
 
   // The rows that are there have the default of the new column, which has to pass.
-  Status AddChecks(const std::vector<sql::CheckSpec>& checks, const ColumnChange& change,
-                   const std::string& name) {
+  Status AddChecksOfType(const std::vector<sql::CheckSpec>& checks, const ColumnChange& change,
+                         const std::string& name) {
     catalog::TableInfo fresh = *table_;
     fresh.schema = std::make_shared<const Schema>(table_->schema->version() + 1, change.columns);
     fresh.checks.clear();
     fresh.policies.clear();
-    KDB_RETURN_IF_ERROR(NameChecks(table_->name, checks, &fresh.checks));
+    AddChecks(checks, &fresh);
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps_.sources, fresh, nullptr));
     query::RunContext context;
     context.now_micros = deps_.clock->WallMillis() * 1000;
@@ -148,10 +148,8 @@ class Alteration {
           row[ordinal], query::EvalDefault(fresh, fresh.schema->column(ordinal), nullptr, frame));
       KDB_RETURN_IF_ERROR(rules->Check(fresh, frame, expr::DatumRow(row)));
     }
-    KDB_RETURN_IF_ERROR(NameChecks(table_->name, checks, &next_.checks));
-    fresh.checks = next_.checks;
-    fresh.policies = table_->policies;
-    return CheckRuleBytes(fresh);
+    AddChecks(checks, &next_);
+    return {};
   }
 
   [[nodiscard]] Report Altered(std::string_view what) const {
@@ -173,7 +171,7 @@ class Alteration {
             table_,
             std::make_shared<const Schema>(table_->schema->version() + 1, std::move(columns)),
             options, deps_.clock->WallMillis(), &altered, &next_));
-    KDB_RETURN_IF_ERROR(CheckRules(*altered));
+    KDB_RETURN_IF_ERROR(CheckRulesCompile(*altered));
     sequences_.AddTo(&change);
     change.batch.Append(with.batch);
     KDB_RETURN_IF_ERROR(CommitWithAudit(
@@ -184,7 +182,7 @@ class Alteration {
 
   // Checks and policies, also those of other tables, must still work with the table's new name and
   // columns.
-  Status CheckRules(const catalog::TableInfo& wanted) {
+  Status CheckRulesCompile(const catalog::TableInfo& wanted) {
     KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, *table_, &wanted));
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
     if (rules.ok()) return {};

@@ -18,12 +18,19 @@ namespace {
 
 using Op = sql::AlterTable::Op;
 
-uint32_t NextColumnId(const catalog::TableInfo& table) {
-  uint32_t last = 0;
+// Calls `visit(column)` for each column that ALTER TABLE has added, as it was then, and gives the
+// highest id that a column has had. An added column has a higher id than all before it.
+template <typename Visit>
+uint32_t WalkAddedColumns(const catalog::TableInfo& table, const Visit& visit) {
+  uint32_t last_id = 0;
   for (const SchemaPtr& schema : table.versions) {
-    for (const Column& c : schema->columns()) last = std::max(last, c.id);
+    const uint32_t before = last_id;
+    for (const Column& c : schema->columns()) {
+      last_id = std::max(last_id, c.id);
+      if (before != 0 && c.id > before) visit(c);
+    }
   }
-  return last + 1;
+  return last_id;
 }
 
 Status NoSuchColumn(std::string_view name) {
@@ -45,20 +52,6 @@ size_t DefaultBytes(const Column& column) {
   if (column.default_value.kind != ColumnDefault::Kind::kLiteral) return 0;
   const Datum& value = column.default_value.literal.datum();
   return !value.null && value.has_bytes() ? value.text().size() : 0;
-}
-
-// What a row of the table's first version shows in the columns that were added since.
-size_t AddedDefaultBytes(const catalog::TableInfo& table) {
-  size_t bytes = 0;
-  uint32_t last_id = 0;  // an added column has a higher id than all before it
-  for (const SchemaPtr& schema : table.versions) {
-    const uint32_t before = last_id;
-    for (const Column& c : schema->columns()) {
-      last_id = std::max(last_id, c.id);
-      if (before != 0 && c.id > before && table.schema->FindById(c.id)) bytes += DefaultBytes(c);
-    }
-  }
-  return bytes;
 }
 
 class Change {
@@ -111,8 +104,12 @@ class Change {
     if (spec.type.kind == TypeKind::kFile && has_default && !null_default) {
       out_.why_empty = "has a FILE as its default";
     }
+    size_t added_bytes = 0;  // what a row of the first version shows in the columns added since
+    const uint32_t last_id = WalkAddedColumns(table_, [&](const Column& added) {
+      if (schema_.FindById(added.id)) added_bytes += DefaultBytes(added);
+    });
     Column column;
-    column.id = NextColumnId(table_);
+    column.id = last_id + 1;
     column.name = spec.name;
     column.type = spec.type;
     column.max_length = spec.max_length;
@@ -120,7 +117,7 @@ class Change {
     column.default_value = spec.default_value;
     KDB_RETURN_IF_ERROR(FitDefault(&column));
     if (const size_t bytes = DefaultBytes(column);
-        bytes != 0 && bytes + AddedDefaultBytes(table_) > kMaxAddedDefaultBytes) {
+        bytes != 0 && bytes + added_bytes > kMaxAddedDefaultBytes) {
       out_.why_empty = "brings the defaults of the added columns above 16 KiB";
     }
     // Behind the last column of the table's own.

@@ -323,14 +323,12 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     index.building = !deps.committer->HasMade(table->id);
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
-    KDB_RETURN_IF_ERROR(CheckNameIsUnique(wanted, wanted.indexes.back().name));
     KDB_RETURN_IF_ERROR(CheckIndexCount(wanted.indexes.size()));
     if (std::ranges::count(wanted.indexes, IndexMethod::kText, &catalog::IndexInfo::method) >
         kMaxTextIndexes) {
       return InvalidOperation(
           fmt::format("A table may have {} full-text indexes", kMaxTextIndexes));
     }
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));

@@ -9,6 +9,7 @@
 
 #include "binder/binder.h"
 #include "catalog/index_key.h"
+#include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
@@ -178,12 +179,6 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
   return reference;
 }
 
-Result<TableInfo> WithReference(TableInfo table, const catalog::ReferenceInfo& reference) {
-  table.references.push_back(reference);
-  KDB_RETURN_IF_ERROR(CheckNameIsUnique(table, reference.name));
-  return table;
-}
-
 // The table has the index that the reference needs. Gives the table with the reference as its last.
 Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
                                           const sql::AddReference& s,
@@ -198,7 +193,8 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
     return InvalidOperation(fmt::format(
         "Index {} is not built yet; add the FOREIGN KEY again when it is", reference.name));
   }
-  KDB_ASSIGN_OR_RETURN(TableInfo wanted, WithReference(*table, reference));
+  TableInfo wanted = *table;
+  wanted.references.push_back(reference);
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareChangeRules(table, std::move(wanted), &changed));
@@ -216,7 +212,7 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
   for (const sql::ReferenceSpec& spec : s.references) {
     KDB_ASSIGN_OR_RETURN(catalog::ReferenceInfo reference,
                          ResolveReference(deps, scope, spec, columns, *table));
-    if (spec.name.empty()) reference.name = FreeName(reference.name, table->indexes);
+    if (spec.name.empty()) reference.name = FreeName(reference.name, *table);
     if (reference.entries == 0) {
       IndexInfo& index = table->indexes.emplace_back();
       reference.entries = index.number = ++table->last_index;
@@ -251,7 +247,7 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
   KDB_ASSIGN_OR_RETURN(
       const catalog::ReferenceInfo planned,
       ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
-  KDB_RETURN_IF_ERROR(WithReference(*table, planned).status());  // before its index is made
+  KDB_RETURN_IF_ERROR(catalog::CheckNameOf(planned, *table));  // before its index is made
   const bool proves_now = !deps.committer->stages();
   if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
   if (planned.entries == 0) {

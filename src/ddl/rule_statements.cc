@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/table_access.h"
@@ -20,7 +21,6 @@ using catalog::PolicyInfo;
 
 // All policies of a table are looked at for each row.
 constexpr size_t kMaxPolicies = 64;
-constexpr size_t kMaxChecks = 64;
 constexpr size_t kMaxConditionBytes = 16 << 10;
 
 Result<catalog::TablePtr> FindToRule(const Deps& deps, const Scope& scope,
@@ -107,7 +107,6 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   // Rules that no longer compile can still be dropped, one after the other.
   if (!rules.ok() && !kind.drops) return rules.status();
   if (!kind.drops) {
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     std::set<TableId> seen;
     KDB_ASSIGN_OR_RETURN(const bool cycle,
                          LookInto(deps.sources, (*rules)->looked_up(), old->id, &seen));
@@ -143,28 +142,6 @@ Status CheckText(const std::string& text) {
 }
 
 }  // namespace
-
-Status CheckRuleBytes(const catalog::TableInfo& table) {
-  constexpr size_t kMaxRuleBytes = 64 << 10;
-  size_t bytes = 0;
-  for (const catalog::CheckInfo& check : table.checks) bytes += check.text.size();
-  for (const catalog::IndexInfo& index : table.indexes) {
-    for (const catalog::IndexTerm& term : index.terms) bytes += term.text.size();
-    bytes += index.condition.text.size();
-  }
-  for (const PolicyInfo& policy : table.policies) {
-    bytes += policy.using_text.size() + policy.check_text.size();
-  }
-  for (const catalog::RouteInfo& route : table.routes) bytes += route.filter.text.size();
-  if (table.checks.size() > kMaxChecks) {
-    return InvalidOperation(fmt::format("A table may have {} checks", kMaxChecks));
-  }
-  if (bytes <= kMaxRuleBytes) return {};
-  return InvalidOperation(
-      fmt::format("Checks, policies, filters of topics and expressions of indexes of a table may "
-                  "have {} bytes together",
-                  kMaxRuleBytes));
-}
 
 Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s) {
   KDB_RETURN_IF_ERROR(CheckText(s.using_text));
@@ -297,36 +274,25 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
   return refusal;
 }
 
-Status CheckNameIsUnique(const catalog::TableInfo& table, const std::string& name) {
-  const auto reference = std::ranges::find(table.references, name, &catalog::ReferenceInfo::name);
-  const bool is_reference = reference != table.references.end();
-  const catalog::IndexInfo* const index = table.FindIndex(name);
-  const bool serves = is_reference && index != nullptr && !index->unique && index->plain() &&
-                      index->columns == reference->columns;
-  const auto meanings = std::ranges::count(table.checks, name, &catalog::CheckInfo::name) +
-                        (is_reference ? 1 : 0) + (index != nullptr && !serves ? 1 : 0);
-  if (meanings <= 1) return {};
-  return AlreadyExists(fmt::format("Constraint '{}' of {} already exists", name, table.name));
+std::string FreeName(const std::string& wanted, const catalog::TableInfo& table) {
+  std::string name = wanted;
+  for (int i = 1; catalog::HasConstraint(table, name); ++i) name = wanted + std::to_string(i);
+  return name;
 }
 
-Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
-                  std::vector<catalog::CheckInfo>* checks) {
+void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table) {
   for (const sql::CheckSpec& spec : specs) {
     const bool given = !spec.name.empty() && spec.type.empty();
     std::string wanted = spec.name;
     if (wanted.empty()) {
       const std::string subject =
           spec.subject.empty() ? sql::OnlyColumnOf(spec.text) : spec.subject;
-      wanted = subject.empty() ? table + "_check" : fmt::format("{}_{}_check", table, subject);
+      wanted = fmt::format("{}{}{}_check", table->name, subject.empty() ? "" : "_", subject);
     }
-    if (given && FindRule(*checks, wanted) != checks->end()) {
-      return AlreadyExists(fmt::format("Constraint '{}' of {} already exists", wanted, table));
-    }
-    checks->push_back(
-        {given ? wanted : FreeName(wanted, *checks), spec.text, spec.type, spec.column});
-    if (checks->size() > kMaxChecks) break;  // CheckRuleBytes refuses the table
+    table->checks.push_back(
+        {given ? wanted : FreeName(wanted, *table), spec.text, spec.type, spec.column});
+    if (table->checks.size() > catalog::kMaxChecks) break;  // the catalog refuses the table
   }
-  return {};
 }
 
 // The rows are scanned twice, with nothing locked (constraint_validation.h).
@@ -334,17 +300,16 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
                         const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckText(s.check.text));
   std::string name;
-  const auto with_check = [&](const catalog::TableInfo& table) -> Result<catalog::TableInfo> {
+  const auto with_check = [&](const catalog::TableInfo& table) {
     catalog::TableInfo wanted = table;
-    KDB_RETURN_IF_ERROR(NameChecks(table.name, {s.check}, &wanted.checks));
+    AddChecks({s.check}, &wanted);
     name = wanted.checks.back().name;
-    KDB_RETURN_IF_ERROR(CheckNameIsUnique(wanted, name));
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted));
     return wanted;
   };
   {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
-    KDB_ASSIGN_OR_RETURN(const catalog::TableInfo wanted, with_check(*table));
+    const catalog::TableInfo wanted = with_check(*table);
+    KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));  // before the long scan
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }
   catalog::TablePtr changed;
@@ -352,7 +317,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
-    KDB_ASSIGN_OR_RETURN(catalog::TableInfo wanted, with_check(*table));
+    catalog::TableInfo wanted = with_check(*table);
     KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), kAddCheck, name,
                                          nullptr, &validation));
   }

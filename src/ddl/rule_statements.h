@@ -27,25 +27,10 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
                         const catalog::TableInfo* wanted,
                         const std::function<bool(TableId)>& is_gone = {});
 
-// Bounds the checks and policies of a table: their conditions are compiled on threads that others
-// wait for, and stay in memory with the table.
-Status CheckRuleBytes(const catalog::TableInfo& table);
-// Fails if `name` stands for two things among the checks, foreign keys and indexes of `table`,
-// because DROP finds them by name. Only the index that serves a foreign key may have its name.
-Status CheckNameIsUnique(const catalog::TableInfo& table, const std::string& name);
-// Adds `specs` to `checks`. Those without a name get the one that PostgreSQL gives them.
-// kAlreadyExists: a given name is taken.
-Status NameChecks(const std::string& table, const std::vector<sql::CheckSpec>& specs,
-                  std::vector<catalog::CheckInfo>* checks);
-
-// `wanted`, with a number behind it if one of `others` has that name.
-template <typename Named>
-std::string FreeName(const std::string& wanted, const std::vector<Named>& others) {
-  std::string name = wanted;
-  for (int i = 1; std::ranges::find(others, name, &Named::name) != others.end(); ++i) {
-    name = wanted + std::to_string(i);
-  }
-  return name;
-}
+// Adds `specs` to the checks of `table`. Those without a name get the one that PostgreSQL gives
+// them.
+void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table);
+// `wanted`, with a number behind it if a check, foreign key or index of `table` has that name.
+std::string FreeName(const std::string& wanted, const catalog::TableInfo& table);
 
 }  // namespace kalamdb::ddl

@@ -143,10 +143,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   KDB_ASSIGN_OR_RETURN(table.indexes, IndexesOfNewTable(deps, scope, ns, s));
   table.last_index = static_cast<uint32_t>(table.indexes.size());
   KDB_RETURN_IF_ERROR(AddReferences(deps, scope, s, columns, &table));
-  KDB_RETURN_IF_ERROR(NameChecks(name, s.checks, &table.checks));
-  KDB_RETURN_IF_ERROR(CheckRuleBytes(table));
-  for (const auto& check : table.checks) KDB_RETURN_IF_ERROR(CheckNameIsUnique(table, check.name));
-  for (const auto& r : table.references) KDB_RETURN_IF_ERROR(CheckNameIsUnique(table, r.name));
+  AddChecks(s.checks, &table);
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));

@@ -8,7 +8,6 @@
 
 #include "binder/binder.h"
 #include "catalog/meta_keys.h"
-#include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
@@ -134,7 +133,6 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
     for (catalog::CheckInfo& check : wanted.checks) {
       if (check.type == qualified) check.text = known.condition;
     }
-    KDB_RETURN_IF_ERROR(CheckRuleBytes(wanted).Prefixed(table->qualified() + ": "));
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(const catalog::MetaChange of_table,
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));

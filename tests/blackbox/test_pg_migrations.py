@@ -277,6 +277,17 @@ class TestMeanings(PgTest):
         self.assertEqual(bob.execute("INSERT INTO tickets (v) VALUES ('a') RETURNING id").fetchall(), [(6,)])
         self.assertEqual(self.state("SELECT setval('tickets_id_seq', 1)", db=ann), "42501")
 
+    def test_a_full_table_keeps_no_label_from_its_type(self):
+        ann = self.session("ann")
+        self.db.execute("CREATE TYPE shade AS ENUM ('x')")
+        checks = ", ".join(["CHECK (t <> '%s')" % ("y" * 16360)] * 4)
+        ann.execute("CREATE USER TABLE filled (id int PRIMARY KEY, t text, s shade, %s)" % checks)
+        self.db.execute("ALTER TYPE shade ADD VALUE '%s'; ALTER TYPE shade ADD VALUE '%s'" % ("a" * 60, "b" * 60))
+        ann.execute("INSERT INTO filled VALUES (1, 't', '%s')" % ("b" * 60))
+        for more in ("ADD CHECK (id > 0)", "ADD other shade"):
+            with self.assertRaisesRegex(psycopg.Error, "65536 bytes together"):
+                ann.execute("ALTER TABLE filled " + more)
+
     def test_a_type_that_is_not_supported_says_so(self):
         self.assertEqual(self.state("SELECT 1::money"), "0A000")
 

@@ -1,0 +1,28 @@
+// What holds for the checks, policies, indexes, references and routes of every table together. The
+// catalog applies it whenever it prepares a table, so a statement calls it only to fail early.
+#pragma once
+
+#include <cstddef>
+
+#include "base/status.h"
+#include "catalog/table.h"
+
+namespace kalamdb::catalog {
+
+inline constexpr size_t kMaxChecks = 64;
+
+// Whether the table `old` (null: none) may become `wanted`. Only what the change makes worse
+// counts, so that a table which is beyond a limit can still be changed.
+// - The conditions are bounded: they are compiled on threads that others wait for, and stay in
+//   memory with the table.
+// - A name stands for one check, foreign key or index, because DROP finds them by name. Only the
+//   index that serves a foreign key may have its name.
+Status CheckRules(const TableInfo* old, const TableInfo& wanted);
+
+// The rule for names, for a foreign key that the table is about to get.
+Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table);
+
+// Whether a check, foreign key or index of the table has the name.
+bool HasConstraint(const TableInfo& table, const std::string& name);
+
+}  // namespace kalamdb::catalog
