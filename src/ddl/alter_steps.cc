@@ -149,8 +149,6 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
 Result<Report> AlterSteps(const Deps& deps, const Scope& scope, const sql::AlterSteps& s,
                           const StopToken& stop) {
   const std::string_view ns = NamespaceOf(s.table, scope);
-  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.table.table, "alter"));
   if (s.if_exists && FindToAlter(deps, scope, s.table).code() == ErrorCode::kNotFound) {
     return Report{fmt::format("Table {}.{} does not exist (skipped)", ns, s.table.table)};
   }

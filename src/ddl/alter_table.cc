@@ -220,9 +220,7 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& given,
                                const StopToken& stop) {
   sql::AlterTable s = given;
-  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  const std::string ns(NamespaceOf(s.name, scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name.table, "alter"));
+  KDB_RETURN_IF_ERROR(FindToAlter(deps, scope, s.name).status());  // before any other complaint
   std::vector<sql::CheckSpec> checks;
   KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
   KDB_RETURN_IF_ERROR(LookAhead(deps, scope, s, stop));

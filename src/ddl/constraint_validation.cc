@@ -101,7 +101,7 @@ Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext&
   Scope scope;
   scope.user = scope.actor = "system";
   scope.role = scope.actor_role = Role::kSystem;
-  KDB_ASSIGN_OR_RETURN(const bool dropped, DropViolated(deps, scope, id, constraint));
+  KDB_ASSIGN_OR_RETURN(const bool dropped, DropViolated(ForUndoing(deps), scope, id, constraint));
   if (!dropped) return gone;
   return InvalidOperation(fmt::format("{} was dropped: {}", what, scanned.message()));
 }
@@ -129,7 +129,7 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
     // TRUNCATE gives the table another id.
     const auto named = deps_.sources.catalog->FindTable(table_->ns, table_->name);
     const TableId id = named.ok() && (*named)->emptied_id == table_->id ? (*named)->id : table_->id;
-    KDB_RETURN_IF_ERROR(DropViolated(deps_, scope, id, constraint_).status());
+    KDB_RETURN_IF_ERROR(DropViolated(ForUndoing(deps_), scope, id, constraint_).status());
   }
   if (job_) {
     catalog::MetaChange change;

@@ -17,10 +17,18 @@ auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::str
   return entry;
 }
 
+Status SignChange(const Deps& deps, const Scope& scope, catalog::MetaChange* change,
+                  std::string action, std::string target, std::string details) {
+  KDB_RETURN_IF_ERROR(CheckActor(deps, scope));
+  deps.audit->AddTo(
+      change, MakeAuditEntry(scope, std::move(action), std::move(target), std::move(details)));
+  return {};
+}
+
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details) {
-  deps.audit->AddTo(
-      &change, MakeAuditEntry(scope, std::move(action), std::move(target), std::move(details)));
+  KDB_RETURN_IF_ERROR(
+      SignChange(deps, scope, &change, std::move(action), std::move(target), std::move(details)));
   return CommitChange(deps, std::move(change));
 }
 

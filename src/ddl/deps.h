@@ -35,9 +35,16 @@ struct Deps {
   jobs::Jobs* jobs = nullptr;
   // Every change of the catalog goes here and not to `executor`, so that a transaction gets it.
   Committer* committer = AtOnce();
+  // False while the server takes back a change, which it must do whatever became of the account.
+  bool checks_actor = true;
   // Executes the command of a transaction. The account's next statement may begin meanwhile.
   Status (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
 };
+
+inline Deps ForUndoing(Deps deps) {
+  deps.checks_actor = false;
+  return deps;
+}
 
 // What the actor may write at once (execution.max_user_writes); 0: no limit.
 inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
@@ -47,6 +54,7 @@ inline uint64_t MostWritesOf(const Deps& deps, const Scope& scope) {
 // Fails if the actor's account has lost the rights with which the statement began. Call it before
 // committing what may have taken long.
 inline Status CheckActor(const Deps& deps, const Scope& scope) {
+  if (!deps.checks_actor) return {};
   return deps.users->CheckStillAdmits(scope.actor, scope.actor_role, scope.actor_access);
 }
 
@@ -57,11 +65,16 @@ std::string CountedAccount(const Scope& scope);
 auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::string target,
                                 std::string details = {});
 
+// The last step before a statement's change is applied: CheckActor, because the statement may have
+// scanned rows or waited for the catalog's lock, and then the entry in the audit log.
+Status SignChange(const Deps& deps, const Scope& scope, catalog::MetaChange* change,
+                  std::string action, std::string target, std::string details);
+
 // Committer::Apply, for a change that has its audit entry elsewhere or needs none.
 inline Status CommitChange(const Deps& deps, catalog::MetaChange change) {
   return deps.committer->Apply(deps, std::move(change));
 }
-// The same for `change` together with its entry in the audit log.
+// SignChange and CommitChange.
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details = {});
 

@@ -336,8 +336,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     name = made.name;
     created = CreatedMessage(*changed, s.index, name);
 
-    deps.audit->AddTo(&change, MakeAuditEntry(scope, "CREATE_INDEX", ns + "." + name,
-                                              fmt::format("Table: {}", changed->qualified())));
+    KDB_RETURN_IF_ERROR(SignChange(deps, scope, &change, "CREATE_INDEX", ns + "." + name,
+                                   fmt::format("Table: {}", changed->qualified())));
     jobs::JobRequest request = JobFor(*changed, made);
     request.account = CountedAccount(scope);
     request.failure = failure;
@@ -375,20 +375,20 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
       if (ordinal && table->schema->column(*ordinal).nullable) nullable.push_back(name);
     }
   }
-  const auto alter = [&](sql::AlterTable::Op op) -> Status {
+  const auto alter = [&](const Deps& with, sql::AlterTable::Op op) -> Status {
     sql::AlterTable change;
     change.name = s.table;
     change.op = op;
     for (const std::string& name : nullable) {
       change.column.name = name;
-      KDB_RETURN_IF_ERROR(AlterTable(deps, scope, change, stop).status());
+      KDB_RETURN_IF_ERROR(AlterTable(with, scope, change, stop).status());
     }
     return {};
   };
-  const Status ready = alter(sql::AlterTable::Op::kSetNotNull);
+  const Status ready = alter(deps, sql::AlterTable::Op::kSetNotNull);
   Result<Report> made = ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<Report>(ready);
   // After a timeout the job still builds the key, and this undo fails. The client gets the timeout.
-  if (!made.ok()) (void)alter(sql::AlterTable::Op::kDropNotNull);
+  if (!made.ok()) (void)alter(ForUndoing(deps), sql::AlterTable::Op::kDropNotNull);
   return made;
 }
 
@@ -439,8 +439,6 @@ Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {
 
 Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                            const StopToken& stop) {
-  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
   return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
 }

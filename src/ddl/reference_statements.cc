@@ -241,8 +241,6 @@ Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo
 // Outside of a transaction the rows are scanned twice (constraint_validation.h).
 Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::AddReference& s,
                             const StopToken& stop) {
-  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(s.table, scope), s.table.table, "alter"));
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   KDB_ASSIGN_OR_RETURN(
       const catalog::ReferenceInfo planned,

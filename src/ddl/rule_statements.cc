@@ -23,19 +23,12 @@ using catalog::PolicyInfo;
 constexpr size_t kMaxPolicies = 64;
 constexpr size_t kMaxConditionBytes = 16 << 10;
 
-Result<catalog::TablePtr> FindToRule(const Deps& deps, const Scope& scope,
-                                     const sql::TableName& name) {
-  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  KDB_RETURN_IF_ERROR(CheckNamespace(scope, NamespaceOf(name, scope), name.table, "alter"));
-  return FindToAlter(deps, scope, name);
-}
-
 Result<catalog::TablePtr> FindForPolicy(const Deps& deps, const Scope& scope,
                                         const sql::TableName& name) {
   if (!IsTrusted(scope.role)) {
     return PermissionDenied("Policies are made by service, dba and system accounts");
   }
-  KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindToRule(deps, scope, name));
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindToAlter(deps, scope, name));
   if (table->kind != TableKind::kShared) {
     return InvalidOperation(
         fmt::format("Policies are for SHARED tables; the rows of {} belong to their users",
@@ -307,7 +300,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
     return wanted;
   };
   {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     const catalog::TableInfo wanted = with_check(*table);
     KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));  // before the long scan
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
@@ -316,7 +309,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
   PendingValidation validation(deps);
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToRule(deps, scope, s.table));
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     catalog::TableInfo wanted = with_check(*table);
     KDB_ASSIGN_OR_RETURN(changed, Commit(deps, scope, table, std::move(wanted), kAddCheck, name,
                                          nullptr, &validation));

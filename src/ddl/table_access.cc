@@ -50,6 +50,8 @@ Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::Tab
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                                       const sql::TableName& name) {
   const std::string ns(NamespaceOf(name, scope));
+  KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
+  KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name.table, "alter"));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
   if (found.code() == ErrorCode::kTableNotFound) {
     return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),

@@ -23,7 +23,8 @@ Status CheckNotAnonymous(const Scope& scope);
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // See binder/own_rows.h.
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
-// Finds the table that a statement alters, and checks the right to alter it.
+// Finds the table that a statement alters, and makes all checks above. Those that need no table
+// come first, so that a refusal does not tell whether it exists.
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                                       const sql::TableName& name);
 

@@ -236,6 +236,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(query::CheckWriteCount(MostWritesOf(deps_, caller), command.rows));
 
   const std::lock_guard lock(catalog_.ddl_lock());
+  KDB_RETURN_IF_ERROR(CheckActor(deps_, caller));
   if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
   KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));

@@ -56,6 +56,16 @@ class Revocation(unittest.TestCase):
         self.root.sql("DROP USER eve CASCADE")
         self.assertIn("the account was changed", write.result().message)
 
+    def test_a_long_alter_table_does_not_outlive_the_role_of_its_account(self):
+        self.start("service")
+        self.root.sql("CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT g FROM generate_series(1, 20000) g")
+        slow = "length(upper(lpad(id::text, 20000))) > 0"
+        alter = self.pool.submit(self.eve.error, "ALTER TABLE big ADD CONSTRAINT late CHECK (%s)" % slow)
+        until(lambda: self.root.rows("SELECT 1 FROM system.running_statements WHERE user_id = 'eve'"), "it runs")
+        self.root.sql("ALTER USER eve SET ROLE user")
+        self.assertIn("the account was changed", alter.result().message)
+        self.assertNotIn("late", str(self.root.rows("SHOW CREATE TABLE big")))
+
     def test_a_late_body_does_not_outlive_its_token(self):
         server = Server()
         set_clock = settable_clock(server)
