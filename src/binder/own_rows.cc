@@ -6,13 +6,8 @@
 
 namespace kalamdb::query {
 
-bool NeedsOnlyOwnRows(Role role, const catalog::TableInfo& table) {
-  return !IsTrusted(role) && table.owned();
-}
-
-Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user, Role role,
+Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
                         const catalog::TableInfo& table) {
-  if (!NeedsOnlyOwnRows(role, table)) return {};
   const std::string all = storage::TablePrefix(table.id);
   const std::string own = storage::OwnerPrefix(table.id, user);
   storage::Iterator it =

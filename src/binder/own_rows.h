@@ -8,10 +8,11 @@
 
 namespace kalamdb::query {
 
-// Whether this role may change the table only while nobody else has rows in it.
-bool NeedsOnlyOwnRows(Role role, const catalog::TableInfo& table);
-// kPermissionDenied if NeedsOnlyOwnRows, and others than `user` have rows in the table.
-Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user, Role role,
+// Whether this role may change a table, or its sequences, only while nobody else has rows in it.
+inline bool NeedsOnlyOwnRows(Role role) { return !IsTrusted(role); }
+// kPermissionDenied if others than `user` have rows in the table. Those of a SHARED table are not
+// the user's.
+Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
                         const catalog::TableInfo& table);
 
 }  // namespace kalamdb::query

@@ -10,36 +10,23 @@
 #include "sql/parser.h"
 
 namespace kalamdb::query {
-namespace {
-
-// Moving a sequence changes what others can insert into the tables that use it.
-Status CheckOnlyOwnUse(const Sources& sources, const expr::EvalFrame& frame,
-                       const catalog::SequenceInfo& sequence) {
-  Status allowed;
-  KDB_RETURN_IF_ERROR(sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-    const auto uses = [&](const catalog::ColumnSequence& its) { return its.IsCopyOf(sequence); };
-    if (std::ranges::any_of(table.sequences, uses)) {
-      allowed = CheckOnlyOwnRows(*sources.store, frame.user, frame.role, table);
-    }
-    return allowed.ok();
-  }));
-  return allowed;
-}
-
-}  // namespace
 
 bool MayUse(const catalog::SequenceInfo& sequence, std::string_view user, Role role,
             SequenceUse use) {
-  const bool open_to_services = use == SequenceUse::kTake && sequence.ns != sql::kDbaNamespace;
-  return sequence.created_by == user || (open_to_services ? IsTrusted(role) : IsAdmin(role));
+  if (IsAdmin(role)) return true;
+  if (sequence.ns == sql::kDbaNamespace) return false;
+  return sequence.created_by == user || (use == SequenceUse::kTake && IsTrusted(role));
 }
 
 Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std::string_view ns,
-                                           std::string_view name, std::string_view user, Role role,
+                                           std::string_view name, const StatementScope& scope,
                                            SequenceUse use) {
   KDB_ASSIGN_OR_RETURN(auto found, catalog.FindSequence(ns, name));
-  if (found && MayUse(*found, user, role, use)) return std::move(*found);
-  if (!found && IsTrusted(role)) {
+  const auto may = [&](std::string_view user, Role role) {
+    return MayUse(*found, user, role, use);
+  };
+  if (found && scope.BothMay(may)) return std::move(*found);
+  if (!found && IsTrusted(scope.role)) {
     return NotFound(fmt::format("sequence \"{}.{}\" does not exist", ns, name));
   }
   return PermissionDenied(fmt::format("permission denied for sequence {}.{}", ns, name));
@@ -54,8 +41,22 @@ Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std:
   if (frame.work != nullptr && !frame.work->Spend(WorkMeter::kUnitsPerCheck)) {
     return frame.work->status();
   }
-  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(text, ns_));
-  return FindSequence(*sources_.catalog, name.schema, name.table, frame.user, frame.role, use);
+  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(text, scope_.ns));
+  return FindSequence(*sources_.catalog, name.schema, name.table, scope_, use);
+}
+
+// Moving a sequence changes what others can insert into the tables that use it. No rollback takes
+// that back, so a table counts even if the transaction has dropped it.
+Status Sequences::CheckOnlyOwnUse(const catalog::SequenceInfo& sequence) const {
+  Status allowed;
+  KDB_RETURN_IF_ERROR(committed_->ForEachTable("", [&](const catalog::TableInfo& table) {
+    const auto uses = [&](const catalog::ColumnSequence& its) { return its.IsCopyOf(sequence); };
+    if (std::ranges::any_of(table.sequences, uses)) {
+      allowed = CheckOnlyOwnRows(*sources_.store, scope_.user, table);
+    }
+    return allowed.ok();
+  }));
+  return allowed;
 }
 
 Result<int64_t> Sequences::Next(const expr::EvalFrame& frame, std::string_view name) const {
@@ -66,13 +67,13 @@ Result<int64_t> Sequences::Next(const expr::EvalFrame& frame, std::string_view n
 Status Sequences::Set(const expr::EvalFrame& frame, std::string_view name, int64_t value,
                       bool given) const {
   KDB_ASSIGN_OR_RETURN(const auto sequence, Find(frame, name, SequenceUse::kChange));
-  if (!IsTrusted(frame.role)) KDB_RETURN_IF_ERROR(CheckOnlyOwnUse(sources_, frame, sequence));
+  if (NeedsOnlyOwnRows(scope_.role)) KDB_RETURN_IF_ERROR(CheckOnlyOwnUse(sequence));
   return sources_.counters->Set(sequence, value, given);
 }
 
 Result<std::string> Sequences::OwnedBy(const expr::EvalFrame& frame, std::string_view table,
                                        std::string_view column) const {
-  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(table, ns_));
+  KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(table, scope_.ns));
   KDB_ASSIGN_OR_RETURN(const auto view, sources_.catalog->FindView(name.schema, name.table));
   if (view || sql::IsSystemNamespace(name.schema)) return std::string();
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr found,

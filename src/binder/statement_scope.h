@@ -22,6 +22,13 @@ struct StatementScope {
   bool as_other = false;
   sql::Dialect dialect = sql::Dialect::kKalam;
   TableId upload_table = 0;  // see engine::SqlRequest
+
+  // Whether `may(account, role)` holds for the user and for the actor. Every right of an owner is
+  // asked this way, so that EXECUTE AS USER lends none that the actor lacks.
+  template <typename May>
+  [[nodiscard]] bool BothMay(const May& may) const {
+    return may(user, role) && may(actor, actor_role);
+  }
 };
 
 }  // namespace kalamdb::query

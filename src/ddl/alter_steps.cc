@@ -78,7 +78,7 @@ Status RetypeIdentity(const Deps& deps, const Scope& scope, const sql::AlterTabl
   const auto sequence = IdentityOf(deps, scope, s);
   sql::SequenceOptions options;
   options.type = s.column.type.kind;
-  return sequence ? ChangeSequence(deps, *sequence, options) : Status();
+  return sequence ? ChangeSequence(deps, scope, *sequence, options) : Status();
 }
 
 // Whether the statement may give a DECIMAL more places in a table with CHECKs.

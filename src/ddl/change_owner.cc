@@ -9,9 +9,10 @@
 namespace kalamdb::ddl {
 namespace {
 
-Status GiveSequence(const Deps& deps, catalog::SequenceInfo sequence, const std::string& user) {
+Status GiveSequence(const Deps& deps, const Scope& scope, catalog::SequenceInfo sequence,
+                    const std::string& user) {
   sequence.created_by = user;
-  return ChangeSequence(deps, std::move(sequence), {});
+  return ChangeSequence(deps, scope, std::move(sequence), {});
 }
 
 // Dumps say ALTER TABLE of views and sequences too.
@@ -19,7 +20,7 @@ Status GiveRelation(const Deps& deps, const Scope& scope, const sql::TableName& 
                     const std::string& user) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   KDB_ASSIGN_OR_RETURN(const auto sequence, catalog.FindSequence(name.schema, name.table));
-  if (sequence) return GiveSequence(deps, *sequence, user);
+  if (sequence) return GiveSequence(deps, scope, *sequence, user);
   KDB_ASSIGN_OR_RETURN(auto view, catalog.FindView(name.schema, name.table));
   if (view) {
     view->created_by = user;
@@ -31,7 +32,7 @@ Status GiveRelation(const Deps& deps, const Scope& scope, const sql::TableName& 
   wanted.created_by = user;
   KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
   for (const catalog::ColumnSequence& its : table->sequences) {
-    if (its.owned) KDB_RETURN_IF_ERROR(GiveSequence(deps, its.sequence, user));
+    if (its.owned) KDB_RETURN_IF_ERROR(GiveSequence(deps, scope, its.sequence, user));
   }
   return {};
 }

@@ -53,6 +53,8 @@ class Committer {
   virtual Status RelyOn(const std::string& /*key*/) { return {}; }
   // The same for the rows of this table.
   virtual void RelyOnRows(TableId) {}
+  // COMMIT fails if others than `user` have rows in the table by then (binder/own_rows.h).
+  virtual void RelyOnOwnRows(TableId, const std::string& /*user*/) {}
   // The new counter of a sequence is deleted unless the transaction commits.
   virtual void KeepCounter(int64_t /*counter*/) {}
 };

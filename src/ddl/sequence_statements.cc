@@ -94,11 +94,13 @@ Status StillNeeded(const SequenceInfo& sequence, const SequenceUser& user) {
 }
 
 // Gives all tables the definition anew. `disown`: no column owns the sequence any more.
-Status RenewCopies(const Deps& deps, const SequenceInfo& sequence, bool disown) {
+Status RenewCopies(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
+                   bool disown) {
   KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(deps, sequence));
   for (const SequenceUser& user : users) {
     if (disown && user.identity != Identity::kNone) return StillNeeded(sequence, user);
     KDB_ASSIGN_OR_RETURN(const auto table, deps.sources.catalog->FindTableById(user.table));
+    KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, *table));
     catalog::TableInfo wanted = *table;
     for (ColumnSequence& its : wanted.sequences) {
       if (its.column != user.column.id) continue;
@@ -148,7 +150,7 @@ Status CheckMayDefineSequences(const Scope& scope) {
 Status GiveToColumn(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
                     const sql::SequenceOptions& options) {
   KDB_RETURN_IF_ERROR(CheckMayDefineSequences(scope));
-  KDB_RETURN_IF_ERROR(RenewCopies(deps, sequence, /*disown=*/true));
+  KDB_RETURN_IF_ERROR(RenewCopies(deps, scope, sequence, /*disown=*/true));
   if (options.owner->table.empty()) return {};
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, *options.owner));
   KDB_RETURN_IF_ERROR(CheckBeside(sequence.ns, *table));
@@ -164,15 +166,15 @@ Status GiveToColumn(const Deps& deps, const Scope& scope, const SequenceInfo& se
 
 Result<SequenceInfo> FindForScope(const Deps& deps, const Scope& scope, const sql::TableName& name,
                                   SequenceUse use) {
-  return query::FindSequence(*deps.sources.catalog, NamespaceOf(name, scope), name.table,
-                             scope.user, scope.role, use);
+  return query::FindSequence(*deps.sources.catalog, NamespaceOf(name, scope), name.table, scope,
+                             use);
 }
 
 // What CREATE and ALTER share.
 Status DefineSequence(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
                       const sql::SequenceOptions& options, std::string action) {
   if (options.owner) KDB_RETURN_IF_ERROR(GiveToColumn(deps, scope, sequence, options));
-  KDB_RETURN_IF_ERROR(ChangeSequence(deps, sequence, options));
+  KDB_RETURN_IF_ERROR(ChangeSequence(deps, scope, sequence, options));
   return CommitAudited(deps, scope, {}, std::move(action), sequence.qualified());
 }
 
@@ -195,7 +197,7 @@ Report NoSequenceSkipped(const sql::TableName& name, const Scope& scope) {
 
 }  // namespace
 
-Status ChangeSequence(const Deps& deps, SequenceInfo sequence,
+Status ChangeSequence(const Deps& deps, const Scope& scope, SequenceInfo sequence,
                       const sql::SequenceOptions& options) {
   const int64_t former = sequence.counter;
   KDB_RETURN_IF_ERROR(ApplyOptions(deps, options, &sequence));
@@ -204,7 +206,7 @@ Status ChangeSequence(const Deps& deps, SequenceInfo sequence,
     change.batch.Delete(storage::Family::kMeta, catalog::SequenceCounterKey(former));
   }
   KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(change)));
-  return RenewCopies(deps, sequence, /*disown=*/false);
+  return RenewCopies(deps, scope, sequence, /*disown=*/false);
 }
 
 Result<Report> CreateSequence(const Deps& deps, const Scope& scope, const sql::CreateSequence& s,
@@ -265,7 +267,7 @@ Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::Dro
       KDB_RETURN_IF_ERROR(AlterTable(staged, scope, alter, stop).status());
     }
     const std::lock_guard lock(staged.sources.catalog->ddl_lock());
-    KDB_RETURN_IF_ERROR(RenewCopies(staged, *found, /*disown=*/true));
+    KDB_RETURN_IF_ERROR(RenewCopies(staged, scope, *found, /*disown=*/true));
     catalog::MetaChange change = catalog::Catalog::PrepareDropSequence(*found);
     KDB_RETURN_IF_ERROR(
         CommitAudited(staged, scope, std::move(change), "DROP_SEQUENCE", found->qualified()));

@@ -19,7 +19,7 @@ Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::Dro
 
 // Stores the sequence with these options, and updates the tables that have a copy of it. Call it in
 // a transaction.
-Status ChangeSequence(const Deps& deps, catalog::SequenceInfo sequence,
+Status ChangeSequence(const Deps& deps, const Scope& scope, catalog::SequenceInfo sequence,
                       const sql::SequenceOptions& options);
 
 // Drops the sequences that belong to a table that `change` drops.

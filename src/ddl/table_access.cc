@@ -13,12 +13,14 @@ std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope) {
   return name.schema.empty() ? std::string_view(scope.ns) : std::string_view(name.schema);
 }
 
+Status CheckMayUseNamespace(const Scope& scope, std::string_view ns, std::string_view verb) {
+  if (ns != sql::kDbaNamespace || IsAdmin(scope.role)) return {};
+  return PermissionDenied(fmt::format("Only dba and system accounts {} objects in '{}'", verb, ns));
+}
+
 Status CheckNamespace(const Scope& scope, std::string_view ns, std::string_view table,
                       std::string_view verb) {
-  if (ns == sql::kDbaNamespace && !IsAdmin(scope.role)) {
-    return PermissionDenied(
-        fmt::format("Only dba and system accounts {} objects in '{}'", verb, ns));
-  }
+  KDB_RETURN_IF_ERROR(CheckMayUseNamespace(scope, ns, verb));
   if (!sql::IsSystemNamespace(ns)) return {};
   return InvalidOperation(fmt::format(
       "Cannot {} system table '{}.{}'. System tables are managed internally.", verb, ns, table));
@@ -33,18 +35,18 @@ Status CheckNotAnonymous(const Scope& scope) {
 
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, table.ns, table.name, "alter"));
-  bool allowed = IsTrusted(scope.role);
-  if (table.kind == TableKind::kShared) {
-    allowed = allowed && (IsAdmin(scope.role) || table.options.access_level != AccessLevel::kDba);
-  } else {
-    allowed = allowed || table.created_by == scope.user;
-  }
-  return allowed ? CheckOnlyOwnRows(deps, scope, table)
-                 : Unauthorized("Insufficient privileges to alter table");
+  const auto may = [&](std::string_view account, Role role) {
+    if (table.kind != TableKind::kShared) return IsTrusted(role) || table.created_by == account;
+    return table.options.access_level == AccessLevel::kDba ? IsAdmin(role) : IsTrusted(role);
+  };
+  return scope.BothMay(may) ? CheckOnlyOwnRows(deps, scope, table)
+                            : Unauthorized("Insufficient privileges to alter table");
 }
 
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
-  return query::CheckOnlyOwnRows(*deps.sources.store, scope.user, scope.role, table);
+  if (!query::NeedsOnlyOwnRows(scope.role)) return {};
+  deps.committer->RelyOnOwnRows(table.id, scope.user);
+  return query::CheckOnlyOwnRows(*deps.sources.store, scope.user, table);
 }
 
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,

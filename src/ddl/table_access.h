@@ -12,8 +12,9 @@ namespace kalamdb::ddl {
 
 // The namespace of `name`, the scope's when it names none.
 std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope);
-// Nobody changes the system's namespaces, and only administrators change `dba`. `verb`: create,
-// alter, drop.
+// `dba` is for administrators. `verb`: create, alter, drop, use.
+Status CheckMayUseNamespace(const Scope& scope, std::string_view ns, std::string_view verb);
+// The same for a change, which nobody makes in the system's namespaces.
 Status CheckNamespace(const Scope& scope, std::string_view ns, std::string_view table,
                       std::string_view verb);
 Status CheckNotAnonymous(const Scope& scope);
@@ -21,7 +22,7 @@ Status CheckNotAnonymous(const Scope& scope);
 // Whether the scope may alter the table: by its role, or as its creator while it passes
 // CheckOnlyOwnRows.
 Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
-// See binder/own_rows.h.
+// See binder/own_rows.h. In a transaction, COMMIT checks it again for the same user.
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 // Finds the table that a statement alters, and makes all checks above. Those that need no table
 // come first, so that a refusal does not tell whether it exists.

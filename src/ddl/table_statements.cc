@@ -166,10 +166,10 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   const std::string_view ns = NamespaceOf(name, scope);
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name.table, "drop"));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
-  if (!IsAdmin(scope.role) &&
-      (!found.ok() || !(*found)->owned() || (*found)->created_by != scope.user)) {
-    return Unauthorized("Insufficient privileges to drop this table");
-  }
+  const auto may = [&](std::string_view account, Role role) {
+    return IsAdmin(role) || (found.ok() && (*found)->owned() && (*found)->created_by == account);
+  };
+  if (!scope.BothMay(may)) return Unauthorized("Insufficient privileges to drop this table");
   if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
   if (found.code() != ErrorCode::kTableNotFound) return found;
   if (if_exists) return catalog::TablePtr();

@@ -2,7 +2,6 @@
 #include "binder/own_rows.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
-#include "catalog/table_record.h"
 #include "ddl/existing_rows.h"
 #include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
@@ -31,14 +30,6 @@ bool HasNewReferences(const StagedTable& table) {
     return std::find(known.begin(), known.end(), r) == known.end();
   };
   return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
-}
-
-// Whether the table is staged only because a table that refers to it has changed.
-bool OnlyReferrersDiffer(const StagedTable& table) {
-  if (table.now == nullptr) return false;
-  catalog::TableInfo rest = *table.now;
-  rest.referrers = table.committed->referrers;
-  return catalog::EncodeTable(rest) == catalog::EncodeTable(*table.committed);
 }
 
 bool DropsValues(const StagedTable& table) {
@@ -134,8 +125,8 @@ Status TransactionTables::Hold(uint64_t more) {
       fmt::format("the changes of tables exceed the transaction's buffer limit of {} bytes", most));
 }
 
-Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
-                                const StopToken& stop, std::vector<shard::RowCommand>* rows) {
+Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
+                                std::vector<shard::RowCommand>* rows) {
   const TableId id = table.committed->id;
   const bool stays = table.now != nullptr;
   const auto is_new = [&](const catalog::IndexInfo& index) { return table.IsNew(index); };
@@ -144,9 +135,8 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
-  const bool needs_own_rows = query::NeedsOnlyOwnRows(caller.role, *table.committed) &&
-                              (judges || !OnlyReferrersDiffer(table));
-  if (!presents && !judges && !relies && !needs_own_rows) return {};
+  const std::set<std::string>& sole_users = sole_users_[id];
+  if (!presents && !judges && !relies && sole_users.empty()) return {};
   shard::RowCommand& unwritten = rows->emplace_back();
   unwritten.table = table.committed;
   unwritten.watched = table.committed->watch.WatchAndCount();
@@ -157,7 +147,9 @@ Status TransactionTables::Prove(const StagedTable& table, const Scope& caller,
     KDB_RETURN_IF_ERROR(CheckSameRows(
         work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
   // Others may have added rows since the statement was allowed.
-  if (needs_own_rows) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps_, caller, *table.committed));
+  for (const std::string& user : sole_users) {
+    KDB_RETURN_IF_ERROR(query::CheckOnlyOwnRows(*deps_.sources.store, user, *table.committed));
+  }
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {
@@ -227,7 +219,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   shard::Command command;
   for (const auto& [id, table] : catalog_.tables()) {
     if (table.committed == nullptr) continue;
-    KDB_RETURN_IF_ERROR(Prove(table, caller, stop, &command.rows));
+    KDB_RETURN_IF_ERROR(Prove(table, stop, &command.rows));
   }
   shard::Command written = work_.TakeWrites();
   for (shard::RowCommand& part : written.rows) command.rows.push_back(std::move(part));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -38,6 +39,9 @@ class TransactionTables final : public Committer {
   [[nodiscard]] bool HasMadeIndex(TableId table, const catalog::IndexInfo& index) const override;
   Status RelyOn(const std::string& key) override { return catalog_.RelyOn(key); }
   void RelyOnRows(TableId table) override { relied_on_.insert(table); }
+  void RelyOnOwnRows(TableId table, const std::string& user) override {
+    sole_users_[table].insert(user);
+  }
   void KeepCounter(int64_t counter) override { counters_.push_back(counter); }
 
   // Commits the changes together with the transaction's rows, within the limits of the caller's
@@ -51,8 +55,8 @@ class TransactionTables final : public Committer {
   Status Follow(const catalog::MetaChange& change, const StopToken* stop);
   // Tries the new rules of a table on its newest rows, and adds to `rows` what the writer has to
   // do for its new indexes and references.
-  Status Prove(const catalog::StagedCatalog::StagedTable& table, const Scope& caller,
-               const StopToken& stop, std::vector<shard::RowCommand>* rows);
+  Status Prove(const catalog::StagedCatalog::StagedTable& table, const StopToken& stop,
+               std::vector<shard::RowCommand>* rows);
   // Gives the writer what the final version of a table needs for rows that were staged earlier.
   Status Complete(shard::RowCommand* part, const StopToken& stop);
   Status CheckTableLimits();
@@ -72,6 +76,8 @@ class TransactionTables final : public Committer {
   std::vector<jobs::JobTicket> jobs_;
   std::vector<int64_t> counters_;
   std::set<TableId> judged_, relied_on_;
+  // By the user of each statement, who under EXECUTE AS USER is not the one that commits.
+  std::map<TableId, std::set<std::string>> sole_users_;
   uint64_t presented_bytes_ = 0;
 };
 

@@ -74,7 +74,7 @@ Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool
   restart.restart.given = true;
   for (const catalog::ColumnSequence& its : table->sequences) {
     if (restart_identity && its.owned) {
-      KDB_RETURN_IF_ERROR(ChangeSequence(deps, its.sequence, restart));
+      KDB_RETURN_IF_ERROR(ChangeSequence(deps, scope, its.sequence, restart));
     }
   }
   return Report{

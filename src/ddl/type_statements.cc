@@ -173,6 +173,8 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
 
   const sql::TableName name = std::exchange(column->type_name, {});
   const std::string ns(NamespaceOf(name, scope));
+  // The column would show the type's definition, and keep it from being dropped.
+  KDB_RETURN_IF_ERROR(CheckMayUseNamespace(scope, ns, "use"));
   const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
   if (type.code() == ErrorCode::kNotFound && name.schema.empty() && ResemblesText(name.table)) {
     column->type = DataType::Of(TypeKind::kText);

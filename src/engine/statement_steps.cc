@@ -50,7 +50,7 @@ StatementSteps::StatementSteps(const EngineDeps& deps, Session* session,
       session_(*session),
       params_(params),
       work_(work),
-      sequences_(this->deps().sources, scope().ns, session->read_only()) {}
+      sequences_(this->deps().sources, deps.sources.catalog, scope(), session->read_only()) {}
 
 Status StatementSteps::Admit(const StatementTraits& traits) const {
   if (session_.read_only() && !traits.changes_nothing) {

@@ -4,7 +4,7 @@ import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from kalamdb import Live
+from kalamdb import PASSWORD, Live
 from pgwire import PgServer, PgTest, psycopg
 from test_history import flush
 from test_jobs import wait_for
@@ -295,6 +295,61 @@ class TestMeanings(PgTest):
         self.db.execute("CREATE TABLE twice (n int); INSERT INTO twice VALUES (1), (1)")
         self.assertEqual(self.state("CREATE UNIQUE INDEX ON twice (n)"), "23505")
         self.assertEqual(self.state("CREATE INDEX ON twice ((1 / (n - 1)))"), "22012")
+
+
+class TestOwners(PgTest):
+    """What creating a table, sequence or type allows, and to whom."""
+
+    def account(self, name, role):
+        self.root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE %s" % (name, PASSWORD, role))
+        return self.session(name)
+
+    def test_execute_as_lends_no_right_of_an_owner(self):
+        owner, other = self.account("owner", "service"), self.account("other", "service")
+        owner.execute("CREATE USER TABLE lent (id int PRIMARY KEY); CREATE SEQUENCE lent_ids")
+        statements = ("SELECT setval('lent_ids', 9)", "ALTER SEQUENCE lent_ids RESTART", "DROP SEQUENCE lent_ids", "DROP TABLE lent")
+        for sql in statements:
+            self.assertEqual(self.state("EXECUTE AS USER 'owner' (%s)" % sql, db=other), "42501", sql)
+        other.execute("EXECUTE AS USER 'owner' (ALTER TABLE lent ADD n int)")
+        other.execute("EXECUTE AS USER 'owner' (SELECT nextval('lent_ids'))")
+        for sql in statements:
+            self.db.execute("EXECUTE AS USER 'owner' (%s)" % sql)
+
+    def test_commit_checks_the_rows_of_others_for_the_user_of_each_statement(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        for i, change in enumerate(("DROP TABLE %s", "ALTER TABLE %s DROP v", "ALTER SEQUENCE %s_id_seq RESTART")):
+            name = "as_ann_%d" % i
+            ann.execute("CREATE USER TABLE %s (id serial PRIMARY KEY, v text)" % name)
+            self.db.execute("BEGIN")
+            self.db.execute("EXECUTE AS USER 'ann' (%s)" % (change % name))
+            bob.execute("INSERT INTO %s (v) VALUES ('kept')" % name)
+            self.assertEqual(self.state("COMMIT"), "42501", change)
+
+    def test_a_user_alters_no_sequence_by_which_others_count(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        ann.execute("CREATE USER TABLE used (id bigserial PRIMARY KEY); CREATE USER TABLE unused (id serial PRIMARY KEY)")
+        bob.execute("INSERT INTO used DEFAULT VALUES")
+        ann.execute("BEGIN")
+        self.assertEqual(self.state("ALTER SEQUENCE used_id_seq INCREMENT -1", db=ann), "42501")
+        ann.execute("ROLLBACK")
+        self.db.execute("CREATE TABLE common (id int PRIMARY KEY DEFAULT nextval('unused_id_seq')); INSERT INTO common DEFAULT VALUES")
+        for sql in ("ALTER SEQUENCE unused_id_seq RESTART", "SELECT setval('unused_id_seq', 1, false)"):
+            self.assertEqual(self.state(sql, db=ann), "42501", sql)
+
+    def test_a_table_that_a_transaction_drops_still_guards_its_sequence(self):
+        ann, bob = self.session("ann"), self.session("bob")
+        ann.execute("CREATE USER TABLE one (id serial PRIMARY KEY); CREATE USER TABLE two (id int PRIMARY KEY DEFAULT nextval('one_id_seq'))")
+        ann.execute("BEGIN; DROP TABLE two")
+        bob.execute("INSERT INTO two DEFAULT VALUES")
+        self.assertEqual(self.state("SELECT setval('one_id_seq', 1, false)", db=ann), "42501")
+
+    def test_a_former_administrator_keeps_nothing_of_dba(self):
+        self.account("former", "dba").execute("CREATE SEQUENCE dba.ids; CREATE DOMAIN dba.code AS text DEFAULT 'secret'")
+        self.root.sql("ALTER USER former SET ROLE user")
+        former = self.session("former")
+        for sql in ("SELECT nextval('dba.ids')", "SELECT setval('dba.ids', 9)", "ALTER SEQUENCE dba.ids RESTART", "DROP SEQUENCE dba.ids",
+                    "CREATE USER TABLE peek (id int PRIMARY KEY, c dba.code)"):
+            self.assertEqual(self.state(sql, db=former), "42501", sql)
 
 
 class TestCounters(unittest.TestCase):
