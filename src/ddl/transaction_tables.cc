@@ -7,7 +7,6 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "dml/write_memory.h"
-#include "shard/counters.h"
 
 #include <fmt/format.h>
 
@@ -46,16 +45,18 @@ TransactionTables::TransactionTables(const Deps& deps, shard::Transaction* work,
     : deps_(deps),
       work_(*work),
       catalog_(deps.sources.catalog, deps.sources.store, [this] { return TakeTableId(); }),
+      counters_(deps.sources.catalog, deps.sources.counters),
       staged_(deps),
       memory_(memory) {
   staged_.sources.catalog = &catalog_;
+  staged_.sources.counters = &counters_;
   staged_.committer = this;
 }
 
 TransactionTables::~TransactionTables() {
-  if (counters_.empty()) return;
+  if (new_counters_.empty()) return;
   try {
-    deps_.sources.counters->Discard(counters_);
+    deps_.sources.counters->Discard(new_counters_);
   } catch (const std::bad_alloc&) {
     // A few unused bytes stay in the store.
   }
@@ -234,7 +235,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const Status outcome = deps_.commit(deps_.executor, std::move(command));
-  if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) counters_.clear();
+  if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
   const Status finished = Finish(replaced_millis);
   if (!finished.ok()) deps_.log->Warn("ddl", "rows are left: {}", finished.message());

@@ -10,6 +10,7 @@
 #include "base/memory_budget.h"
 #include "catalog/staged_catalog.h"
 #include "ddl/deps.h"
+#include "ddl/staged_counters.h"
 #include "jobs/jobs.h"
 #include "shard/transaction.h"
 
@@ -42,7 +43,7 @@ class TransactionTables final : public Committer {
   void RelyOnOwnRows(TableId table, const std::string& user) override {
     sole_users_[table].insert(user);
   }
-  void KeepCounter(int64_t counter) override { counters_.push_back(counter); }
+  void KeepCounter(int64_t counter) override { new_counters_.push_back(counter); }
 
   // Commits the changes together with the transaction's rows, within the limits of the caller's
   // role. kConflict: somebody else has changed what the changes depend on.
@@ -71,10 +72,11 @@ class TransactionTables final : public Committer {
   const Deps& deps_;
   shard::Transaction& work_;
   catalog::StagedCatalog catalog_;
+  StagedCounters counters_;
   Deps staged_;
   MemoryClaim memory_;
   std::vector<jobs::JobTicket> jobs_;
-  std::vector<int64_t> counters_;
+  std::vector<int64_t> new_counters_;
   std::set<TableId> judged_, relied_on_;
   // By the user of each statement, who under EXECUTE AS USER is not the one that commits.
   std::map<TableId, std::set<std::string>> sole_users_;

@@ -14,17 +14,18 @@
 
 namespace kalamdb::shard {
 
-// Thread-safe.
+// Thread-safe. A transaction with DDL puts a guard before it (ddl/staged_counters.h).
 class Counters {
  public:
   // Both outlive it.
   Counters(const storage::HotStore* store, CommandExecutor* executor)
       : store_(store), executor_(executor) {}
+  virtual ~Counters() = default;
 
   // kNeedsPool: a mark has to be committed first, and the caller may not wait for that.
-  Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait);
+  virtual Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait);
   // Makes `value` the next value, or the one after it if `given` is true. Waits for the commit.
-  Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);
+  virtual Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);
   // Deletes the counters of sequences that were never committed. Does not wait.
   void Discard(std::span<const int64_t> counters);
   // Call it at shutdown, so that the next run leaves no gaps. Waits for the commit.

@@ -204,6 +204,28 @@ class TestTransactionalDdl(PgTest):
         self.assertEqual(self.value("SELECT nextval('order_id_seq'::regclass)"), 3)
         self.assertEqual(self.value('SELECT pg_typeof(id) FROM "order"'), "smallint")
 
+    def test_a_sequence_counts_only_in_committed_steps(self):
+        self.db.execute("CREATE TABLE b (id bigserial PRIMARY KEY); INSERT INTO b DEFAULT VALUES")
+        insert = "INSERT INTO b DEFAULT VALUES RETURNING id"
+        self.assertEqual(self.value(insert), 2)
+        for step in (-1, 2 ** 63 - 3):
+            for take in (insert, "SELECT nextval('b_id_seq')", "SELECT DISTINCT nextval('b_id_seq') FROM generate_series(1, 1)"):
+                self.begin("ALTER SEQUENCE b_id_seq INCREMENT %d" % step)
+                with self.assertRaisesRegex(psycopg.Error, "another INCREMENT"):
+                    self.db.execute(take)
+                self.db.execute("ROLLBACK")
+        self.begin("ALTER SEQUENCE b_id_seq INCREMENT 10 RESTART 100", insert)
+        self.assertEqual(self.value(insert), 110)
+        self.db.execute("ROLLBACK")
+        self.assertEqual(self.value(insert), 3)
+        # The transaction's copy of the table keeps the former step.
+        self.db.execute("ALTER SEQUENCE b_id_seq INCREMENT 1000")
+        self.begin("ALTER TABLE b ADD n int")
+        self.other.execute("ALTER SEQUENCE b_id_seq INCREMENT 1")
+        self.state(insert)
+        self.db.execute("ROLLBACK")
+        self.assertEqual(self.value(insert), 4)
+
     def test_a_varchar_keeps_its_length(self):
         self.db.execute("ALTER TABLE t ADD v varchar(3) DEFAULT 'äöü'")
         for sql in ("INSERT INTO t VALUES (3, 3, 'four')", "UPDATE t SET v = v || 'x' WHERE id = 1", "UPDATE t SET v = 'four'",

@@ -1,0 +1,28 @@
+// The counters of sequences as a transaction with DDL uses them. No rollback takes a counter back,
+// so a counter that others use moves only in the steps of its committed definition. Another step
+// could exhaust it, or turn it back over values that were given.
+#pragma once
+
+#include "catalog/catalog.h"
+#include "shard/counters.h"
+
+namespace kalamdb::ddl {
+
+// Thread-safe.
+class StagedCounters final : public shard::Counters {
+ public:
+  // Both outlive it.
+  StagedCounters(const catalog::Catalog* committed, shard::Counters* below)
+      : Counters(nullptr, nullptr), committed_(committed), below_(below) {}
+
+  Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait) override;
+  Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) override {
+    return below_->Set(sequence, value, given);
+  }
+
+ private:
+  const catalog::Catalog* const committed_;
+  shard::Counters* const below_;
+};
+
+}  // namespace kalamdb::ddl
