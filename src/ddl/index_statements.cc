@@ -252,8 +252,9 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
         index.name, NameFor(*deps.sources.catalog, scope.dialect, ns, s.name.table, spec, indexes));
     index.number = static_cast<uint32_t>(indexes.size()) + 1;
     indexes.push_back(std::move(index));
+    // At once, because each name costs a walk through the namespace.
+    KDB_RETURN_IF_ERROR(CheckIndexCount(indexes.size()));
   }
-  KDB_RETURN_IF_ERROR(CheckIndexCount(indexes.size()));
   return indexes;
 }
 

@@ -322,7 +322,7 @@ class AlterTableParser {
     if (!cursor_.Accept("TBLPROPERTIES")) return UnsupportedOperation();
     if (Status bad = cursor_.ExpectSymbol('('); !bad.ok()) return bad;
     bool given = false;
-    while (!cursor_.IsSymbol(')')) {
+    const auto property = [&]() -> Status {
       Result<std::string> key = cursor_.Name("a property");
       if (!key.ok()) return key.status();
       if (Status bad = cursor_.ExpectSymbol('='); !bad.ok()) return bad;
@@ -333,8 +333,9 @@ class AlterTableParser {
       }
       if (Status bad = AccessLevelValue(*value); !bad.ok()) return bad;
       given = true;
-      if (!cursor_.AcceptSymbol(',')) break;
-    }
+      return {};
+    };
+    KDB_RETURN_IF_ERROR(cursor_.LooseList(property));
     if (Status bad = cursor_.ExpectSymbol(')'); !bad.ok()) return bad;
     if (!given) return InvalidSql("ACCESS_LEVEL property is required for SET ACCESS LEVEL");
     return Status::Ok();
@@ -406,10 +407,11 @@ Status CheckDdlParts(size_t parts) {
 
 Result<std::vector<TableName>> ParseTableList(TokenCursor* cursor) {
   std::vector<TableName> names;
-  do {
+  const auto table = [&]() -> Status {
     KDB_ASSIGN_OR_RETURN(names.emplace_back(), cursor->OnlyTable());
-    KDB_RETURN_IF_ERROR(CheckDdlParts(names.size()));
-  } while (cursor->AcceptSymbol(','));
+    return CheckDdlParts(names.size());
+  };
+  KDB_RETURN_IF_ERROR(cursor->List(table));
   return names;
 }
 
@@ -419,10 +421,11 @@ Result<StatementVariant> ParseAlterTable(TokenCursor cursor) {
   AlterSteps alter;
   KDB_ASSIGN_OR_RETURN(alter.if_exists, cursor.AcceptIfExists());
   KDB_ASSIGN_OR_RETURN(alter.table, cursor.OnlyTable());
-  do {
+  const auto operation = [&]() -> Status {
     KDB_RETURN_IF_ERROR(AlterTableParser(&cursor, alter.table).AddTo(&alter.steps));
-    KDB_RETURN_IF_ERROR(CheckDdlParts(alter.steps.size()));
-  } while (cursor.AcceptSymbol(','));
+    return CheckDdlParts(alter.steps.size());
+  };
+  KDB_RETURN_IF_ERROR(cursor.List(operation));
   KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
   if (alter.if_exists || alter.steps.size() > 1) return StatementVariant(std::move(alter));
   return std::visit([](auto& step) { return StatementVariant(std::move(step)); }, alter.steps[0]);

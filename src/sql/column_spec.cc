@@ -29,7 +29,7 @@ ColumnDefault FunctionDefault(Function function) {
 Result<std::vector<std::string>> ParseTypeArguments(TokenCursor* cursor) {
   std::vector<std::string> args;
   if (!cursor->AcceptSymbol('(')) return args;
-  while (!cursor->IsSymbol(')')) {
+  const auto argument = [&]() -> Status {
     const Token& token = cursor->Peek();
     std::string arg;
     if (token.kind == TokenKind::kString) {
@@ -44,8 +44,9 @@ Result<std::vector<std::string>> ParseTypeArguments(TokenCursor* cursor) {
     }
     cursor->Skip();
     args.push_back(std::move(arg));
-    if (!cursor->AcceptSymbol(',')) break;
-  }
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor->LooseList(argument));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
   return args;
 }

@@ -107,11 +107,10 @@ class CreateTableParser {
 
   Status ParseElements() {
     cursor_.Skip();  // (
-    while (!cursor_.IsSymbol(')')) {
-      Status bad = IsTableConstraint() ? ParseTableConstraint() : ParseColumn();
-      if (!bad.ok()) return bad;
-      if (!cursor_.AcceptSymbol(',')) break;
-    }
+    const auto element = [&]() -> Status {
+      return IsTableConstraint() ? ParseTableConstraint() : ParseColumn();
+    };
+    KDB_RETURN_IF_ERROR(cursor_.LooseList(element));
     if (Status bad = cursor_.ExpectSymbol(')'); !bad.ok()) return bad;
     if (table_.columns.empty()) return InvalidSql("Table must have at least one column");
     return Status::Ok();

@@ -2,7 +2,7 @@
 // (columns and expressions) [WHERE condition], and DROP INDEX [CONCURRENTLY] [IF EXISTS] [ns.]name.
 #include <fmt/format.h>
 
-#include <algorithm>
+#include <set>
 
 #include "sql/own_statements.h"
 
@@ -39,10 +39,11 @@ Status SkipOperatorClass(TokenCursor* cursor) {
 Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
   if (Status bad = cursor->ExpectSymbol('('); !bad.ok()) return bad;
   std::vector<std::string>& columns = index->columns;
+  std::set<std::string> named;
   size_t descending = 0;
   // The order of an index changes no answer, and migrations that were made for PostgreSQL name any.
   const bool any_order = cursor->dialect() == Dialect::kPostgres;
-  do {
+  const auto part = [&]() -> Status {
     Result<std::string> expression = ParseIndexedExpression(cursor);
     if (!expression.ok()) return expression.status();
     if (!expression->empty()) {
@@ -51,7 +52,7 @@ Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
     } else {
       Result<std::string> column = cursor->Name("a column name");
       if (!column.ok()) return column.status();
-      if (std::find(columns.begin(), columns.end(), *column) != columns.end()) {
+      if (!named.insert(*column).second) {
         return InvalidSql(fmt::format("Column '{}' appears twice in the index", *column));
       }
       columns.push_back(std::move(*column));
@@ -63,7 +64,9 @@ Status ParseParts(TokenCursor* cursor, IndexSpec* index) {
       cursor->Accept("ASC");
     }
     if (any_order && !cursor->AcceptAll({"NULLS", "FIRST"})) cursor->AcceptAll({"NULLS", "LAST"});
-  } while (cursor->AcceptSymbol(','));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor->List(part));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
   // It is read in both directions.
   if (!any_order && descending != 0 && descending != columns.size()) {

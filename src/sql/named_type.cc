@@ -61,7 +61,7 @@ Result<NamedType> ParseEnum(TokenCursor* cursor) {
   NamedType type;
   type.column.type = DataType::Of(TypeKind::kText);
   if (Status bad = cursor->ExpectSymbol('('); !bad.ok()) return bad;
-  do {
+  const auto read_label = [&]() -> Status {
     std::optional<std::string> label = cursor->String();
     if (!label) return cursor->Expected("a label in quotes");
     if (label->empty() || label->size() > kMaxLabelBytes) {
@@ -75,7 +75,9 @@ Result<NamedType> ParseEnum(TokenCursor* cursor) {
       return InvalidSql(fmt::format("An ENUM may have {} labels", kMaxLabels));
     }
     type.labels.push_back(std::move(*label));
-  } while (cursor->AcceptSymbol(','));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor->List(read_label));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
   if (Status bad = cursor->ExpectEnd(); !bad.ok()) return bad;
   type.condition = fmt::format("VALUE IN ({})", QuotedLabels(type.labels));

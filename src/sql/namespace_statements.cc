@@ -104,13 +104,14 @@ Result<StatementVariant> ParseAlterNamespace(TokenCursor cursor) {
   alter.name = std::move(*name);
   if (!cursor.AcceptAll({"SET", "OPTIONS"})) return InvalidSql("Expected SET OPTIONS clause");
   if (!cursor.AcceptSymbol('(')) return InvalidSql("Options must be enclosed in parentheses");
-  while (!cursor.IsSymbol(')')) {
+  const auto read_option = [&]() -> Status {
     if (cursor.AtEnd()) return InvalidSql("Options must be enclosed in parentheses");
     Result<std::pair<std::string, std::string>> option = ParseOption(&cursor);
     if (!option.ok()) return option.status();
     alter.options.push_back(std::move(*option));
-    if (!cursor.AcceptSymbol(',')) break;
-  }
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor.LooseList(read_option));
   if (!cursor.AcceptSymbol(')')) return InvalidSql("Options must be enclosed in parentheses");
   if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
   return StatementVariant(std::move(alter));

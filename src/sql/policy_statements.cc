@@ -47,7 +47,7 @@ Status ParseConditions(TokenCursor* cursor, CreatePolicy* policy) {
 
 Status ParseRoles(TokenCursor* cursor, CreatePolicy* policy) {
   policy->for_users = policy->for_services = false;
-  do {
+  const auto role = [&]() -> Status {
     if (cursor->Accept("PUBLIC")) {
       policy->for_users = policy->for_services = true;
     } else if (cursor->Accept("USER")) {
@@ -57,8 +57,9 @@ Status ParseRoles(TokenCursor* cursor, CreatePolicy* policy) {
     } else {
       return InvalidSql("A policy is TO PUBLIC, user or service: the roles that are subject to it");
     }
-  } while (cursor->AcceptSymbol(','));
-  return Status::Ok();
+    return {};
+  };
+  return cursor->List(role);
 }
 
 // What the command needs and does not take.

@@ -76,7 +76,7 @@ Result<std::string> ParseOptions(TokenCursor* cursor) {
         "OPTIONS clause must be wrapped in parentheses, e.g., OPTIONS (last_rows=10)");
   }
   std::string json = "{";
-  while (!cursor->IsSymbol(')')) {
+  const auto option = [&]() -> Status {
     const size_t from = cursor->position();
     const Token& token = cursor->Peek();
     const std::string key =
@@ -104,8 +104,9 @@ Result<std::string> ParseOptions(TokenCursor* cursor) {
     }
     json += fmt::format("{}\"{}\":{}", json.size() > 1 ? "," : "",
                         key == "from_seq_id" ? "from" : key, value);
-    if (!cursor->AcceptSymbol(',')) break;
-  }
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor->LooseList(option));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
   if (Status bad = cursor->ExpectEnd(); !bad.ok()) return bad;
   json += "}";

@@ -238,6 +238,10 @@ Status TokenCursor::Expected(std::string_view what) const {
       .At(token.offset);
 }
 
+Status TokenCursor::ListTooLong() const {
+  return InvalidSql(fmt::format("A list may have {} items", kMaxListItems)).At(Peek().offset);
+}
+
 Status TokenCursor::ExpectEnd() const {
   return AtEnd() ? Status::Ok() : Expected("end of statement");
 }

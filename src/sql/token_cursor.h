@@ -12,6 +12,10 @@
 
 namespace kalamdb::sql {
 
+// Items of any list in a statement, so that code may compare each with each. It leaves room for the
+// columns of the widest table and its constraints.
+inline constexpr size_t kMaxListItems = 2000;
+
 class TokenCursor {
  public:
   // Both must outlive the cursor.
@@ -66,6 +70,21 @@ class TokenCursor {
   // A whole number without sign.
   std::optional<uint64_t> Unsigned();
 
+  // item [, item ...]. `item()` reads one and returns a Status.
+  template <typename Item>
+  Status List(const Item& item) {
+    for (size_t items = 0; items < kMaxListItems; ++items) {
+      KDB_RETURN_IF_ERROR(item());
+      if (!AcceptSymbol(',')) return {};
+    }
+    return ListTooLong();
+  }
+  // The same up to a `)`, which stays. This list may be empty, or end with a comma.
+  template <typename Item>
+  Status LooseList(const Item& item) {
+    return List([&] { return IsSymbol(')') ? Status() : item(); });
+  }
+
   // Skips a parenthesised run, the cursor standing on its `(`. False when it does not close.
   bool SkipParentheses();
   // The text from the next token to the end of the statement.
@@ -88,6 +107,8 @@ class TokenCursor {
   Status Expect(std::string_view upper);
 
  private:
+  [[nodiscard]] Status ListTooLong() const;
+
   std::string_view text_;
   Tokens tokens_;
   Dialect dialect_;

@@ -57,15 +57,15 @@ Result<int64_t> OffsetNumber(TokenCursor* cursor, std::string_view must_be) {
 // (name = value, ...)
 Status ParseTopicOptions(TokenCursor* cursor, TopicOptions* options) {
   KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('('));
-  do {
+  const auto option = [&]() -> Status {
     KDB_ASSIGN_OR_RETURN(const std::string name, cursor->Name("the name of an option"));
     KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('='));
     const bool null = cursor->Accept("NULL");
     if (name == "dead_letter_topic") {
       options->dead_letter_topic.emplace();
-      if (null) continue;
+      if (null) return {};
       KDB_ASSIGN_OR_RETURN(options->dead_letter_topic, TopicName(cursor));
-      continue;
+      return {};
     }
     auto* const limit = name == "retention_seconds"     ? &options->retention_seconds
                         : name == "retention_max_bytes" ? &options->retention_max_bytes
@@ -81,7 +81,9 @@ Status ParseTopicOptions(TokenCursor* cursor, TopicOptions* options) {
     if (!null && (*limit)->value_or(0) == 0) {
       return InvalidSql(fmt::format("{} must be a positive integer or NULL", name));
     }
-  } while (cursor->AcceptSymbol(','));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(cursor->List(option));
   return cursor->ExpectSymbol(')');
 }
 

@@ -15,11 +15,13 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
   if (!name.ok()) return name.status();
   create.name = std::move(*name);
   if (cursor.AcceptSymbol('(')) {
-    do {
+    const auto read_column = [&]() -> Status {
       Result<std::string> column = cursor.Name("a column name");
       if (!column.ok()) return column.status();
       create.columns.push_back(std::move(*column));
-    } while (cursor.AcceptSymbol(','));
+      return {};
+    };
+    KDB_RETURN_IF_ERROR(cursor.List(read_column));
     if (Status bad = cursor.ExpectSymbol(')'); !bad.ok()) return bad;
   }
   if (Status bad = cursor.Expect("AS"); !bad.ok()) return bad;

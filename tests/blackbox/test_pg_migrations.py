@@ -310,6 +310,12 @@ class TestMeanings(PgTest):
             with self.assertRaisesRegex(psycopg.Error, "65536 bytes together"):
                 ann.execute("ALTER TABLE filled " + more)
 
+    def test_every_list_of_a_definition_is_bounded(self):
+        for sql, item in (("CREATE INDEX ON nope (%s)", "c%d"), ("CREATE TABLE wide (%s)", "c%d int"), ("CREATE VIEW wide (%s) AS SELECT 1", "c%d"),
+                          ("ALTER TABLE nope ADD FOREIGN KEY (a) REFERENCES nope (%s)", "c%d"), ("ALTER NAMESPACE nope SET OPTIONS (%s)", "o%d = 1")):
+            self.assertIn("A list may have 2000 items", self.root.error(sql % ", ".join(item % i for i in range(2001))).message, sql)
+        self.root.sql("CREATE TABLE wide (%s, UNIQUE (c0))" % ", ".join("c%d int" % i for i in range(1600)))
+
     def test_a_type_that_is_not_supported_says_so(self):
         self.assertEqual(self.state("SELECT 1::money"), "0A000")
 
