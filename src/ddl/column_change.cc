@@ -270,6 +270,20 @@ class Change {
     return {};
   }
 
+  // CURRENT_DATE is stored as NOW(), which only the column's type cuts to a day or a time of day.
+  static Status CheckDefaultKeepsMeaning(const Column& column, const DataType& to) {
+    const ColumnDefault& value = column.default_value;
+    const TypeKind from = column.type.kind;
+    const bool is_cut = value.kind == ColumnDefault::Kind::kFunction &&
+                        value.function == ColumnDefault::Function::kNow &&
+                        (from == TypeKind::kDate || from == TypeKind::kTime);
+    if (!is_cut || to.kind == from) return {};
+    return Refuse(
+        fmt::format("Cannot modify column '{}': its default would no longer give a {}; "
+                    "DROP DEFAULT first",
+                    column.name, SqlTypeName(column.type)));
+  }
+
   Status Modify(size_t ordinal, Column* column) {
     const DataType to = s_.column.type;
     out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
@@ -295,6 +309,7 @@ class Change {
                         "integers can be widened",
                         column->name, SqlTypeName(column->type), SqlTypeName(to)));
       }
+      KDB_RETURN_IF_ERROR(CheckDefaultKeepsMeaning(*column, to));
       column->type = to;
       KDB_RETURN_IF_ERROR(FitDefault(column));
       changes = true;

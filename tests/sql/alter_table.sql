@@ -310,3 +310,15 @@ ALTER TABLE signed ALTER COLUMN n SET DEFAULT SNOWFLAKE_ID()
 
 statement error Invalid USE_USER_STORAGE
 CREATE TABLE elsewhere (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = 'yes')
+
+# Under another type CURRENT_DATE would become NOW().
+user root
+
+statement ok
+CREATE TABLE days (id INT PRIMARY KEY, d DATE DEFAULT CURRENT_DATE)
+
+statement error DROP DEFAULT first
+ALTER TABLE days ALTER d TYPE TEXT
+
+statement ok
+ALTER TABLE days ALTER d DROP DEFAULT, ALTER d TYPE TEXT
