@@ -52,8 +52,19 @@ void Jobs::Impl::Pause(Entry* entry, int64_t millis) const {
 
 // Begins what is due while there is room, and sets the timer to what is due next. Every run that
 // ends calls it again.
-void Jobs::Impl::Dispatch() {
+void Jobs::Impl::Dispatch() noexcept {
   if (!started || stopping) return;
+  int64_t wait_micros = kBlockedPauseMillis * 1000;
+  try {
+    wait_micros = BeginWhatIsDue();
+  } catch (const std::exception&) {
+    // Memory is short. What has not begun is still due when the timer rings.
+  }
+  deps.set_timer(wait_micros == kNever ? -1 : wait_micros);
+}
+
+// Returns the microseconds until more is due.
+int64_t Jobs::Impl::BeginWhatIsDue() {
   const int64_t now = deps.clock->MonotonicMicros();
   const int64_t now_millis = deps.clock->WallMillis();
   int64_t wait_micros = kNever;
@@ -92,7 +103,7 @@ void Jobs::Impl::Dispatch() {
       wait_micros = std::min(wait_micros, entry->due_micros - now);
     }
   }
-  deps.set_timer(wait_micros == kNever ? -1 : wait_micros);
+  return wait_micros;
 }
 
 void Jobs::Impl::Begin(Recurring* work) {
@@ -106,29 +117,50 @@ void Jobs::Impl::Begin(Recurring* work) {
   job.node_id = deps.node_id;
   job.created_millis = job.updated_millis = job.started_millis = deps.clock->WallMillis();
   job.status = JobStatus::kRunning;
-  work->running = true;
-  work->due_millis = kNever;  // what comes up from now on counts for the next run
-  Launch(entry);
-  if (entry->state == Entry::State::kRunning) {
+  // What comes up from now on counts for the next run.
+  work->due_millis = kNever;
+  try {
+    Launch(entry);
+  } catch (const std::exception&) {
+    // As if there were no worker.
+  }
+  work->running = entry->state == Entry::State::kRunning;
+  if (work->running) {
     open.emplace(JobBook::OrderOf(job.id), entry);
   } else {
-    work->running = false;
     work->due_millis = deps.clock->WallMillis() + kBlockedPauseMillis;
   }
 }
 
+// The run counts only once a worker has it. It cannot end before that, because `mutex` is held.
 void Jobs::Impl::Launch(const EntryPtr& entry) {
+  const std::string_view what = entry->recurring != nullptr ? entry->recurring->type.name
+                                : entry->type != nullptr    ? entry->type->name
+                                                            : "job";
+  if (!deps.run_on_worker(what, [this, entry, files = entry->needs_files] { Run(entry, files); })) {
+    return Pause(entry.get(), kBlockedPauseMillis);
+  }
   entry->state = Entry::State::kRunning;
   ++running;
-  if (deps.run_on_worker(entry->recurring != nullptr ? entry->recurring->type.name
-                         : entry->type != nullptr    ? entry->type->name
-                                                     : "job",
-                         [this, entry, files = entry->needs_files] { Run(entry, files); })) {
-    files_taken |= std::exchange(entry->needs_files, false);
-    return;
-  }
+  files_taken |= std::exchange(entry->needs_files, false);
+}
+
+void Jobs::Impl::EndRun(const EntryPtr& entry, std::optional<int64_t> pause_millis) noexcept {
   --running;
-  Pause(entry.get(), kBlockedPauseMillis);
+  if (pause_millis) {
+    Pause(entry.get(), *pause_millis);
+  } else {
+    std::erase_if(open, [&](const auto& job) { return job.second == entry; });
+    ended.notify_all();
+  }
+  Dispatch();
+}
+
+void Jobs::Impl::EndRecurringRun(const EntryPtr& entry, int64_t next_due_millis) noexcept {
+  Recurring& work = *entry->recurring;
+  work.running = false;
+  work.due_millis = std::min(work.due_millis.load(), next_due_millis);
+  EndRun(entry, std::nullopt);
 }
 
 bool Jobs::Impl::Lease::TryTake() {
@@ -156,7 +188,20 @@ bool Jobs::Impl::Lease::wanted() const {
 }
 
 void Jobs::Impl::Run(const EntryPtr& entry, bool has_files) {
-  if (entry->recurring != nullptr) return RunRecurring(entry, has_files);
+  try {
+    return entry->recurring != nullptr ? RunRecurring(entry, has_files) : RunJob(entry, has_files);
+  } catch (const std::exception&) {
+    // It arose outside of the handler, and before the end of the run. The job counts as interrupted.
+  }
+  const std::lock_guard change(changing);
+  const std::lock_guard lock(mutex);
+  if (entry->recurring != nullptr) {
+    return EndRecurringRun(entry, deps.clock->WallMillis() + kRecurringRetryMillis);
+  }
+  EndRun(entry, entry->killed ? std::nullopt : std::optional(kBlockedPauseMillis));
+}
+
+void Jobs::Impl::RunJob(const EntryPtr& entry, bool has_files) {
   int64_t pause_millis = 0;
   Lease files(this, has_files, &entry->needs_files);
   JobRecord record = Work(entry.get(), &files, &pause_millis);
@@ -255,23 +300,17 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
   }
 
   const std::lock_guard lock(mutex);
-  --running;
-  if (entry->killed || (finished && saved.ok())) {
-    open.erase(JobBook::OrderOf(record.id));
-    ended.notify_all();
-  } else {
-    entry->record = std::move(record);
-    Pause(entry.get(), finished ? kBlockedPauseMillis : pause_millis);
-  }
-  Dispatch();
+  if (entry->killed || (finished && saved.ok())) return EndRun(entry, std::nullopt);
+  entry->record = std::move(record);
+  EndRun(entry, finished ? kBlockedPauseMillis : pause_millis);
 }
 
 void Jobs::Impl::RunRecurring(const EntryPtr& entry, bool has_files) {
   Recurring& work = *entry->recurring;
+  Lease files(this, has_files, &work.needs_files);
   JobRecord job = entry->record;  // nobody else changes it
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  Lease files(this, has_files, &work.needs_files);
   JobContext context{job.id,         job.parameters,           {},    stop,
                      entry->stopped, deps.reclaim_on_replicas, &files};
   const Result<RecurringOutcome> outcome = CallHandler(work.type.run, &context);
@@ -292,15 +331,9 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry, bool has_files) {
   }
 
   const std::lock_guard lock(mutex);
-  --running;
-  open.erase(JobBook::OrderOf(job.id));
-  ended.notify_all();
-  work.running = false;
   const int64_t pause =
       failed && IsTransient(error.code()) ? kRecurringRetryMillis : kRecurringPauseMillis;
-  const int64_t due = outcome.ok() && !entry->killed ? outcome->next_due_millis : now + pause;
-  work.due_millis = std::min(work.due_millis.load(), due);
-  Dispatch();
+  EndRecurringRun(entry, outcome.ok() && !entry->killed ? outcome->next_due_millis : now + pause);
 }
 
 // The commit that the job was part of is over, whatever came of it.

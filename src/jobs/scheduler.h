@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -100,13 +101,19 @@ struct Jobs::Impl {
 
   // These under `mutex`.
   [[nodiscard]] bool FilesAreFree() const { return !files_taken && statements_waiting == 0; }
-  void Dispatch();
+  void Dispatch() noexcept;
+  int64_t BeginWhatIsDue();
   void Begin(Recurring* work);
   void Launch(const EntryPtr& entry);
   void Pause(Entry* entry, int64_t millis) const;
+  // Every run ends in one of these, which give its place to the next. `pause_millis`: when the job
+  // runs again; none: never.
+  void EndRun(const EntryPtr& entry, std::optional<int64_t> pause_millis) noexcept;
+  void EndRecurringRun(const EntryPtr& entry, int64_t next_due_millis) noexcept;
 
   // These on worker threads.
   void Run(const EntryPtr& entry, bool has_files);
+  void RunJob(const EntryPtr& entry, bool has_files);
   JobRecord Work(Entry* entry, Lease* files, int64_t* pause_millis);
   void RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis);
   void RunRecurring(const EntryPtr& entry, bool has_files);

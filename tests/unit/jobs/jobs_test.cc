@@ -14,6 +14,20 @@ namespace {
 constexpr int64_t kHour = 3'600'000;
 constexpr int64_t kStart = 1'800'000'000'000;  // a full minute
 
+// Throws in place of the next `throws` commands.
+struct ThrowingExecutor final : shard::CommandExecutor {
+  void Submit(shard::Command command) override {
+    if (throws == 0) return below->Submit(std::move(command));
+    --throws;
+    throw std::bad_alloc();
+  }
+  void AddMetaListener(catalog::MetaListener* listener) override {
+    below->AddMetaListener(listener);
+  }
+  shard::CommandExecutor* below = nullptr;
+  int throws = 0;
+};
+
 // Workers run when the test says so, and time passes when it does.
 class JobsTest : public shard::ShardFixture {
  protected:
@@ -25,10 +39,12 @@ class JobsTest : public shard::ShardFixture {
     workers_.clear();
     JobsDeps deps;
     deps.store = store_.get();
-    deps.executor = executor_.get();
+    failing_.below = executor_.get();
+    deps.executor = &failing_;
     deps.clock = &time_;
     deps.log = log_.get();
     deps.run_on_worker = [this](std::string_view, std::function<void()> run) {
+      if (std::exchange(launch_throws_, false)) throw std::bad_alloc();
       if (has_workers_) workers_.push_back(std::move(run));
       return has_workers_;
     };
@@ -84,9 +100,28 @@ class JobsTest : public shard::ShardFixture {
   ManualClock time_{kStart * 1000};
   std::deque<std::function<void()>> workers_;
   bool has_workers_ = true;
+  bool launch_throws_ = false;
+  ThrowingExecutor failing_;
   int64_t timer_ = -1;
   std::unique_ptr<Jobs> jobs_;
 };
+
+TEST_F(JobsTest, AnExceptionOutsideOfTheHandlerTakesNoPlaceForGood) {
+  OpenJobs();
+  Register("work", [](JobContext&) { return JobOutcome::Completed("done"); });
+  jobs_->Start();
+  launch_throws_ = true;
+  const std::string first = Submit("work");
+  EXPECT_TRUE(workers_.empty());
+  const std::string second = Submit("work");
+  EXPECT_EQ(workers_.size(), 2U);  // all that may run
+  failing_.throws = 2;             // neither can record its end
+  RunWorkers();
+  PassTime();
+  EXPECT_EQ(workers_.size(), 2U);
+  RunWorkers();
+  for (const std::string& id : {first, second}) EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
+}
 
 Result<JobOutcome> Succeed(JobContext&) { return JobOutcome::Completed("done"); }
 
