@@ -1,5 +1,6 @@
 // The two ways in which DDL takes effect: at once, or with a transaction
-// (ddl/transaction_tables.h). A statement talks to Deps::committer, and so is written once for both.
+// (ddl/transaction_tables.h). A statement talks to Deps::committer, and so is written once for
+// both.
 #pragma once
 
 #include <cstdint>

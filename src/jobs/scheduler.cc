@@ -191,7 +191,8 @@ void Jobs::Impl::Run(const EntryPtr& entry, bool has_files) {
   try {
     return entry->recurring != nullptr ? RunRecurring(entry, has_files) : RunJob(entry, has_files);
   } catch (const std::exception&) {
-    // It arose outside of the handler, and before the end of the run. The job counts as interrupted.
+    // It arose outside of the handler, and before the end of the run. The job counts as
+    // interrupted.
   }
   const std::lock_guard change(changing);
   const std::lock_guard lock(mutex);

@@ -45,8 +45,8 @@ class RowPlan final : public SelectPlan {
   [[nodiscard]] size_t memory_bytes() const override;
   Status Explain(Explanation* out) const override;
   [[nodiscard]] const ScanSpec& scan() const { return scan_; }
-  // The columns by which rows come where ORDER BY leaves their order open; descending if the scan is
-  // reversed. Empty: the rows are not those of a stored table, or no columns tell their order.
+  // The columns by which rows come where ORDER BY leaves their order open; descending if the scan
+  // is reversed. Empty: the rows are not those of a stored table, or no columns tell their order.
   [[nodiscard]] std::vector<size_t> OrderOfTies() const;
 
  private:

@@ -29,7 +29,8 @@ enum class WriteOp : uint8_t {
   // be deleted.
   kDelete,
   // Removes the version `expected_seq` if it still is the newest. It leaves no tombstone, so a
-  // subscriber that resumes gets no delete.
+  // subscriber that resumes gets no delete. A live row of a table with indexes needs `replaced`
+  // and `words`, unless all entries of its owner are deleted afterwards.
   kErase,
   kMutate,  // `mutation` decides on the newest version
   // `expected_seq` is in a segment from now on: the store keeps the header of the row if that is

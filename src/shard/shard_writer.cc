@@ -321,11 +321,13 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   record_.writes().Delete(Family::kRows, row_key_);
   record_.writes().Delete(Family::kSeqs, SeqKey(to, newest->seq()));
   if (newest->cold()) AddSuperseded(to, newest->seq());
-  // The entries of a cold row go with all of its owner's (OwnerEraser).
-  if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(newest->bytes())) {
+  // Without `replaced`, the postings, and all entries of a cold row, go with all of their owner's
+  // (OwnerEraser).
+  const bool with_owner = w.replaced.empty();
+  const std::string_view before = with_owner ? newest->bytes() : w.replaced;
+  if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(before)) {
     KDB_RETURN_IF_ERROR(index_entries_.Change(
-        *to.table,
-        {to.owner, w.key, newest->bytes(), {}, newest->seq(), {}, /*owner_is_erased=*/true}, {},
+        *to.table, {to.owner, w.key, before, {}, newest->seq(), w.words, with_owner}, {},
         &record_.writes()));
   }
   // A client that saw the tombstone knows of the deletion. No client knows that a live row is gone.

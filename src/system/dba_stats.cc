@@ -6,7 +6,10 @@
 #include <charconv>
 #include <cmath>
 
+#include "catalog/postings.h"
+#include "catalog/stored_row.h"
 #include "storage/keys.h"
+#include "storage/read_view.h"
 #include "system/dba_tables.h"
 #include "system/stats.h"
 #include "types/convert.h"
@@ -95,6 +98,19 @@ Status RecordStatsSnapshot(const SystemSources& sources, shard::CommandExecutor*
   return executor->Execute(std::move(whole)).status;
 }
 
+namespace {
+
+// Gives an erasure what the writer needs to remove the row's index entries.
+Status AttachIndexedRow(const storage::ReadView& view, const catalog::TableInfo& table,
+                        std::string_view key, WorkMeter* work, shard::RowWrite* write) {
+  KDB_RETURN_IF_ERROR(view.Get(key, &write->replaced, work).status());
+  catalog::StoredRow row(table);
+  KDB_RETURN_IF_ERROR(row.Set(write->replaced));
+  return catalog::PrepareWords(table, {&row, nullptr}, work, &write->words);
+}
+
+}  // namespace
+
 Result<size_t> PruneStats(const SystemSources& sources, shard::CommandExecutor* executor,
                           int64_t before_millis, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(catalog::TablePtr table,
@@ -110,7 +126,10 @@ Result<size_t> PruneStats(const SystemSources& sources, shard::CommandExecutor* 
     shard::RowCommand rows;
     rows.table = table;
     {
-      storage::Iterator it = sources.store->NewIterator(Family::kRows, from, end, nullptr);
+      const storage::SnapshotPtr snapshot = sources.store->GetSnapshot();
+      const storage::ReadView view(sources.store, snapshot);
+      WorkMeter work(&stop);
+      storage::Iterator it = sources.store->NewIterator(Family::kRows, from, end, snapshot.get());
       for (it.SeekToFirst(); it.Valid() && rows.writes.size() < shard::kBackgroundWrites;
            it.Next()) {
         KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(it.value()));
@@ -118,6 +137,9 @@ Result<size_t> PruneStats(const SystemSources& sources, shard::CommandExecutor* 
         write.op = shard::WriteOp::kErase;
         write.key = it.key().substr(prefix.size());
         write.expected_seq = row.seq();
+        if (!table->indexes.empty() && !row.deleted()) {
+          KDB_RETURN_IF_ERROR(AttachIndexedRow(view, *table, it.key(), &work, &write));
+        }
         next.assign(it.key()).push_back('\0');
       }
       KDB_RETURN_IF_ERROR(it.status());

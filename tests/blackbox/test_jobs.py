@@ -222,3 +222,18 @@ class TestTruncate(unittest.TestCase):
             self.assertEqual((again.rows, again.next()["code"]), ([], "RESUME_TOO_OLD"))
             self.assertEqual([(kind, row["id"]) for kind, row in again.changes(1)], [("insert", 2)])
             live.close()
+
+
+class Statistics(unittest.TestCase):
+    def test_old_statistics_take_their_index_entries_along(self):
+        with Server() as server:
+            root = server.login()
+            insert = "INSERT INTO dba.stats VALUES ('000000000000%d', '1', 'old', 1, NULL, now())"
+            root.sql("CREATE INDEX ON dba.stats (metric_name); CREATE INDEX ON dba.stats USING GIN (metric_name);" + insert % 1)
+            ended(root, job_of(root.sql("STORAGE FLUSH TABLE dba.stats")))
+            root.sql(insert % 2)
+            server.stop()
+            root = server.start().login()
+            wait_for(lambda: not root.rows("SELECT id FROM dba.stats WHERE id < '1'"))
+            self.assertEqual(root.rows("SELECT id FROM dba.stats WHERE metric_name = 'old'"), [])
+            self.assertEqual(root.rows("SELECT id FROM dba.stats WHERE metric_name @@ to_tsquery('old')"), [])
