@@ -486,7 +486,6 @@ class LiveQuery {
   #columns = [];  // {name, read}
   #keys = [];
   #order = [];  // columns that make the rank of a row
-  #float;  // the name of the first of them, if it is a FLOAT or a DOUBLE
   #complete = false;  // all rows have been read
   #more = false;  // the table has rows that are not in the window
   #stale = false;  // the window has to be read again: a row left or has a lower rank than before, or reading it broke off
@@ -581,10 +580,9 @@ class LiveQuery {
     this.#schema = schema;
     schema = schema.concat(this.#hiddenKeys ?? []);
     this.#keys = names(keysOf(schema));
-    this.#order = [orderBy, ...this.#keys].filter(Boolean).map((name, i) => {
+    this.#order = [orderBy, ...this.#keys].filter(Boolean).map(name => {
       const type = name === '_seq' ? 'BigInt' : schema.find(column => column.name === name)?.data_type;
       if (!type) this.fail(new KalamError(`The query has no column '${name}' to order by`, 'INVALID_OPTION'));
-      if (!i) this.#float = /Double|Float/.test(type) && name;
       return {name, rank: type === 'BigInt' ? BigInt : type?.Decimal ? Number : type === 'Text' ? byCodePoint : cell => cell};
     });
     if (this.#size && !this.#whole && !this.#complete && !this.stopped) this.#read();
@@ -594,9 +592,7 @@ class LiveQuery {
   async #read() {
     const missed = this.#missed = [];
     const order = names(this.#order).map(name => `"${name}" ${this.#options.last ? 'DESC' : 'ASC'}`).join(', ') || '_seq';
-    // Only as text do NaN and the infinities differ from NULL.
-    const rank = this.#float ? `, "${this.#float}"::text AS _rank` : '';
-    const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, () => `SELECT *${rank} FROM `);
+    const all = this.#text.replace(/^\s*select\s[^]*?\sfrom\s/i, 'SELECT * FROM ');
     const ask = sql => this.#db.ask(sql, undefined, {namespace: this.#namespace});
     try {
       if (!this.#hiddenKeys && !keysOf(this.#schema).length) {
@@ -645,11 +641,6 @@ class LiveQuery {
     if (known && !isLater(raw._seq, known.seq)) return;
     const row = Object.fromEntries(this.#columns.map(({name, read}) => [name, read(raw[name])]));
     const rank = this.#order.map(({name, rank}) => raw[name] == null ? null : rank(raw[name]));
-    if (this.#float && rank[0] === null) {
-      // A change does not tell whether its null stands for NaN or an infinity, so a window is read again.
-      if (raw._rank === undefined) this.#stale = this.#more = true;
-      else rank[0] = raw._rank && +raw._rank;
-    }
     const entry = {seq: raw._seq, row, rank};
     if (known && (this.#options.last ? compare(entry, known) : compare(known, entry)) < 0) this.#stale = true;
     this.#rows.set(key, entry);
@@ -700,8 +691,8 @@ class LiveQuery {
 // SQL compares code points. In UTF-16 the surrogates stand before \ue000, so this moves the units from there on before them.
 const byCodePoint = cell => cell.replace(/[\ud7ff\ue000-\uffff]/g, '\ud7ff$&');
 
-/** As ORDER BY does: NaN comes behind all numbers, and null last. */
+/** As ORDER BY does: null comes last. */
 const compare = ({rank: a}, {rank: b}) => a.reduce((order, x, i) => {
   const y = b[i];
-  return order || (x === null) - (y === null) || (x !== x) - (y !== y) || (x > y) - (x < y);
+  return order || (x === null) - (y === null) || (x > y) - (x < y);
 }, 0);
