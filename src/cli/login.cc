@@ -41,25 +41,31 @@ Status Login::Save() {
                      CredentialFrom(session_.tokens(), session_.http().endpoint().Url()));
 }
 
-bool Login::TakeShared() {
+std::optional<Credential> Login::OwnProfile() const {
   const Result<CredentialStore> store = CredentialStore::Load(store_->path());
   const Credential* stored = store.ok() ? store->Find(instance_) : nullptr;
-  if (stored == nullptr || !MaySendToken(stored->server_url, session_.http().endpoint())) {
-    return false;
-  }
+  if (stored == nullptr || !MaySendToken(stored->server_url, session_.http().endpoint())) return {};
   const client::Tokens& own = session_.tokens();
   const bool same_user =
       own.user.empty() ? stored->jwt_token == own.access_token : stored->user == own.user;
-  if (same_user && stored->CanRefresh()) session_.SetTokens(TokensFrom(*stored));
-  return same_user;
+  return same_user ? std::optional(*stored) : std::nullopt;
 }
 
 Status Login::Renew() {
   // There are no tokens yet if the server was away at the start.
-  const bool saves = shared() && (session_.tokens().access_token.empty() || TakeShared());
+  const bool first = session_.tokens().access_token.empty();
+  const std::optional<Credential> stored = shared() && !first ? OwnProfile() : std::nullopt;
+  const bool saves = shared() && (first || stored);
+  if (stored && stored->CanRefresh()) session_.SetTokens(TokensFrom(*stored));
   Status status = session_.Refresh();
   if (status.code() == ErrorCode::kUnauthorized) {
     if (!password_) {
+      // Whoever keeps a profile without a refresh token replaces its access token instead.
+      if (stored && !stored->IsExpired() && !stored->jwt_token.empty() &&
+          stored->jwt_token != session_.tokens().access_token) {
+        session_.SetTokens(TokensFrom(*stored));
+        return {};
+      }
       return {status.code(), fmt::format("The credentials of '{}' have ended ({}). Log in again.",
                                          name(), status.message())};
     }

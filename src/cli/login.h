@@ -2,6 +2,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -36,12 +37,13 @@ class Login {
   void Share(CredentialStore* store, std::string instance);
   // After Share(): writes the tokens into the profile, whoever had it before.
   Status Save();
-  // Gets new tokens for the refresh token, or else for the password.
+  // Gets new tokens for the refresh token, or else for the password. Without both it takes
+  // another access token that the profile has got meanwhile.
   Status Renew();
 
  private:
-  // Takes the tokens of the profile. False, and nothing is taken, if it is somebody else's now.
-  bool TakeShared();
+  // The profile as it is stored now; nothing if it is another user's or another server's.
+  [[nodiscard]] std::optional<Credential> OwnProfile() const;
 
   client::Session& session_;
   const std::string user_;

@@ -1,5 +1,7 @@
 """`kalam mcp` with messages that are written by hand: rights, bounds, refusals, and a server that goes away."""
 import json
+import os
+import re
 import socket
 import time
 
@@ -209,6 +211,24 @@ class TestMcpStdio(McpCase):
         self.assertIn("credentials of 'dan' have ended", pipe.refused("query", sql=who))
         self.ok(*save, login=False)
         self.assertEqual(pipe.tool("query", sql=who)["rows"], [["dan"]])
+
+    def test_it_takes_a_replaced_token_from_a_profile_without_a_refresh_token(self):
+        self.new_user("eve")
+
+        def save():
+            self.ok("--user", "eve", "--password", USER_PASSWORD, "--save-credentials", "-c", "SELECT 1", login=False)
+            with open(os.path.join(self.home, ".kalam", "credentials.toml"), "r+") as f:
+                text = re.sub(r"(?m)^refresh_.*$", "", f.read())
+                f.seek(0)
+                f.truncate()
+                f.write(text)
+        save()
+        pipe, who = self.pipe(command=self.command("mcp", login=False)), "SELECT current_user()"
+        self.assertEqual(pipe.tool("query", sql=who)["rows"], [["eve"]])
+        self.root.sql("ALTER USER 'eve' LOGOUT")
+        self.assertIn("credentials of 'eve' have ended", pipe.refused("query", sql=who))
+        save()
+        self.assertEqual(pipe.tool("query", sql=who)["rows"], [["eve"]])
 
     def test_it_needs_credentials(self):
         self.assertIn("no credentials", self.fails("mcp", login=False))
