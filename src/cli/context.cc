@@ -131,14 +131,16 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
     return ExecutionError("a statement of the transaction has failed, so nothing was committed");
   }
   if (AsciiLower(sql).find("file(") != std::string_view::npos) {
-    KDB_ASSIGN_OR_RETURN(const client::FileCalls files, client::TakeFileCalls(sql));
-    if (!files.calls.empty()) {
-      if (!context->transaction.empty()) {
-        context->FailTransaction();
-        return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
-      }
-      Result<client::SqlReply> reply = WithinRate([&] { return ExecuteWithFiles(context, files); });
-      AddExcerpt(files.sql, &reply);
+    const Result<client::FileCalls> files = client::TakeFileCalls(sql);
+    if (!files.ok() || (!files->calls.empty() && !context->transaction.empty())) {
+      context->FailTransaction();
+      KDB_RETURN_IF_ERROR(files.status());
+      return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
+    }
+    if (!files->calls.empty()) {
+      Result<client::SqlReply> reply =
+          WithinRate([&] { return ExecuteWithFiles(context, *files); });
+      AddExcerpt(files->sql, &reply);
       if (!reply.ok()) return WithDiagnostics(*context, reply.status());
       return reply;
     }

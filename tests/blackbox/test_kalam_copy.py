@@ -87,6 +87,12 @@ class TestCopy(ServedCase):
         self.assertIn("nothing was committed", done.stderr)
         self.assertEqual(self.root.rows("SELECT id FROM halves"), [[-3]])
 
+    def test_a_malformed_file_call_fails_its_transaction(self):
+        self.root.sql("CREATE TABLE calls (id INT PRIMARY KEY, f FILE)")
+        done = self.kalam(text="BEGIN;\nINSERT INTO calls (id) VALUES (901);\nINSERT INTO calls VALUES (902, FILE('a', 3, 4));\nCOMMIT;\n")
+        self.assertIn("nothing was committed", done.stderr)
+        self.assertEqual(self.root.rows("SELECT id FROM calls"), [])
+
     def test_batches_shrink_to_what_the_account_may_write(self):
         self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
                       "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")
