@@ -139,7 +139,7 @@ Status LiveQuery::Receive(Deadline deadline) {
       if (attempt.phase == Phase::kLive) return {ErrorCode::kTimeout, "no change in time"};
       if (std::exchange(attempt.ping_again, kNoDeadline) != kNoDeadline)
         return attempt.live->Ping();
-      return {was_live_ ? ErrorCode::kUnavailable : ErrorCode::kExecution,
+      return {was_live_ || attempt.resumes ? ErrorCode::kUnavailable : ErrorCode::kExecution,
               asked ? "the server did not answer in time" : "no initial data in time"};
     case Kind::kInterrupted:
       break;

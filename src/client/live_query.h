@@ -46,9 +46,9 @@ class LiveQuery {
   // One attempt. Returns when the server has accepted the query, or says why it has not.
   Status Start();
   // Returns nothing when the deadline has passed, but waits beyond it for pages that are on their
-  // way. Fails with kExecution when the server refuses the query or stops within its first rows,
-  // with kUnauthorized when it refuses the token, and with the last outage when no attempt is left.
-  // Another call tries again.
+  // way. Fails with kExecution when the server refuses the query or stops within its first rows (a
+  // resume is tried again), with kUnauthorized when it refuses the token, and with the last outage
+  // when no attempt is left. Another call tries again.
   Result<std::optional<LiveStep>> Next(Deadline deadline);
   // Says goodbye to the server.
   void Unsubscribe();

@@ -95,8 +95,8 @@ class TestKalamTimeouts(KalamCase):
         text = self.timed(self.script(serve), "--auth-timeout", "0.5", "--subscribe", "SELECT * FROM a.b", at_least=0.5, at_most=5)
         self.assertIn("did not accept the token in time", text)
 
-    def live(self, *messages):
-        def serve(connection, _):
+    def live(self, *messages, later=None):
+        def serve(connection, n):
             upgrade(connection)
             send_text(connection, {"type": "auth_success", "user": "x", "role": "user"})
             frame = connection.recv(65536)
@@ -106,7 +106,7 @@ class TestKalamTimeouts(KalamCase):
             mask = frame[at:at + 4]
             text = bytes(b ^ mask[i % 4] for i, b in enumerate(frame[at + 4:at + 4 + size]))
             sub_id = json.loads(text)["subscription"]["id"]
-            for message in messages:
+            for message in later if later and n > 1 else messages:
                 send_text(connection, {**message, "subscription_id": sub_id})
             while connection.recv(65536):
                 pass
@@ -122,6 +122,14 @@ class TestKalamTimeouts(KalamCase):
         text = self.timed(self.live(ack, batch), "--initial-data-timeout", "0.5", "--subscribe", "SELECT * FROM a.b",
                           at_least=0.5, at_most=5)
         self.assertIn("no initial data in time", text)
+
+    def test_a_resume_that_stops_is_tried_again(self):
+        control = {"batch_num": 0, "has_more": True, "status": "loading"}
+        ack = {"type": "subscription_ack", "total_rows": 2, "schema": [], "batch_control": control}
+        batch = {"type": "initial_data_batch", "rows": [{"id": 1}], "batch_control": {**control, "last_seq_id": 5}}
+        server = self.live(ack, batch, later=[{"type": "error", "code": "NOT_FOUND", "message": "the second attempt"}])
+        text = self.timed(server, "--initial-data-timeout", "0.5", "--subscribe", "SELECT * FROM a.b OPTIONS (from=3)", at_least=0.5, at_most=10)
+        self.assertIn("the second attempt", text)
 
     def test_a_subscription_timeout_waits_for_the_snapshot(self):
         control = {"batch_num": 0, "has_more": True, "status": "loading"}
