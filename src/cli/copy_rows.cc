@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/error_words.h"
+#include "base/sql_scanner.h"
 #include "cli/progress_line.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
@@ -98,6 +99,19 @@ Result<CopyRequest> ParseCopy(std::string_view text) {
     return Wrong("Parse error: the first line of the file names the columns, not the command");
   }
   return request;
+}
+
+// Whether TO comes before FROM outside parentheses, also in a command that ParseCopy() refuses.
+bool SaysTo(std::string_view text) {
+  int depth = 0;
+  for (SqlScanner scanner(text); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (token.symbol == '(') ++depth;
+    if (token.symbol == ')') --depth;
+    const std::string word = depth == 0 ? AsciiLower(token.In(text)) : "";
+    if (word == "to" || word == "from") return word == "to";
+  }
+  return false;
 }
 
 struct TextRow {
@@ -449,6 +463,7 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
 Status CopyRows(Context* context, std::string_view arguments) {
   const Result<CopyRequest> request = ParseCopy(arguments);
   if (request.ok() && !request->into_table) return CopyIntoFile(context, *request);
+  if (!request.ok() && SaysTo(arguments)) return request.status();
   Status status = request.ok() ? CopyIntoTable(context, *request) : request.status();
   // Else COMMIT would keep the first rows, and the DELETE that has made room for all of them.
   if (!status.ok()) context->FailTransaction();

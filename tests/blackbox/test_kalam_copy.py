@@ -93,6 +93,12 @@ class TestCopy(ServedCase):
         self.assertIn("nothing was committed", done.stderr)
         self.assertEqual(self.root.rows("SELECT id FROM calls"), [])
 
+    def test_a_copy_to_a_file_that_fails_in_the_shell_leaves_its_transaction(self):
+        self.root.sql("CREATE TABLE kept (id INT PRIMARY KEY)")
+        self.kalam(text="BEGIN;\nINSERT INTO kept VALUES (1);\n\\copy kept TO\n\\copy (SELECT id FROM kept) TO a.txt\n\\copy kept TO /no/such/a.csv\nCOMMIT;\n"
+                        "BEGIN;\nINSERT INTO kept VALUES (2);\n\\copy kept FROM to.txt\nCOMMIT;\n")
+        self.assertEqual(self.root.rows("SELECT id FROM kept"), [[1]])
+
     def test_batches_shrink_to_what_the_account_may_write(self):
         self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
                       "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")
