@@ -430,7 +430,9 @@ std::string WithoutComments(std::string_view line, bool has_options) {
     const bool option = has_options && line.starts_with("--") && line.size() > 2 &&
                         line[2] != ' ' && line[2] != '\t';
     const bool drops = comment && begins_word && !option && !scanner.open();
-    const size_t length = !drops && (comment || scanner.open()) ? 1 : token.length;
+    const bool quotes = begins_word && (line[0] == '\'' || line[0] == '"' || line[0] == '`');
+    const bool plain = comment || scanner.open() || (token.is_quoted() && !quotes);
+    const size_t length = plain && !drops ? 1 : token.length;
     if (!drops) kept += line.substr(0, length);
     begins_word = drops || token.kind == SqlTokenKind::kBlank || token.symbol == ';';
     line.remove_prefix(length);

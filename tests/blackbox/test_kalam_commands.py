@@ -149,6 +149,8 @@ class TestKalamCommands(ServedCase):
         for text in ("\\format csv -- for the script", "\\format csv --note", "\\format /* a /* b */ c */ csv", "\\l /* all */", "\\l; --all"):
             self.ok("-c", text)
         self.assertIn("47", self.ok("-c", "\\i %s -- a note" % self.write("it's--a.sql", "SELECT 47")))
+        self.assertIn("48", self.ok("-c", "\\i %s -- Bob's file" % self.write("it's.sql", "SELECT 48")))
+        self.assertIn("49", self.ok("-c", "\\i '%s' -- Bob's file" % self.write("a -- b.sql", "SELECT 49")))
         self.assertEqual(self.ok("-c", "\\q now"), "Goodbye!\n")
         self.assertIn("takes one line", self.fails("-c", "\\o out.txt\nSELECT 1;"))
         self.assertIn("with another mode", self.fails("--list-subscriptions", "-c", "SELECT 1"))
