@@ -62,13 +62,15 @@ Status LogInWithOptions(Context* context, bool may_ask) {
   return options.save_credentials ? context->login->Save() : Status::Ok();
 }
 
-// That of --token, or that of the configuration unless the options name another user or instance.
+// That of --token, or that of the configuration unless the options name a user or a stored profile.
 std::optional<std::string> GivenToken(const Context& context) {
   const Options& options = context.options;
   const ShellConfig& config = context.config;
   if (options.token && options.user) PrintDiagnostic("Warning: --token is used, and not --user.");
   if (options.token) return options.token;
-  if (config.jwt_token.empty() || options.user || options.instance != kDefaultInstance) return {};
+  const bool names_profile =
+      options.instance != kDefaultInstance && context.store.Find(options.instance) != nullptr;
+  if (config.jwt_token.empty() || options.user || names_profile) return {};
   if (MaySendToken(config.token_server_url, context.endpoint)) return config.jwt_token;
   PrintDiagnostic(
       fmt::format("Warning: auth.jwt_token is for {} (see auth.server_url), and is not used.",

@@ -172,6 +172,7 @@ class TestKalam(ServedCase):
         self.assertIn("invalid credentials", self.fails("--user", "plain", "--password", "wrong", *who, login=False))
         self.assertEqual(self.ok("--user", "plain", "--password", "plain-pw", "--instance", "p", "--save-credentials", *who, login=False), "who\nplain\n")
         self.assertEqual(self.ok("--instance", "p", *who, login=False), "who\nplain\n")
+        self.assertEqual(self.ok("--instance", "other", *who, login=False), "who\nroot\n")
         self.assertIn("is for this machine", self.fails(*who, login=False, url="http://db.invalid"))
         for url, status in ((self.url, 0), (self.url.replace("http", "https"), 1), ("http://127.0.0.1:1", 1)):
             self.configure('[auth]\njwt_token = "%s"\nserver_url = "%s"\n' % (self.root.token, url))
