@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <cerrno>
 #include <cfloat>
+#include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <memory>
@@ -385,7 +387,8 @@ Status CopyIntoTable(Context* context, const CopyRequest& request) {
   const uint64_t bytes = unknown ? 0 : size;
   std::ifstream file(request.path, std::ios::binary);
   if (!file || std::filesystem::is_directory(request.path, unknown)) {
-    return Wrong(fmt::format("File error: Failed to read {}", request.path));
+    return Wrong(fmt::format("File error: Failed to read {}: {}", request.path,
+                             std::strerror(file ? EISDIR : errno)));
   }
   std::unique_ptr<RowSource> source;
   switch (request.format) {
@@ -453,7 +456,10 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
   std::ofstream file(request.path, std::ios::binary | std::ios::trunc);
   file << text;
   file.close();
-  if (!file) return Wrong(fmt::format("File error: Failed to write {}", request.path));
+  if (!file) {
+    return Wrong(
+        fmt::format("File error: Failed to write {}: {}", request.path, std::strerror(errno)));
+  }
   context->output.PrintNote(fmt::format("{} rows copied", result.row_count));
   return Status::Ok();
 }

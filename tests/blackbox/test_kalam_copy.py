@@ -99,6 +99,11 @@ class TestCopy(ServedCase):
                         "BEGIN;\nINSERT INTO kept VALUES (2);\n\\copy kept FROM to.txt\nCOMMIT;\n")
         self.assertEqual(self.root.rows("SELECT id FROM kept"), [[1]])
 
+    def test_a_file_that_cannot_be_used_is_named_with_the_reason(self):
+        self.assertIn("nope.csv: No such file", self.fails("-c", "\\copy t FROM nope.csv"))
+        self.assertIn("/: Is a directory", self.fails("-c", "\\copy t FROM / csv"))
+        self.assertIn("a.csv: No such file", self.fails("-c", "\\copy (SELECT 1) TO /no/such/a.csv"))
+
     def test_batches_shrink_to_what_the_account_may_write(self):
         self.root.sql("CREATE USER 'writer' WITH PASSWORD 'a-long-Password-1' ROLE user; CREATE USER TABLE default.notes (id INT PRIMARY KEY, body TEXT);"
                       "CREATE INDEX ON default.notes USING GIN (to_tsvector('simple', body))")
