@@ -53,6 +53,10 @@ Status Assembly::Impl::Open(Succession* before) {
   KDB_RETURN_IF_ERROR(data.Open(std::move(before->store), this));
   KDB_RETURN_IF_ERROR(services.Open());
   sql.Open();
+  services.users->set_on_rights_changed([this](std::string_view user) {
+    sql.OnRightsChanged(user);
+    if (HttpServer* const server = runtime.serving.load()) server->OnRightsChanged(user);
+  });
   if (!runtime.follows) KDB_RETURN_IF_ERROR(services.EnsureRecords());
   data.StartFollowing();
   KDB_RETURN_IF_ERROR(network.Open(&before->sockets));

@@ -91,8 +91,6 @@ void SqlLayer::OpenLive() {
   hub = std::make_unique<live::Hub>(hub_deps);
   data_.executor->set_listener(hub.get());
   data_.catalog->set_on_view_changed([this] { hub->OnViewChanged(); });
-  services_.users->set_on_rights_changed(
-      [this](std::string_view user) { hub->OnRightsChanged(user); });
 #endif
 }
 
@@ -187,6 +185,13 @@ void SqlLayer::Open() {
   services_.jobs->Register(admin::ErasureType(MakeEngineDeps()));
   services_.jobs->Register(ddl::IndexType(MakeEngineDeps()));
   services_.jobs->Register(ddl::ValidationType(MakeEngineDeps()));
+}
+
+void SqlLayer::OnRightsChanged(std::string_view user) {
+  transactions->AbortAllOf(user);
+#if KDB_LIVE
+  hub->OnRightsChanged(user);
+#endif
 }
 
 void SqlLayer::OnDecided(const shard::DueWork& due) {

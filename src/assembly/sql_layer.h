@@ -29,6 +29,8 @@ class SqlLayer {
       : running{&runtime->clock}, runtime_(*runtime), data_(*data), services_(*services) {}
 
   void Open();
+  // Ends the account's transactions and live queries. Runs on the commit thread.
+  void OnRightsChanged(std::string_view user);
   // As ServiceLayer::OnDecided.
   void OnDecided(const shard::DueWork& due);
 

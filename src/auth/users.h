@@ -83,7 +83,7 @@ struct User {
     failed_logins = 0;
     locked_until_millis = 0;
   }
-  // Revokes every token of the account; its WebSockets are closed.
+  // Revokes every token of the account; its sessions and transactions end.
   void LogOutEverywhere() { oldest_access = ++generation; }
 };
 using UserPtr = std::shared_ptr<const User>;
@@ -144,7 +144,7 @@ class Users final : public catalog::MetaListener {
   // drop. The hash of an external identity stays too, so that it cannot come back as a new account.
   Status EraseDetails(std::string_view id);
   // Called on the commit thread after a user was dropped, changed role or logged out everywhere:
-  // sessions end.
+  // its sessions and transactions end.
   void set_on_rights_changed(std::function<void(std::string_view user)> f);
 
   [[nodiscard]] size_t memory_bytes() const;

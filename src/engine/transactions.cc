@@ -58,8 +58,11 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
     t->memory = other->memory;
   }
   const bool trusted = IsTrusted(t->role);
-  if (theirs >= (trusted ? kMaxOfService : kMaxOfAccount) ||
-      lasting_ >= (trusted ? kMaxLasting : kMaxLasting - kMaxOfService)) {
+  const size_t most_theirs = trusted ? kMaxOfService : kMaxOfAccount;
+  const size_t most = trusted ? kMaxLasting : kMaxLasting - kMaxOfService;
+  if (theirs >= most_theirs) theirs -= ForgetAborted(&t->owner);
+  if (lasting_ >= most) ForgetAborted(nullptr);
+  if (theirs >= most_theirs || lasting_ >= most) {
     return {ErrorCode::kTooMany, "Too many transactions are open. Commit them, or roll them back."};
   }
   if (t->memory == nullptr && deps_.memory != nullptr) {
@@ -69,6 +72,16 @@ Status TransactionBook::TakePlace(OpenTransaction* t) {
     t->memory = std::make_shared<MemoryBudget>(own, deps_.memory, all / 2);
   }
   return {};
+}
+
+size_t TransactionBook::ForgetAborted(const std::string* owner) {
+  const size_t forgotten = std::erase_if(open_, [owner](const auto& entry) {
+    const OpenTransaction& t = *entry.second;
+    return t.lasting && !t.taken && t.end != OpenTransaction::End::kNone &&
+           (owner == nullptr || t.owner == *owner);
+  });
+  lasting_ -= forgotten;
+  return forgotten;
 }
 
 Result<TransactionPtr> TransactionBook::Take(const std::string& id, const std::string& owner,
@@ -124,6 +137,13 @@ Status TransactionBook::Kill(const std::string& id, const std::string& owner, bo
   }
   Abort(found->second.get(), OpenTransaction::End::kKilled);
   return {};
+}
+
+void TransactionBook::AbortAllOf(std::string_view owner) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, t] : open_) {
+    if (t->lasting && t->owner == owner) Abort(t.get(), OpenTransaction::End::kKilled);
+  }
 }
 
 void TransactionBook::Abort(OpenTransaction* t, OpenTransaction::End why) {

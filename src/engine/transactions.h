@@ -104,6 +104,8 @@ class TransactionBook {
   void Forget(const TransactionPtr& transaction);
   // Only the owner may kill a transaction, unless `anybody` is set. Otherwise kNotFound.
   Status Kill(const std::string& id, const std::string& owner, bool anybody);
+  // Aborts the multi-request transactions of an account that has lost its rights. Does not wait.
+  void AbortAllOf(std::string_view owner);
 
   // Rolls back transactions that were idle for too long. Returns their number, and when to check
   // again (Unix ms; INT64_MAX: not before expire_by).
@@ -131,6 +133,9 @@ class TransactionBook {
   // Checks the limits on multi-request transactions and gives `t` its memory budget. The caller
   // holds the lock.
   Status TakePlace(OpenTransaction* t);
+  // Forgets the aborted transactions of `owner`, or of all accounts if it is null. They are kept
+  // only to tell their owners why, so they give way to new ones. Returns their number.
+  size_t ForgetAborted(const std::string* owner);
   // The time until `t` has been idle, or open, for too long.
   [[nodiscard]] int64_t LeftMicros(const OpenTransaction& t, int64_t now) const;
   // Marks `t` as aborted, and frees its memory unless a request holds it.

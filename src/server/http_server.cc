@@ -270,6 +270,10 @@ void HttpServer::EndSessions() {
   }
 }
 
+void HttpServer::OnRightsChanged(std::string_view user) {
+  impl_->context.postgres_sessions.OnRightsChanged(user);
+}
+
 uint16_t HttpServer::port() const { return impl_->port; }
 live::Loop* HttpServer::loop(int index) { return impl_->loops[static_cast<size_t>(index)].get(); }
 

@@ -117,6 +117,8 @@ class HttpServer {
   void Stop(OpenSockets* left = nullptr);
   // Ends live queries and idle sessions of PostgreSQL's wire. HTTP goes on.
   void EndSessions();
+  // Ends the sessions of PostgreSQL's wire that the account no longer admits. Does not wait.
+  void OnRightsChanged(std::string_view user);
   [[nodiscard]] uint16_t port() const;
   live::Loop* loop(int index);
   [[nodiscard]] ServerStats stats() const;

@@ -21,6 +21,8 @@ constexpr int kStepsOfStatement = 10;
 // A notification costs as much of the account's rate as one statement for so many listeners.
 constexpr size_t kListenersPerStatement = 8;
 
+constexpr std::string_view kAccountWasChanged = "the account was changed: log in again";
+
 // The results of a statement on their way back. Where they are dropped, the connection ends.
 class ChannelOutlet final : public postgres::Outlet {
  public:
@@ -153,9 +155,10 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
       OnGreeting(body);
     }
   } else if (phase_ == Phase::kOpen) {
-    // The session answers some statements itself, such as FETCH.
-    const std::string_view why =
-        in[0] == 'Q' || in[0] == 'E' ? ReasonToDisconnect() : std::string_view();
+    // The session answers some statements itself, such as FETCH. A revoked session still gets the
+    // answer to the Sync behind its last statement.
+    const bool checks = in[0] == 'Q' || in[0] == 'E' || (revoked_ && in[0] != 'S');
+    const std::string_view why = checks ? ReasonToDisconnect() : std::string_view();
     if (!why.empty()) {
       Refuse(postgres::kAdminShutdown, why);
     } else if (!session_->OnMessage(in[0], body)) {
@@ -174,10 +177,26 @@ std::string_view PostgresConnection::ReasonToDisconnect() const {
   if (deps.cluster != nullptr && !deps.cluster->HoldsLeaderLease()) {
     return "this node does not lead the cluster any more";
   }
+  return AccountChanged() ? kAccountWasChanged : std::string_view();
+}
+
+bool PostgresConnection::AccountChanged() const {
+  if (revoked_) return true;
   const postgres::Account& account = session_->account();
-  const Result<auth::AccountState> state = deps.users->FindState(account.user);
-  const bool same = state.ok() && state->StillAdmits(account.role, access_);
-  return same ? std::string_view() : "the account was changed: log in again";
+  const Result<auth::AccountState> state = loop_->context()->deps.users->FindState(account.user);
+  return !state.ok() || !state->StillAdmits(account.role, access_);
+}
+
+void PostgresConnection::CheckAccount() {
+  if (phase_ != Phase::kOpen || !AccountChanged()) return;
+  revoked_ = true;
+  if (session_->busy()) return;  // an error must not land in the middle of a result
+  Refuse(postgres::kAdminShutdown, kAccountWasChanged);
+  // The socket stays until the client has read the error, but the place is free at once.
+  channels_ = nullptr;
+  session_ = nullptr;
+  LeavePlace();
+  if (FlushAnswers()) ChooseWait();
 }
 
 Status PostgresConnection::Admit(size_t statements) {
@@ -312,6 +331,11 @@ void PostgresConnection::ChooseWait() {
       !session_->busy()) {
     return OnShutdown();
   }
+  if (phase_ == Phase::kOpen && revoked_ && !session_->busy() && !yielded() && !blocked()) {
+    Refuse(postgres::kAdminShutdown, kAccountWasChanged);
+    if (FlushAnswers()) ChooseWait();
+    return;
+  }
   // While it cannot go on it reads a little, to learn whether the client has gone.
   const bool waits = blocked() || yielded() || phase_ == Phase::kChecking ||
                      (session_ != nullptr && session_->busy());
@@ -340,14 +364,17 @@ void PostgresConnection::OnProgress() {
 
 void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 
+void PostgresConnection::LeavePlace() {
+  if (process_ == 0) return;
+  loop_->context()->postgres_sessions.Remove(std::exchange(process_, 0));
+  // So that a quiet step gives its memory back.
+  if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
+}
+
 void PostgresConnection::OnClose() {
   if (channel_) channel_->Detach();
   channel_.reset();
-  if (process_ != 0) {
-    loop_->context()->postgres_sessions.Remove(process_);
-    // So that a quiet step gives its memory back.
-    if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
-  }
+  LeavePlace();
   if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
   channels_ = nullptr;
 }

@@ -24,6 +24,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void CancelStatement();
   // Tries the statement again that waits for the account's rate.
   void Resume();
+  // Ends the session if its account no longer admits it. A running statement is answered first.
+  void CheckAccount();
   // A session of its account has sent `message`, an 'A'.
   void OnNotification(const std::string& channel, std::shared_ptr<const std::string> message);
 
@@ -96,6 +98,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void FinishLogin();
   void OpenSession(Login* login);
 
+  [[nodiscard]] bool AccountChanged() const;
   // The reason why the account may not continue; empty: it may.
   [[nodiscard]] std::string_view ReasonToDisconnect() const;
   // Takes so many statements from the account's rate. Ends the connection if the account has
@@ -107,11 +110,14 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   bool RunOn(workers::WorkerPool* pool, workers::Job job);
   // What was computed has gone to the client.
   void OnFinished();
+  // The session no longer counts among those of the server and of its account.
+  void LeavePlace();
 
   Phase phase_ = Phase::kGreeting;
   bool counted_ = false;          // in ServerContext::connections_per_address
+  bool revoked_ = false;          // its account has changed: it ends when it is idle
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
-  uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not yet
+  uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not there
   int64_t arrived_micros_ = 0;    // for the next SqlRequest, if a worker reads its message
   std::string kept_;              // bytes that wait
   MemoryShare memory_;            // of them

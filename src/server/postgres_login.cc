@@ -199,6 +199,8 @@ void PostgresConnection::OpenSession(Login* login) {
   session_ =
       std::make_unique<postgres::Session>(this, deps.sql, std::move(account), std::move(settings));
   phase_ = Phase::kOpen;
+  // A change during the login has reached only the sessions that had a place.
+  revoked_ = AccountChanged();
   session_->Open(key->secret, start.settings);
 }
 

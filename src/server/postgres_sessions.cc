@@ -74,6 +74,15 @@ void PostgresSessions::Cancel(const CancelKey& key) {
   Visit(key.process, &PostgresConnection::CancelStatement);
 }
 
+void PostgresSessions::OnRightsChanged(std::string_view user) {
+  const std::lock_guard lock(mutex_);
+  const auto account = accounts_.find(user);
+  if (account == accounts_.end()) return;
+  for (const auto& [process, place] : places_) {
+    if (place.account == account) Visit(process, &PostgresConnection::CheckAccount);
+  }
+}
+
 void PostgresSessions::SetListening(uint32_t process, bool listens) {
   const std::lock_guard lock(mutex_);
   std::set<uint32_t>& listeners = places_.at(process).account->second.listeners;

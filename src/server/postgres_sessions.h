@@ -38,6 +38,8 @@ class PostgresSessions {
   // Calls Resume of the session after a pause; on its thread.
   void ResumeLater(uint32_t process);
   void Cancel(const CancelKey& key);
+  // Calls CheckAccount of the account's sessions, each on its thread.
+  void OnRightsChanged(std::string_view user);
   // From now on the session is offered the notifications of its account, or no longer.
   void SetListening(uint32_t process, bool listens);
   // Of the account of this session.
@@ -50,7 +52,7 @@ class PostgresSessions {
     std::shared_ptr<MemoryBudget> memory;
     std::set<uint32_t> listeners;
   };
-  using Accounts = std::map<std::string, Shared>;
+  using Accounts = std::map<std::string, Shared, std::less<>>;
   struct Place {
     uint32_t secret;
     IoLoop* loop;

@@ -5,6 +5,7 @@ import unittest
 
 from clusters import until
 from kalamdb import PASSWORD, Server, SqlError, settable_clock
+from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
 from uploads import END, FORM, part
 
 
@@ -83,6 +84,35 @@ class Revocation(unittest.TestCase):
         for connection, body in held:
             connection.send(body)
             self.assertEqual(json.load(connection.getresponse())["error"]["code"], "TOKEN_EXPIRED")
+
+    def test_idle_sessions_end_with_their_account_and_free_their_places(self):
+        self.start("service", PgServer(performance="max_connections = 4"))
+        sessions = [Wire(self.server, "eve") for _ in range(4)]
+        self.assertEqual(sessions[0].ask(message("Q", "BEGIN; SELECT 1")), "C T D C Z")
+        self.root.sql("DROP USER eve")
+        for session in sessions:
+            self.addCleanup(session.close)
+            self.assertIn(b"57P01", session.read()[1])
+        self.assertEqual(self.server.psql("-Atc", "SELECT 1"), "1\n")
+
+    def test_a_session_that_logs_its_account_out_gets_its_answer_first(self):
+        self.start("dba", PgServer())
+        logout = "ALTER USER eve LOGOUT"
+        for messages in ([message("Q", logout)], [parse(logout), bind(), execute(), SYNC]):
+            session = Wire(self.server, "eve")
+            self.addCleanup(session.close)
+            self.assertRegex(session.ask(*messages), "C Z$")
+            self.assertIn(b"57P01", session.read()[1])
+
+    def test_transactions_end_with_a_logout_and_free_their_places(self):
+        self.start("user")
+        begin = {"sql": "SELECT 1", "transaction": "begin"}
+        old = [self.eve.post(begin)[1]["transaction"] for _ in range(32)]
+        self.root.sql("ALTER USER eve LOGOUT")
+        self.assertEqual(self.root.rows("SELECT DISTINCT state FROM system.transactions"), [["aborted"]])
+        eve = self.server.login("eve")
+        self.assertIn("was aborted", eve.post({"sql": "SELECT 1", "transaction": old[0]})[1]["error"]["message"])
+        self.assertEqual([eve.post(begin)[0] for _ in range(33)], [200] * 32 + [429])
 
     def test_an_account_of_a_provider_gets_no_password(self):
         self.start("user")
