@@ -22,13 +22,7 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
   deps.users = services_.users.get();
   deps.catalog = data_.catalog.get();
   deps.audit = services_.audit.get();
-  deps.passwords = &runtime_.workers->passwords;
-  deps.known_passwords = &runtime_.workers->known_passwords;
-  deps.identities = &runtime_.workers->identities;
-  deps.chores = &runtime_.workers->admin;
-  deps.bodies = &runtime_.workers->statements;
-  deps.downloads = &runtime_.workers->downloads;
-  deps.uploads = &runtime_.workers->uploads;
+  deps.workers = runtime_.workers.get();
   deps.sql = sql_.engine.get();
   deps.files = sql_.file_service.get();
   deps.topics = services_.broker.get();
@@ -59,7 +53,6 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
     deps.store_hangs = [this] { return runtime_.node->StoreHangs(); };
     if (!runtime_.follows) deps.leader_router = MakeRouter();
     deps.copy = services_.copy.get();
-    deps.forwards = &runtime_.workers->forwards;
     deps.follows = runtime_.follows;
     forwarder = std::make_unique<Forwarder>(
         &runtime_.node->gate(), std::bind_front(&cluster::Node::Outcome, runtime_.node),

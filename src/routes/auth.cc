@@ -23,30 +23,27 @@ class LoginRoute final : public AuthRoute {
     if (!user.ok()) return x->Answer(BadBody(user.status()));
     const Result<std::string> password = fields->Required("password", auth::kMaxSentPasswordBytes);
     if (!password.ok()) return x->Answer(BadBody(password.status()));
-    if (!WithinRate(*x)) return x->Answer(RateLimited(kWhat));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
     auth::LoginAttempt attempt{*user, *password, x->network(), x->local};
     const auth::LoginOutlook ahead = deps.authenticator->LookAhead(attempt);
-    if (ahead.wait_seconds != 0) return x->Answer(TooManyAttempts(kWhat, ahead.wait_seconds));
-    AnswerFromWorker(
-        x, kWhat,
-        [&deps, attempt = std::move(attempt), secure = SecureCookies(*x),
-         ip = x->client.ToString()] {
-          const auth::LoginResult login = deps.authenticator->Login(attempt);
-          if (login.failure == AuthFailure::kTooMany) {
-            return TooManyAttempts(kWhat, login.wait_seconds);
-          }
-          if (login.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, login, ip);
-          if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-          if (IsAdmin(login.user->role))
-            AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
-          return TokensAnswer(*login.user, login.tokens, secure);
-        },
-        ahead.known ? deps.known_passwords : nullptr);
+    if (ahead.wait_seconds != 0) return x->Answer(RateLimited(ahead.wait_seconds));
+    x->AnswerFrom(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
+                  x->network(),
+                  [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
+                   ip = x->client.ToString()] {
+                    const auth::LoginResult login = deps.authenticator->Login(attempt);
+                    if (login.failure == AuthFailure::kTooMany) {
+                      return RateLimited(login.wait_seconds);
+                    }
+                    if (login.failure == AuthFailure::kInvalid)
+                      ReportWrongPassword(deps, login, ip);
+                    if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
+                    if (IsAdmin(login.user->role))
+                      AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
+                    return TokensAnswer(*login.user, login.tokens, secure);
+                  });
   }
-
- private:
-  static constexpr std::string_view kWhat = "authentication";
 };
 
 // Of the cookie, else of the header; empty when there is none. `refusal` is set when the header is
@@ -68,7 +65,7 @@ class RefreshRoute final : public AuthRoute {
     if (token.empty()) {
       return x->Answer(AuthError(401, "unauthorized", "No refresh token found"));
     }
-    if (!WithinRate(*x)) return x->Answer(RateLimited("authentication"));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
     const auth::LoginResult fresh = deps.authenticator->Refresh(token);
     if (fresh.failure == AuthFailure::kStolen) {
@@ -97,17 +94,15 @@ class LogoutRoute final : public AuthRoute {
     }
     const bool secure = SecureCookies(*x);
     if (users.empty()) return x->Answer(LogoutAnswer(secure));
-    // The answer waits for the disk, so that a crash does not bring the token back. A logout still
-    // succeeds when the disk is full or no thread is free; it is then written later.
-    const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    workers::WorkerPool* const pool =
-        deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
-    const bool taken = pool->TryRun(users[0]->id, [&deps, channel, users, secure] {
-      const ChannelReply guard(channel);
+    // The answer waits for the disk, so that a crash does not bring the token back.
+    x->AnswerFrom(&deps.workers->known_passwords, users[0]->id, [&deps, users, secure] {
       for (const auth::UserPtr& user : users) (void)deps.authenticator->SaveLogins(*user);
-      channel->Complete(LogoutAnswer(secure));
+      return LogoutAnswer(secure);
     });
-    if (!taken) channel->Complete(LogoutAnswer(secure));
+  }
+  // A logout still succeeds when the disk is full or no thread is free; it is then written later.
+  [[nodiscard]] Response RefuseWork(const Exchange& x, int) const override {
+    return LogoutAnswer(SecureCookies(x));
   }
 };
 
@@ -135,17 +130,16 @@ std::optional<Response> RequireAccessToken(Exchange* exchange) {
 
 class LogoutEverywhereRoute final : public AuthRoute {
  public:
+  LogoutEverywhereRoute() : AuthRoute("logout") {}
   std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
   void Handle(Exchange* x) const override {
-    if (!WithinRate(*x)) return x->Answer(RateLimited("logout"));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
-    AnswerFromWorker(
-        x, "logout",
-        [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
-          const Status done = deps.authenticator->LogOutEverywhere(user);
-          return done.ok() ? LogoutAnswer(secure) : AuthError(AuthFailure::kBackend);
-        },
-        deps.chores);
+    x->AnswerFrom(&deps.workers->admin, x->network(),
+                  [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
+                    const Status done = deps.authenticator->LogOutEverywhere(user);
+                    return done.ok() ? LogoutAnswer(secure) : AuthError(AuthFailure::kBackend);
+                  });
   }
 };
 

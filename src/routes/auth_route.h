@@ -1,15 +1,11 @@
-// Base of the /v1/api/auth routes: body rules, the shared rate limit, and work that moves to a
-// worker thread.
+// Base of the /v1/api/auth routes: the rules for their bodies, and the rate limit that they share.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string_view>
 
 #include "auth/enrollment.h"
 #include "base/ascii.h"
 #include "server/auth_answers.h"
-#include "server/reply_channel.h"
 #include "server/route.h"
 #include "server/server_context.h"
 
@@ -35,13 +31,18 @@ class AuthRoute : public Route {
  public:
   // Names, passwords and tokens are all that is ever sent.
   static constexpr size_t kMaxBody = 8192;
+
+  // `what` names its attempts when there are too many.
+  explicit AuthRoute(std::string_view what = "authentication") : what_(what) {}
+
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMaxBody; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
-    if (fault == BodyFault::kNoMemory) {
-      return AuthError(503, "internal_error", "The server is busy");
-    }
+    if (fault == BodyFault::kNoMemory) return Busy();
     return fault == BodyFault::kTooLarge ? Response::Text(413, "JSON payload is too large")
                                          : Response::Text(400, "Content encoding error");
+  }
+  [[nodiscard]] Response RefuseWork(const Exchange&, int status) const override {
+    return status == 429 ? RateLimited() : Busy();
   }
 
  protected:
@@ -50,30 +51,14 @@ class AuthRoute : public Route {
   static bool WithinRate(const Exchange& exchange) {
     return exchange.context->auth_limiter.Allow(exchange.network(), IoLoop::NowMillis());
   }
-  static Response RateLimited(std::string_view what) { return TooManyAttempts(what, 1); }
-  // Runs `work` on a thread of `pool`, because it takes long or waits for the disk. `what` names it
-  // in the refusal when too many wait. Null `pool`: the one that checks passwords of unknown
-  // clients.
-  static void AnswerFromWorker(Exchange* exchange, std::string_view what,
-                               std::function<Response()> work,
-                               workers::WorkerPool* pool = nullptr) {
-    using Admission = workers::WorkerPool::Admission;
-    std::shared_ptr<ReplyChannel> channel = exchange->Defer();
-    workers::Job job;
-    job.account = exchange->network();
-    job.run = [channel, work = std::move(work)] {
-      const ChannelReply guard(channel);  // answers should this end with an exception
-      channel->Complete(work());
-    };
-    if (pool == nullptr) pool = exchange->context->deps.passwords;
-    const Admission admission = pool->Submit(std::move(job));
-    if (admission == Admission::kTaken) return;
-    Response refusal = admission == Admission::kAccountFull
-                           ? RateLimited(what)
-                           : AuthError(503, "internal_error", "The server is busy");
-    refusal.headers = kRetrySoon;
-    channel->Complete(std::move(refusal));
+  [[nodiscard]] Response RateLimited(int wait_seconds = 1) const {
+    return TooManyAttempts(what_, wait_seconds);
   }
+
+ private:
+  static Response Busy() { return AuthError(503, "internal_error", "The server is busy"); }
+
+  const std::string_view what_;
 };
 
 }  // namespace kalamdb::server

@@ -44,18 +44,13 @@ class NodeRoute : public Route {
   static Response Say(const Status& status) {
     return status.ok() ? Response::Empty(204) : Response::Text(503, status.message());
   }
-  // Runs `answer` where it may wait for the disk.
-  template <typename Make>
-  static void AnswerFromWorker(Exchange* x, Make make) {
-    const std::shared_ptr<ReplyChannel> channel = x->Defer();
+  // Runs `make` where it may wait for the disk.
+  static void AnswerWithBytes(Exchange* x, std::function<Result<std::string>()> make) {
     constexpr const char* kQueue = "/cluster";  // the other queues are accounts, none with a slash
-    const bool taken = x->context->deps.downloads->TryRun(kQueue, [channel, make] {
-      const ChannelReply guard(channel);
-      const Result<std::string> body = make();
-      channel->Complete(body.ok() ? Response{200, kBytesType, *body, {}}
-                                  : Response::Text(503, body.status().message()));
+    x->AnswerFrom(&x->context->deps.workers->downloads, kQueue, [make = std::move(make)] {
+      Result<std::string> body = make();
+      return body.ok() ? Response{200, kBytesType, body.Take(), {}} : Say(body.status());
     });
-    if (!taken) channel->Complete(Response::Empty(503));
   }
 };
 
@@ -112,7 +107,7 @@ class CopyRoute final : public NodeRoute {
       if (!ParseInt64(*text, &entry) || entry < 0) return x->Answer(Response::Empty(400));
       behind = static_cast<uint64_t>(entry);
     }
-    AnswerFromWorker(x, [source = x->context->deps.copy, done, behind]() -> Result<std::string> {
+    AnswerWithBytes(x, [source = x->context->deps.copy, done, behind]() -> Result<std::string> {
       if (done == 0) return source->Begin(behind);
       source->End(done);
       return std::string();
@@ -133,7 +128,7 @@ class ReadCopyRoute final : public NodeRoute {
     }
     std::string file(query.substr(name + 6));
     if (query.substr(name).starts_with("&file=")) file = PercentDecoded(file).value_or("");
-    AnswerFromWorker(
+    AnswerWithBytes(
         x, [source = x->context->deps.copy, from, file] { return source->Read(file, from); });
   }
 };

@@ -8,7 +8,6 @@
 #include "server/bearer.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
-#include "workers/workers.h"
 
 namespace kalamdb::server {
 
@@ -26,7 +25,7 @@ void Send(ReplyChannel* channel, File file, const std::string& name) {
   while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
     if (!channel->Write(piece.substr(0, size))) return;
   }
-  if (std::ferror(file.get()) == 0) channel->End();  // otherwise the client sees it break off
+  std::ferror(file.get()) == 0 ? channel->End() : channel->BreakOff();
 }
 
 class ExportRoute final : public Route {
@@ -51,26 +50,19 @@ class ExportRoute final : public Route {
         EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
     if (*user != x->identity.user && !IsAdmin(x->identity.role))
       return x->Answer(Response(refusal));
-    const engine::FileService* const files = x->context->deps.files;
-    workers::WorkerPool* const downloads = x->context->deps.downloads;
-    const auto channel = x->DeferLong();
-    const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
+    const ServerDeps& deps = x->context->deps;
+    if (deps.files == nullptr) return x->Answer(NotThere());
     const std::string path = backup::ExportPath(x->context->data, {*user, *id});
-    const bool taken =
-        downloads != nullptr && files != nullptr &&
-        downloads->TryRun(x->identity.user, [channel, reply, path, name = *id, files,
-                                             reader = x->identity, owner = *user, refusal] {
-          if (!files->CheckMayActAs(reader, owner).ok())
-            return channel->Complete(Response(refusal));
-          File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
-          if (file == nullptr) return channel->Complete(NotThere());
-          Send(channel.get(), std::move(file), FileName(name));
-        });
-    if (!taken) {
-      Response busy = Response::Json(
-          503, R"({"error":"Too many downloads at once; try again","code":"INTERNAL_ERROR"})");
-      channel->Complete(std::move(busy));
-    }
+    const auto send = [&deps, path, name = *id, reader = x->identity, owner = *user,
+                       refusal](const std::shared_ptr<ReplyChannel>& channel) {
+      if (!deps.files->CheckMayActAs(reader, owner).ok())
+        return channel->Complete(Response(refusal));
+      File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
+      if (file == nullptr) return channel->Complete(NotThere());
+      Send(channel.get(), std::move(file), FileName(name));
+    };
+    x->ExpectLongAnswer();
+    x->DeferTo(&deps.workers->downloads, {x->identity.user, send});
   }
 
  private:

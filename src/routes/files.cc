@@ -10,6 +10,7 @@
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/error_reply.h"
+#include "server/reply_channel.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -139,13 +140,10 @@ class FileRoute final : public Route {
                       std::string(head.value(net::Header::kIfNoneMatch)),
                       std::nullopt};
     if (head.has(net::Header::kIfRange)) download.if_range = head.value(net::Header::kIfRange);
-    Response busy =
-        EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many downloads at once; try again");
-    const auto channel = x->DeferLong();
-    const auto guard = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
-    const bool taken = deps.downloads->TryRun(
-        x->identity.user, [download, channel, guard] { download.Answer(channel.get()); });
-    if (!taken) channel->Complete(std::move(busy));
+    x->ExpectLongAnswer();
+    x->DeferTo(&deps.workers->downloads, {x->identity.user, [download](const auto& channel) {
+                                            download.Answer(channel.get());
+                                          }});
   }
 
  private:

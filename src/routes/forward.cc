@@ -54,7 +54,7 @@ int64_t WaitOfFetch(const Exchange& x) {
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
   Forwarding(Exchange* x, ForwardedRequest r)
       : deps(x->context->deps),
-        pool(IsDownload(x->head) ? deps.downloads : deps.forwards),
+        pool(IsDownload(x->head) ? &deps.workers->downloads : &deps.workers->forwards),
         share(ClientKey(x->identity.user, x->client)),
         request(std::move(r)),
         wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),

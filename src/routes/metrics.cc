@@ -4,9 +4,7 @@
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/foreign_page.h"
-#include "server/reply_channel.h"
 #include "server/server_context.h"
-#include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 
@@ -30,12 +28,8 @@ class ReportRoute : public Route {
   }
 
   void Handle(Exchange* x) const override {
-    const auto channel = x->Defer();
-    const auto reply = std::make_shared<ChannelReply>(channel);  // answers if the pool ends first
-    const bool taken = x->context->deps.chores->TryRun(
-        x->identity.user,
-        [this, context = x->context, channel, reply] { channel->Complete(Report(*context)); });
-    if (!taken) channel->Complete(Response::Empty(503));
+    x->AnswerFrom(&x->context->deps.workers->admin, x->identity.user,
+                  [this, context = x->context] { return Report(*context); });
   }
 
  protected:

@@ -12,7 +12,6 @@ namespace {
 
 using auth::AuthFailure;
 
-constexpr std::string_view kWhat = "authentication";
 constexpr size_t kMaxFieldBytes = 4096;
 
 class LoginOptionsRoute final : public AuthRoute {
@@ -20,25 +19,22 @@ class LoginOptionsRoute final : public AuthRoute {
   void Handle(Exchange* x) const override {
     const ServerDeps& deps = x->context->deps;
     if (!deps.config->auth.oidc.enabled) return x->Answer(Options("null"));
-    if (!WithinRate(*x)) return x->Answer(RateLimited(kWhat));
-    AnswerFromWorker(
-        x, kWhat,
-        [&deps] {
-          const OidcSection& oidc = deps.config->auth.oidc;
-          const Result<std::string> page =
-              deps.authenticator->issuers().AuthorizationEndpoint(oidc.issuer);
-          if (!page.ok()) return Options("null");
-          std::string out = "{\"display_name\":";
-          AppendJsonString(&out, oidc.display_name);
-          out += ",\"authorization_endpoint\":";
-          AppendJsonString(&out, *page);
-          out += ",\"client_id\":";
-          AppendJsonString(&out, oidc.client_id);
-          out += ",\"scope\":";
-          AppendJsonString(&out, fmt::format("{}", fmt::join(oidc.scopes, " ")));
-          return Options(out + "}");
-        },
-        deps.identities);
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
+    x->AnswerFrom(&deps.workers->identities, x->network(), [&deps] {
+      const OidcSection& oidc = deps.config->auth.oidc;
+      const Result<std::string> page =
+          deps.authenticator->issuers().AuthorizationEndpoint(oidc.issuer);
+      if (!page.ok()) return Options("null");
+      std::string out = "{\"display_name\":";
+      AppendJsonString(&out, oidc.display_name);
+      out += ",\"authorization_endpoint\":";
+      AppendJsonString(&out, *page);
+      out += ",\"client_id\":";
+      AppendJsonString(&out, oidc.client_id);
+      out += ",\"scope\":";
+      AppendJsonString(&out, fmt::format("{}", fmt::join(oidc.scopes, " ")));
+      return Options(out + "}");
+    });
   }
 
  private:
@@ -50,27 +46,26 @@ class LoginOptionsRoute final : public AuthRoute {
 // Base of the two: a foreign token is found, and traded for tokens of our own.
 class ExchangeRoute : public AuthRoute {
  protected:
-  static void Trade(Exchange* x, std::function<Result<std::string>()> find_token) {
-    if (!WithinRate(*x)) return x->Answer(RateLimited(kWhat));
+  void Trade(Exchange* x, std::function<Result<std::string>()> find_token) const {
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
-    AnswerFromWorker(
-        x, kWhat,
-        [&deps, find_token = std::move(find_token), secure = SecureCookies(*x),
-         ip = x->client.ToString()] {
-          const Result<std::string> token = find_token();
-          if (!token.ok()) {
-            deps.log->Repeated(LogLevel::kWarn, "auth", "an OpenID login failed: {}",
-                               token.status().message());
-            const bool refused = token.status().code() == ErrorCode::kUnauthorized;
-            return AuthError(refused ? AuthFailure::kInvalid : AuthFailure::kIssuerGone);
-          }
-          const auth::LoginResult login = deps.authenticator->LoginWithForeignToken(*token);
-          if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-          if (IsAdmin(login.user->role))
-            AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
-          return TokensAnswer(*login.user, login.tokens, secure);
-        },
-        deps.identities);
+    x->AnswerFrom(&deps.workers->identities, x->network(),
+                  [&deps, find_token = std::move(find_token), secure = SecureCookies(*x),
+                   ip = x->client.ToString()] {
+                    const Result<std::string> token = find_token();
+                    if (!token.ok()) {
+                      deps.log->Repeated(LogLevel::kWarn, "auth", "an OpenID login failed: {}",
+                                         token.status().message());
+                      const bool refused = token.status().code() == ErrorCode::kUnauthorized;
+                      return AuthError(refused ? AuthFailure::kInvalid : AuthFailure::kIssuerGone);
+                    }
+                    const auth::LoginResult login =
+                        deps.authenticator->LoginWithForeignToken(*token);
+                    if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
+                    if (IsAdmin(login.user->role))
+                      AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
+                    return TokensAnswer(*login.user, login.tokens, secure);
+                  });
   }
 };
 

@@ -52,6 +52,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
 
 class SetupRoute final : public AuthRoute {
  public:
+  SetupRoute() : AuthRoute("setup") {}
   void Handle(Exchange* x) const override {
     if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields = CredentialFields::Parse(
@@ -72,14 +73,14 @@ class SetupRoute final : public AuthRoute {
       if (!email.ok()) return x->Answer(BadBody(email.status()));
       request.email = email.Take();
     }
-    if (!WithinRate(*x)) return x->Answer(RateLimited("setup"));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     if (auto refusal = RefuseStranger(*x, "Setup is only allowed from localhost")) {
       return x->Answer(std::move(*refusal));
     }
     request.ip = x->client.ToString();
-    AnswerFromWorker(x, "setup", [deps = &x->context->deps, request = std::move(request)] {
-      return SetUp(*deps, request);
-    });
+    const ServerDeps& deps = x->context->deps;
+    x->AnswerFrom(&deps.workers->passwords, x->network(),
+                  [&deps, request = std::move(request)] { return SetUp(deps, request); });
   }
 };
 

@@ -56,6 +56,7 @@ Response SignUp(const ServerDeps& deps, const auth::Applicant& account,
 
 class SignupRoute final : public AuthRoute {
  public:
+  SignupRoute() : AuthRoute("sign-up") {}
   void Handle(Exchange* x) const override {
     const std::string& allowed = x->context->config.auth.signup;
     if (allowed == "off") {
@@ -75,7 +76,7 @@ class SignupRoute final : public AuthRoute {
     if (const std::string* email = fields->Find("email")) account.email = *email;
     if (const Status bad = auth::CheckEmail(account.email); !bad.ok())
       return x->Answer(BadBody(bad));
-    if (!WithinRate(*x)) return x->Answer(RateLimited("sign-up"));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
 
     if (auto bad = BadNewName(account.user)) return x->Answer(std::move(*bad));
     if (allowed == "open") {
@@ -101,9 +102,10 @@ class SignupRoute final : public AuthRoute {
     }
     account.ip = x->client.ToString();
     account.network = x->network();
-    AnswerFromWorker(x, "sign-up", [&deps, account, invitation, secure = SecureCookies(*x)] {
-      return SignUp(deps, account, invitation, secure);
-    });
+    x->AnswerFrom(&deps.workers->passwords, x->network(),
+                  [&deps, account, invitation, secure = SecureCookies(*x)] {
+                    return SignUp(deps, account, invitation, secure);
+                  });
   }
 };
 
@@ -158,6 +160,7 @@ class TicketRoute final : public AuthRoute {
 
 class ResetRoute final : public AuthRoute {
  public:
+  ResetRoute() : AuthRoute("reset") {}
   void Handle(Exchange* x) const override {
     if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
@@ -167,7 +170,7 @@ class ResetRoute final : public AuthRoute {
     if (!token.ok()) return x->Answer(BadBody(token.status()));
     Result<std::string> password = fields->Required("password", auth::kMaxSentPasswordBytes);
     if (!password.ok()) return x->Answer(BadBody(password.status()));
-    if (!WithinRate(*x)) return x->Answer(RateLimited("reset"));
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
     const auto ticket = deps.authenticator->ReadTicket(TicketPurpose::kReset, *token);
     if (!ticket) return x->Answer(Spent());
@@ -176,11 +179,13 @@ class ResetRoute final : public AuthRoute {
                                   .password = password.Take(),
                                   .ip = x->client.ToString(),
                                   .network = std::string(x->network())};
-    AnswerFromWorker(x, "reset", [&deps, account, token = *token, secure = SecureCookies(*x)] {
-      const Result<auth::User> user = EnrollmentOf(deps).ResetPassword(account, token);
-      if (user.code() == ErrorCode::kUnauthorized) return Spent();
-      return user.ok() ? LoggedIn(deps, *user, secure) : Failed();
-    });
+    x->AnswerFrom(&deps.workers->passwords, x->network(),
+                  [&deps, account, token = *token, secure = SecureCookies(*x)] {
+                    const Result<auth::User> user =
+                        EnrollmentOf(deps).ResetPassword(account, token);
+                    if (user.code() == ErrorCode::kUnauthorized) return Spent();
+                    return user.ok() ? LoggedIn(deps, *user, secure) : Failed();
+                  });
   }
 
  private:

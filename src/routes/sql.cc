@@ -42,7 +42,7 @@ class SqlRoute final : public Route {
     return std::make_shared<BodyStream>(
         MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
                           x->started_micros, limit, x->token_expires_seconds),
-        x->context->deps.uploads, x->identity.user, MemoryFor(*x), std::move(busy));
+        &x->context->deps.workers->uploads, x->identity.user, MemoryFor(*x), std::move(busy));
   }
 
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
@@ -81,30 +81,22 @@ class SqlRoute final : public Route {
     }
     asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
     const std::string_view body = x->body;
-    asked.channel = x->Defer();
     const bool form = !asked.form.empty();
-    if (!packed && !form && body.size() <= kReadAtOnce) return Read(std::move(asked), body);
+    if (!packed && !form && body.size() <= kReadAtOnce) {
+      asked.channel = x->Defer();
+      return Read(std::move(asked), body);
+    }
     // Unpacking and reading a long body would hold up the thread's other connections.
     const ServerDeps& deps = asked.context->deps;
-    workers::WorkerPool* const workers = form ? deps.uploads : deps.bodies;
     // The time that files take to be stored is not the statement's.
     if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
-    const auto shared = std::make_shared<PendingSqlRequest>(std::move(asked));
-    workers::Job job;
-    job.account = shared->request.user;
-    job.bytes = body.size();
-    job.what = "reading a request";
-    job.run = [shared, packed, copy = std::string(body)] {
-      const std::shared_ptr<ReplyChannel> channel = shared->channel;
-      try {
-        packed ? Unpack(std::move(*shared), copy) : Read(std::move(*shared), copy);
-      } catch (const std::exception&) {
-        channel->Abandon();
-      }
+    auto read = [asked = std::move(asked), packed,
+                 copy = std::string(body)](const std::shared_ptr<ReplyChannel>& channel) mutable {
+      asked.channel = channel;
+      packed ? Unpack(std::move(asked), copy) : Read(std::move(asked), copy);
     };
-    if (workers->Submit(std::move(job)) != workers::WorkerPool::Admission::kTaken) {
-      Refuse(*shared, 503, "INTERNAL_ERROR", kNoRequestMemory);
-    }
+    x->DeferTo(form ? &deps.workers->uploads : &deps.workers->statements,
+               {x->identity.user, std::move(read), body.size(), "reading a request"});
   }
 
  private:

@@ -77,7 +77,8 @@ class ConsumeRoute final : public TopicRoute {
     // The node that has forwarded it does the waiting (forward.cc).
     if (TicketOf(*x->context, x->head)) fetch->wait_millis = 0;
     // A change of the leader ends the wait, and does not wait for it.
-    const auto channel = fetch->wait_millis != 0 ? x->DeferLong() : x->Defer();
+    if (fetch->wait_millis != 0) x->ExpectLongAnswer();
+    const auto channel = x->Defer();
     auto wanted = [channel, authenticator = deps.authenticator,
                    token = std::string(*BearerToken(x->head.value(net::Header::kAuthorization)))] {
       if (channel->client_gone()) return false;

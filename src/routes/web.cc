@@ -3,7 +3,6 @@
 #include "base/inflate.h"
 #include "routes/assets.h"
 #include "routes/routers.h"
-#include "server/reply_channel.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -65,19 +64,10 @@ class AssetRoute final : public WebRoute {
  private:
   // For the few clients that do not unpack: on a worker, for it takes a while.
   static void AnswerUnpacked(Exchange* x, Response response, std::string_view packed) {
-    const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    const bool taken =
-        x->context->deps.downloads != nullptr &&
-        x->context->deps.downloads->TryRun(x->network(), [channel, response, packed]() mutable {
-          const ChannelReply guard(channel);
-          if (InflateGzip(packed, kMostUnpacked, &response.body) != InflateOutcome::kOk) {
-            response = Response::Empty(500);
-          }
-          channel->Complete(std::move(response));
-        });
-    if (taken) return;
-    Response busy = Response::Empty(503);
-    channel->Complete(std::move(busy));
+    x->AnswerFrom(&x->context->deps.workers->downloads, x->network(), [response, packed]() mutable {
+      const bool whole = InflateGzip(packed, kMostUnpacked, &response.body) == InflateOutcome::kOk;
+      return whole ? std::move(response) : Response::Empty(500);
+    });
   }
 };
 

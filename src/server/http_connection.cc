@@ -16,36 +16,6 @@ constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
 
 }  // namespace
 
-double Exchange::took_millis() const {
-  return static_cast<double>(context->deps.clock->MonotonicMicros() - started_micros) / 1000.0;
-}
-bool Exchange::encrypted() const { return connection->encrypted(); }
-auth::TokenCheck Exchange::CheckToken(std::string_view token) {
-  using auth::AuthFailure;
-  auth::TokenCheck check =
-      context->deps.authenticator->CheckAccessToken(token, connection->loop()->last_token());
-  if (check.failure != AuthFailure::kForeign) return check;
-  if (issuer_answer == nullptr) {
-    foreign_token = token;
-  } else {
-    // Without a failure, the issuer accepted the token, and the cache has dropped it since.
-    const AuthFailure failure = issuer_answer->failure;
-    check.failure = failure == AuthFailure::kNone ? AuthFailure::kIssuerGone : failure;
-  }
-  return check;
-}
-void Exchange::Answer(Response response) { connection->OnAnswer(std::move(response)); }
-std::shared_ptr<ReplyChannel> Exchange::Defer() {
-  std::shared_ptr<ReplyChannel> channel = connection->Defer();
-  if (memory.bytes() != 0) channel->Keep(std::move(memory));
-  return channel;
-}
-
-std::shared_ptr<ReplyChannel> Exchange::DeferLong() {
-  connection->ReleaseAdmission();
-  return Defer();
-}
-
 HttpConnection* HttpConnection::Accept(IoLoop* loop, net::Transport transport,
                                        const IpAddress& peer) {
   ServerContext& context = *loop->context();
@@ -246,7 +216,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   if (!anew) {
     if (auto refusal = Protect(&context, head, exchange.client)) return refuse(std::move(*refusal));
   }
-  const Route* route = FindRoute(head);
+  const Route* const route = exchange.route = FindRoute(head);
   if (route == nullptr) return refuse(Response::Empty(404));
   if (auto refusal = route->Admit(&exchange)) return refuse(std::move(*refusal));
   exchange.stream = route->OpenStream(&exchange);
@@ -255,14 +225,14 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
     return refuse(route->RefuseBody(exchange, BodyFault::kTooLarge));
   }
   if (whole && exchange.stream == nullptr) {
-    HandleWithBody(&exchange, route, rest.substr(0, head.content_length));
+    HandleWithBody(&exchange, rest.substr(0, head.content_length));
     return used;
   }
   if (rest.empty() && !head.http10 &&
       net::EqualsIgnoreCase(head.value(net::Header::kExpect), "100-continue")) {
     loop_->answers() += "HTTP/1.1 100 Continue\r\n\r\n";
   }
-  KeepForBody(std::move(exchange), route, head_bytes, limit);
+  KeepForBody(std::move(exchange), head_bytes, limit);
   EndRequest();  // so that its body is read, and no hand-over waits for that
   return head_size;
 }
@@ -281,7 +251,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
   const auto answer = std::make_shared<IssuerAnswer>();
   answer->token = exchange.foreign_token;
   anew.issuer_answer = answer;
-  const bool taken = deps.identities->TryRun(
+  const bool taken = deps.workers->identities.TryRun(
       exchange.network(), [channel, answer, anew, authenticator = deps.authenticator] {
         const ChannelReply guard(channel);  // answers should this end with an exception
         answer->failure = authenticator->CheckForeignToken(answer->token).failure;

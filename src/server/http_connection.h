@@ -49,7 +49,6 @@ class HttpConnection final : public AnsweredStream {
     // A request whose head is complete and whose body is not.
     std::string head_bytes;  // behind exchange.head
     Exchange exchange;
-    const Route* route = nullptr;
     AnswerContext answer;
     std::string body;
     uint64_t body_missing = 0;
@@ -62,7 +61,7 @@ class HttpConnection final : public AnsweredStream {
     [[nodiscard]] size_t held() const {
       return sizeof *this + bytes.capacity() + head_bytes.capacity() + body.capacity();
     }
-    [[nodiscard]] bool reading_body() const { return route != nullptr; }
+    [[nodiscard]] bool reading_body() const { return exchange.route != nullptr; }
   };
 
   HttpConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer);
@@ -91,12 +90,11 @@ class HttpConnection final : public AnsweredStream {
   void EndRequest();
   // Suspends the current request until the issuer of its token has answered, then restarts it.
   void AskIssuer(const Exchange& exchange);
-  void KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
-                   size_t body_limit);
+  void KeepForBody(Exchange exchange, std::string_view head_bytes, size_t body_limit);
   // The limit for the decoded body, whatever its encoding.
   [[nodiscard]] size_t BodyLimit(const Route& route, const net::RequestHead& head) const;
   size_t ContinueBody(std::string_view in);
-  void HandleWithBody(Exchange* exchange, const Route* route, std::string_view body);
+  void HandleWithBody(Exchange* exchange, std::string_view body);
   // Whether the body's stream has no room: the socket is left alone until it has.
   bool WaitsForStream();
   void Upgrade(const Exchange& exchange, std::string_view rest);

@@ -25,7 +25,7 @@ size_t HttpConnection::BodyLimit(const Route& route, const net::RequestHead& hea
   return LimitBody(*loop_->context(), head, route.body_limit(head));
 }
 
-void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::string_view head_bytes,
+void HttpConnection::KeepForBody(Exchange exchange, std::string_view head_bytes,
                                  size_t body_limit) {
   if (!pending_) pending_ = std::make_unique<Pending>();
   Pending& p = *pending_;
@@ -33,7 +33,6 @@ void HttpConnection::KeepForBody(Exchange exchange, const Route* route, std::str
   p.exchange = std::move(exchange);
   p.exchange.head.Rebase(head_bytes.data(), p.head_bytes.data());
   p.exchange.head_bytes = p.head_bytes;
-  p.route = route;
   p.memory = {};  // the body may count against another budget than the head
   p.answer = std::move(answer_);
   p.body_limit = body_limit;
@@ -77,27 +76,28 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   const std::unique_ptr<Pending> request = std::move(pending_);
   answer_ = std::move(request->answer);
   answered_ = false;
+  Exchange& exchange = request->exchange;
   if (too_large || request->body.size() > request->body_limit) {
     answer_.keep_alive = false;
     unread_ = true;
-    OnAnswer(request->route->RefuseBody(request->exchange, BodyFault::kTooLarge));
+    OnAnswer(exchange.route->RefuseBody(exchange, BodyFault::kTooLarge));
     return in.size();
   }
-  request->exchange.memory = std::move(request->memory);
+  exchange.memory = std::move(request->memory);
   // This node may have ceased to lead meanwhile.
-  const Route* const route =
-      request->route->forwards() ? request->route : FindRoute(request->exchange.head);
+  if (!exchange.route->forwards()) exchange.route = FindRoute(exchange.head);
   // The leader checks a forwarded request, and the reader of a stream checks while it reads.
-  const bool checked = route->forwards() || request->exchange.stream != nullptr;
-  if (auto refusal = checked ? std::nullopt : RefuseChangedAccount(request->exchange)) {
+  const bool checked = exchange.route->forwards() || exchange.stream != nullptr;
+  if (auto refusal = checked ? std::nullopt : RefuseChangedAccount(exchange)) {
     OnAnswer(std::move(*refusal));
     return used;
   }
-  HandleWithBody(&request->exchange, route, request->body);
+  HandleWithBody(&exchange, request->body);
   return used;
 }
 
-void HttpConnection::HandleWithBody(Exchange* exchange, const Route* route, std::string_view body) {
+void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
+  const Route* const route = exchange->route;
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;
     if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes())) {
@@ -135,7 +135,7 @@ std::optional<Response> HttpConnection::CheckArrival() {
         p.reading_body() ? MemoryFor(p.exchange) : loop_->context()->request_memory.ShareFor(peer_);
   }
   if (!p.memory.Resize(p.held())) {
-    return p.reading_body() ? p.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
+    return p.reading_body() ? p.exchange.route->RefuseBody(p.exchange, BodyFault::kNoMemory)
                             : Response::Empty(503);
   }
   if (!p.reading_body()) return std::nullopt;

@@ -25,7 +25,7 @@
 #include "live/session.h"
 #include "server/open_sockets.h"
 #include "storage/hot_store.h"
-#include "workers/worker_pool.h"
+#include "workers/workers.h"
 
 namespace kalamdb::engine {
 class FileService;
@@ -54,14 +54,7 @@ struct ServerDeps {
   auth::Users* users = nullptr;
   catalog::Catalog* catalog = nullptr;  // of the namespaces that PostgreSQL's clients name
   auth::AuditLog* audit = nullptr;
-  workers::WorkerPool* passwords = nullptr;  // where they are checked
-  // Likewise for clients at addresses that their accounts know; null: the same.
-  workers::WorkerPool* known_passwords = nullptr;
-  workers::WorkerPool* identities = nullptr;  // what waits for other issuers of tokens
-  workers::WorkerPool* chores = nullptr;      // what waits for the disk
-  workers::WorkerPool* bodies = nullptr;      // what takes long to read, by account
-  workers::WorkerPool* downloads = nullptr;   // what waits for clients; null: there are none
-  workers::WorkerPool* uploads = nullptr;     // where forms are read, by account
+  workers::Workers* workers = nullptr;
   engine::SqlService* sql = nullptr;
   const engine::FileService* files = nullptr;  // null: there are none
   topics::Broker* topics = nullptr;
@@ -72,7 +65,6 @@ struct ServerDeps {
   cluster::CopySource* copy = nullptr;  // for nodes that join
   bool follows = false;                 // another node decides
   Forwarder* forwarder = nullptr;
-  workers::WorkerPool* forwards = nullptr;       // where it waits for the leader
   Telemetry* telemetry = nullptr;                // may be null
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
   storage::HotStore* store = nullptr;            // may be null; what /health looks at
@@ -81,7 +73,7 @@ struct ServerDeps {
   SendMemory* send_memory = nullptr;             // counts the queues of live queries; may be null
   MemoryGuard* memory_guard = nullptr;           // null: the process has no budget
   size_t max_sockets = 0;  // connections of all kinds; 0: by the configuration alone
-  // Reports for operators as JSON, made on `chores`; may be empty.
+  // Reports for operators as JSON, made on a worker; may be empty.
   std::function<std::string()> memory_report;
   // Likewise as Prometheus reads it, without what the server itself counts.
   std::function<void(PrometheusText*)> metrics;

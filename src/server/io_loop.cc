@@ -346,7 +346,7 @@ void IoLoop::DropSlowReaders() {
   // A close frame would wait behind the bytes that have to go.
   for (Stream* s : slow) s->Guard([s] { s->Close(); });
   context_->slow_clients_closed += slow.size();
-  (void)context_->deps.chores->TryRun(
+  (void)context_->deps.workers->admin.TryRun(
       "", [log = context_->deps.log, n = slow.size(), peer = slow.front()->peer_.ToString()] {
         log->Repeated(LogLevel::kWarn, "live",
                       "closed {} slow readers, the first at {}: other clients wait for the memory "

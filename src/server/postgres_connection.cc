@@ -246,7 +246,8 @@ void PostgresConnection::Resume() {
 
 void PostgresConnection::Compute(size_t bytes, std::function<void()> work) {
   arrived_micros_ = loop_->context()->deps.clock->MonotonicMicros();
-  if (RunOn(loop_->context()->deps.bodies, {session_->account().user, std::move(work), bytes}))
+  if (RunOn(&loop_->context()->deps.workers->statements,
+            {session_->account().user, std::move(work), bytes}))
     return;
   session_->OnFinished({ErrorCode::kUnavailable, "too many long messages are waiting; retry"});
 }

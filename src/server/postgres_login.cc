@@ -132,13 +132,12 @@ void PostgresConnection::Compare() {
   }
   phase_ = Phase::kChecking;
   DisarmRead();
-  workers::WorkerPool* const pool =
-      ahead.known && deps.known_passwords != nullptr ? deps.known_passwords : deps.passwords;
   const auto compare = [work = login_, &deps, ip = peer_.ToString()] {
     work->result = deps.authenticator->Login(work->attempt);
     if (work->result.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, work->result, ip);
   };
-  if (!RunOn(pool, {login.attempt.network, compare}))
+  if (!RunOn(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
+             {login.attempt.network, compare}))
     Refuse(postgres::kTooManyConnections, "too many logins; try again");
 }
 

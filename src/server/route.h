@@ -1,6 +1,7 @@
 // One route: it admits or refuses a request by its head, and answers the whole request.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -10,18 +11,29 @@
 #include "net/client_address.h"
 #include "net/request.h"
 #include "server/response.h"
+#include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 
 class BodyStream;
 class HttpConnection;
 class ReplyChannel;
+class Route;
 struct ServerContext;
+
+// What a worker does for a request. `run` answers through the channel, or passes it on.
+struct Work {
+  std::string account;  // whose share of the pool it takes
+  std::function<void(const std::shared_ptr<ReplyChannel>&)> run;
+  size_t bytes = 0;            // of memory that it holds while it waits
+  std::string_view what = {};  // static text, for the log of a shutdown
+};
 
 // A request being answered. The views end with the call that shows it.
 struct Exchange {
   ServerContext* context = nullptr;
   HttpConnection* connection = nullptr;
+  const Route* route = nullptr;  // null: there is none for its path
   net::RequestHead head;
   std::string_view head_bytes;
   IpAddress client;         // after the proxy rules
@@ -44,12 +56,17 @@ struct Exchange {
   [[nodiscard]] double took_millis() const;
   // Checks an access token. Call it only while the request is being admitted: see foreign_token.
   auth::TokenCheck CheckToken(std::string_view token);
-  // Call exactly one of these three, once.
+  // The answer may take hours, so a hand-over of the cluster's lead does not wait for it.
+  void ExpectLongAnswer();
+
+  // Call exactly one of these four, once.
   void Answer(Response response);
   [[nodiscard]] std::shared_ptr<ReplyChannel> Defer();
-  // For an answer that may take hours: a hand-over of the cluster's lead does not
-  // wait for it.
-  [[nodiscard]] std::shared_ptr<ReplyChannel> DeferLong();
+  // For what takes long or has to wait. If `work` throws, the answer is 500. If the pool is full,
+  // the answer is the route's RefuseWork.
+  void DeferTo(workers::WorkerPool* pool, Work work);
+  // The same for an answer in one piece.
+  void AnswerFrom(workers::WorkerPool* pool, std::string account, std::function<Response()> make);
 };
 
 enum class BodyFault : uint8_t {
@@ -70,6 +87,9 @@ class Route {
   [[nodiscard]] virtual size_t body_limit(const net::RequestHead& head) const = 0;
   [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const = 0;
   virtual void Handle(Exchange* exchange) const = 0;
+  // No worker takes the request. `status` is 429 if the client itself has too much waiting, else
+  // 503. By default the body is the envelope of SQL.
+  [[nodiscard]] virtual Response RefuseWork(const Exchange& exchange, int status) const;
   // Whether Handle takes a compressed body as it is.
   [[nodiscard]] virtual bool unpacks() const { return false; }
   // Whether it stands in for the routes of a cluster's leader.

@@ -274,7 +274,7 @@ class ServerTest : public testing::Test {
     users_ = std::make_unique<auth::Users>(store_.get(), executor_.get(), &clock_);
     audit_ = std::make_unique<auth::AuditLog>(store_.get(), executor_.get(), &clock_);
     authenticator_ = std::make_unique<auth::Authenticator>(config_.auth, users_.get(), &clock_);
-    workers_ = std::make_unique<workers::WorkerPool>(workers::PoolOptions());
+    workers_ = std::make_unique<workers::Workers>(config_, 1, log_.get());
     auth::User user;
     user.id = "alice";
     user.role = Role::kUser;
@@ -292,7 +292,7 @@ class ServerTest : public testing::Test {
     deps.authenticator = authenticator_.get();
     deps.users = users_.get();
     deps.audit = audit_.get();
-    deps.passwords = deps.chores = deps.bodies = deps.uploads = workers_.get();
+    deps.workers = workers_.get();
     deps.router = MakeRouter();
     deps.sql = &sql_;
     deps.sessions = live_ ? &sessions_ : nullptr;
@@ -342,7 +342,7 @@ class ServerTest : public testing::Test {
   std::unique_ptr<auth::Users> users_;
   std::unique_ptr<auth::AuditLog> audit_;
   std::unique_ptr<auth::Authenticator> authenticator_;
-  std::unique_ptr<workers::WorkerPool> workers_;
+  std::unique_ptr<workers::Workers> workers_;
   FakeSql sql_;
   FakeSessions sessions_;
   bool live_ = true;

@@ -1,0 +1,69 @@
+#include "server/route.h"
+
+#include "server/bearer.h"
+#include "server/http_connection.h"
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+double Exchange::took_millis() const {
+  return static_cast<double>(context->deps.clock->MonotonicMicros() - started_micros) / 1000.0;
+}
+bool Exchange::encrypted() const { return connection->encrypted(); }
+auth::TokenCheck Exchange::CheckToken(std::string_view token) {
+  using auth::AuthFailure;
+  auth::TokenCheck check =
+      context->deps.authenticator->CheckAccessToken(token, connection->loop()->last_token());
+  if (check.failure != AuthFailure::kForeign) return check;
+  if (issuer_answer == nullptr) {
+    foreign_token = token;
+  } else {
+    // Without a failure, the issuer accepted the token, and the cache has dropped it since.
+    const AuthFailure failure = issuer_answer->failure;
+    check.failure = failure == AuthFailure::kNone ? AuthFailure::kIssuerGone : failure;
+  }
+  return check;
+}
+void Exchange::Answer(Response response) { connection->OnAnswer(std::move(response)); }
+std::shared_ptr<ReplyChannel> Exchange::Defer() {
+  std::shared_ptr<ReplyChannel> channel = connection->Defer();
+  if (memory.bytes() != 0) channel->Keep(std::move(memory));
+  return channel;
+}
+
+void Exchange::ExpectLongAnswer() { connection->ReleaseAdmission(); }
+
+void Exchange::DeferTo(workers::WorkerPool* pool, Work work) {
+  using Admission = workers::WorkerPool::Admission;
+  const std::shared_ptr<ReplyChannel> channel = Defer();
+  auto run = [channel, run = std::move(work.run)] {
+    try {
+      run(channel);
+    } catch (...) {
+      channel->Abandon();
+      throw;  // the pool logs it
+    }
+  };
+  const Admission admission =
+      pool->Submit({std::move(work.account), std::move(run), work.bytes, work.what});
+  if (admission == Admission::kTaken) return;
+  channel->Complete(route->RefuseWork(*this, admission == Admission::kAccountFull ? 429 : 503));
+}
+
+void Exchange::AnswerFrom(workers::WorkerPool* pool, std::string account,
+                          std::function<Response()> make) {
+  DeferTo(pool, {std::move(account),
+                 [make = std::move(make)](const auto& channel) { channel->Complete(make()); }});
+}
+
+Response Route::RefuseWork(const Exchange& exchange, int status) const {
+  Response refusal = status == 429
+                         ? EnvelopeError(exchange, status, "RATE_LIMIT_EXCEEDED",
+                                         "Too many requests of this client are waiting; try again")
+                         : EnvelopeError(exchange, status, "INTERNAL_ERROR",
+                                         "Too many requests are waiting; try again");
+  refusal.headers = kRetrySoon;
+  return refusal;
+}
+
+}  // namespace kalamdb::server
