@@ -37,18 +37,13 @@ Response HeadOf(const client::HttpResponse& answer) {
   return response;
 }
 
-Response Requeue(ForwardedRequest request) {
-  Response response;
-  response.requeued = true;
-  response.body = std::move(request.head);
+// The request as its client has sent it.
+std::string BytesOfRequest(ForwardedRequest request) {
+  std::string bytes = std::move(request.head);
   const std::string& body = request.http.body;
-  if (!request.chunked) {
-    response.body += body;
-    return response;
-  }
-  if (!body.empty()) response.body += fmt::format("{:x}\r\n{}\r\n", body.size(), body);
-  response.body += "0\r\n\r\n";
-  return response;
+  if (!request.chunked) return std::move(bytes) + body;
+  if (!body.empty()) bytes += fmt::format("{:x}\r\n{}\r\n", body.size(), body);
+  return std::move(bytes) + "0\r\n\r\n";
 }
 
 }  // namespace
@@ -70,7 +65,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
         request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
     if (state_ == State::kEnds) break;
     if (state_ == State::kChanges || gate_->HoldsLeaderLease()) {
-      return reply->Complete(Requeue(std::move(request)));
+      return reply->BeginAgain({BytesOfRequest(std::move(request))});
     }
     if (attempt && Try(*attempt, &request, reply)) return;
     if (watch.version() != version && attempt) continue;

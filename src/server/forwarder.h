@@ -39,7 +39,7 @@ class Forwarder {
   Forwarder(cluster::Gate* gate, Outcome outcome, bool follows, std::chrono::milliseconds patience)
       : gate_(gate), outcome_(std::move(outcome)), follows_(follows), wait_limit_(patience) {}
 
-  // Replies with the leader's answer, or the request itself (Response::requeued) when this node or
+  // Replies with the leader's answer, or has the request begin again when this node or
   // its next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500
   // OUTCOME_UNKNOWN: a leader may have done it, and did not answer.
   void Ask(ForwardedRequest request, ReplyChannel* reply);

@@ -247,17 +247,15 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
   const ServerDeps& deps = loop_->context()->deps;
   const std::shared_ptr<ReplyChannel> channel = Defer();
   asks_issuer_ = true;
-  Response anew;
   const auto answer = std::make_shared<IssuerAnswer>();
   answer->token = exchange.foreign_token;
-  anew.issuer_answer = answer;
   const bool taken = deps.workers->identities.TryRun(
-      exchange.network(), [channel, answer, anew, authenticator = deps.authenticator] {
+      exchange.network(), [channel, answer, authenticator = deps.authenticator] {
         const ChannelReply guard(channel);  // answers should this end with an exception
         answer->failure = authenticator->CheckForeignToken(answer->token).failure;
-        channel->Complete(Response(anew));
+        channel->BeginAgain({{}, answer});
       });
-  if (!taken) channel->Complete(std::move(anew));
+  if (!taken) channel->BeginAgain({{}, answer});
 }
 
 net::Transport HttpConnection::HandOver() {
@@ -290,26 +288,35 @@ std::shared_ptr<ReplyChannel> HttpConnection::Defer() {
   return channel_;
 }
 
+void HttpConnection::TakeBack() {
+  answer_ = std::move(channel_->answer());
+  channel_->Detach();
+  channel_.reset();
+}
+
 void HttpConnection::OnAnswer(Response&& response) {
   if (answered_ || closed()) return;
-  if (channel_) {
-    answer_ = std::move(channel_->answer());
-    channel_->Detach();
-    channel_.reset();
-  }
-  issuer_answer_ = std::move(response.issuer_answer);
-  const bool anew = issuer_answer_ != nullptr || response.requeued;
-  if (response.requeued) {
+  if (channel_) TakeBack();
+  // The request is still unread but got another answer: it must not be answered twice.
+  if (std::exchange(asks_issuer_, false)) answer_.keep_alive = false;
+  Write(std::move(response));
+  EndRequest();
+  if (!answer_.keep_alive) ending_ = true;
+  if (loop_->driver != this) DrivePending();
+}
+
+void HttpConnection::OnRestart(Restart&& restart) {
+  if (answered_ || closed()) return;
+  TakeBack();
+  asks_issuer_ = false;
+  issuer_answer_ = std::move(restart.issuer_answer);
+  if (!restart.request.empty()) {
     if (!pending_) pending_ = std::make_unique<Pending>();
-    pending_->bytes = std::move(response.body.append(pending_->bytes));
+    pending_->bytes = std::move(restart.request.append(pending_->bytes));
     pending_->scanned = 0;
   }
-  // The request is still unread but got another answer: it must not be answered twice.
-  if (std::exchange(asks_issuer_, false) && !anew) answer_.keep_alive = false;
-  if (!anew) Write(std::move(response));
   EndRequest();
-  if (!anew && !answer_.keep_alive) ending_ = true;
-  if (loop_->driver != this) DrivePending();
+  DrivePending();
 }
 
 void HttpConnection::OnStreamBegin(const Response& response) {

@@ -33,6 +33,7 @@ class HttpConnection final : public AnsweredStream {
 
   // --- the answer to the request at hand; the loop's thread
   void OnAnswer(Response&& response) override;
+  void OnRestart(Restart&& restart) override;
   void OnStreamBegin(const Response& head) override;
   void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) override;
   std::shared_ptr<ReplyChannel> Defer();
@@ -88,6 +89,8 @@ class HttpConnection final : public AnsweredStream {
   // Null: 404. The leader of a cluster counts the request until EndRequest.
   const Route* FindRoute(const net::RequestHead& head);
   void EndRequest();
+  // The request at hand is no longer deferred.
+  void TakeBack();
   // Suspends the current request until the issuer of its token has answered, then restarts it.
   void AskIssuer(const Exchange& exchange);
   void KeepForBody(Exchange exchange, std::string_view head_bytes, size_t body_limit);

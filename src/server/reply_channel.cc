@@ -34,7 +34,15 @@ void ReplyChannel::Complete(Response&& response) {
       return;
     }
   }
-  response_ = std::make_unique<Response>(std::move(response));
+  Post(std::move(response));
+}
+
+void ReplyChannel::BeginAgain(Restart restart) {
+  if (state_ == State::kOpen) Post(std::move(restart));
+}
+
+void ReplyChannel::Post(Outcome&& outcome) {
+  outcome_ = std::make_unique<Outcome>(std::move(outcome));
   state_ = State::kCompleted;
   loop_->PostReply(shared_from_this());
 }
@@ -169,11 +177,12 @@ void ReplyChannel::DeliverOnLoop() {
     if (connection_) connection_->Close();
     return;
   }
-  if (response_) {
+  if (const std::unique_ptr<Outcome> outcome = std::move(outcome_)) {
     memory_ = {};  // the client's next request may come before a worker has dropped this channel
-    if (connection_) connection_->OnAnswer(std::move(*response_));
-    response_.reset();
-    return;
+    if (!connection_) return;
+    if (auto* const response = std::get_if<Response>(outcome.get()))
+      return connection_->OnAnswer(std::move(*response));
+    return connection_->OnRestart(std::get<Restart>(std::move(*outcome)));
   }
   if (streaming_) DeliverStream();
 }

@@ -8,6 +8,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "base/memory_share.h"
@@ -23,6 +24,8 @@ namespace kalamdb::server {
 class AnsweredStream : public Stream {
  public:
   virtual void OnAnswer(Response&& response) = 0;
+  // Instead. Only a request of HTTP can begin again.
+  virtual void OnRestart(Restart&&) { Close(); }
   // Instead, for an answer in parts.
   virtual void OnStreamBegin(const Response& head) = 0;
   // `broken`: nothing follows, and it is not complete.
@@ -42,6 +45,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
 
   // --- the computing side
   void Complete(Response&& response);
+  void BeginAgain(Restart restart);
   // Before any answer: the loop's thread becomes the computing side and runs `rest`, also if the
   // connection is gone. Allocates nothing. Once the loop has stopped, `rest` runs here.
   void Resume(std::function<void()> rest);
@@ -79,6 +83,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
  private:
   friend class IoLoop;
   enum class State : uint8_t { kOpen, kCompleted, kStreaming, kEnded, kAbandoned };
+  using Outcome = std::variant<Response, Restart>;
   struct Streaming {
     std::mutex mutex;
     std::condition_variable room;
@@ -93,6 +98,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
     Response head;
   };
   bool Queue(std::string chunk, StopToken* stop);
+  void Post(Outcome&& outcome);
   void Schedule();
   void DeliverOnLoop();
   void DeliverStream();
@@ -105,7 +111,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   bool delivering_ = false;     // the loop's thread; a part of a stream has come
   State state_ = State::kOpen;  // the computing side
   std::function<void()> resumed_;
-  std::unique_ptr<Response> response_;
+  std::unique_ptr<Outcome> outcome_;
   std::unique_ptr<Streaming> streaming_;
   bool lost_ = false;                           // there was no memory for an answer
   std::shared_ptr<ReplyChannel> next_in_loop_;  // of those that the loop has to deliver

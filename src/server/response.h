@@ -17,21 +17,11 @@ inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
 // Of answers that refuse because too much is waiting. Every 503 gets it when it is written.
 inline constexpr std::string_view kRetrySoon = "retry-after: 1\r\n";
 
-// What became of a token whose issuer had to be asked.
-struct IssuerAnswer {
-  std::string token;
-  auth::AuthFailure failure = auth::AuthFailure::kIssuerGone;
-};
-
 struct Response {
   int status = 200;
   std::string_view content_type;  // static text; empty: no such header
   std::string body;
   std::string headers;  // further lines, each with its CRLF
-  // Not an answer: the request is restarted with this result of its issuer.
-  std::shared_ptr<const IssuerAnswer> issuer_answer = {};
-  // Instead of an answer: `body` is the whole request, which is read again.
-  bool requeued = false;
   // Of an answer in parts, when it is known ahead: they are sent as they are, not as chunks.
   std::optional<uint64_t> length = {};
 
@@ -42,6 +32,18 @@ struct Response {
     return {status, kTextType, std::string(text), {}};
   }
   static Response Empty(int status) { return {status, {}, {}, {}}; }
+};
+
+// What became of a token whose issuer had to be asked.
+struct IssuerAnswer {
+  std::string token;
+  auth::AuthFailure failure = auth::AuthFailure::kIssuerGone;
+};
+
+// Instead of an answer: the connection begins the request again.
+struct Restart {
+  std::string request;  // its bytes; empty: the connection has not consumed them
+  std::shared_ptr<const IssuerAnswer> issuer_answer = {};  // null: no issuer was asked
 };
 
 // What is remembered of a request until its answer is written.
