@@ -116,16 +116,11 @@ std::optional<Response> RequireAccessToken(Exchange* exchange) {
     token = *cookie;
   }
   if (token.empty()) return AuthError(401, "unauthorized", "No auth token found");
-  auth::TokenCheck check = exchange->CheckToken(token);
-  if (check.ok()) {
-    exchange->identity = std::move(check.identity);
-    exchange->token_expires_seconds = check.expires_seconds;
-    return std::nullopt;
-  }
-  const bool named = check.failure == AuthFailure::kEmptySubject ||
-                     check.failure == AuthFailure::kBackend ||
-                     check.failure == AuthFailure::kIssuerGone;
-  return AuthError(named ? check.failure : AuthFailure::kInvalid);
+  const AuthFailure failure = exchange->Authenticate(token);
+  if (failure == AuthFailure::kNone) return std::nullopt;
+  const bool named = failure == AuthFailure::kEmptySubject || failure == AuthFailure::kBackend ||
+                     failure == AuthFailure::kIssuerGone;
+  return AuthError(named ? failure : AuthFailure::kInvalid);
 }
 
 class LogoutEverywhereRoute final : public AuthRoute {

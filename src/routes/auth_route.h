@@ -47,9 +47,8 @@ class AuthRoute : public Route {
 
  protected:
   static Response BadBody(const Status& status) { return Response::Text(400, status.message()); }
-  // The bucket that login, refresh and setup share, by client address; loopback is not exempt.
   static bool WithinRate(const Exchange& exchange) {
-    return exchange.context->auth_limiter.Allow(exchange.network(), IoLoop::NowMillis());
+    return exchange.context->AllowLogin(exchange.client);
   }
   [[nodiscard]] Response RateLimited(int wait_seconds = 1) const {
     return TooManyAttempts(what_, wait_seconds);

@@ -23,14 +23,8 @@ class SqlRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;
-    if (!x->context->sql_limiter.Allow(x->identity.user, IoLoop::NowMillis())) {
-      return EnvelopeError(
-          *x, 429, "RATE_LIMIT_EXCEEDED",
-          fmt::format("Too many queries per second. Please slow down. The limit is "
-                      "rate_limit.max_queries_per_sec ({})",
-                      x->context->config.rate_limit.max_queries_per_sec));
-    }
-    return std::nullopt;
+    if (x->context->AllowStatement(x->identity.user)) return std::nullopt;
+    return EnvelopeError(*x, 429, "RATE_LIMIT_EXCEEDED", x->context->TooManyStatements().message());
   }
 
   std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {

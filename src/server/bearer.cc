@@ -14,26 +14,28 @@ std::optional<std::string_view> BearerToken(std::string_view authorization) {
 
 Response EnvelopeError(const Exchange& exchange, int status, std::string_view code,
                        std::string_view message) {
-  ErrorReply reply;
-  reply.http_status = status;
-  reply.code = code;
-  reply.message = message;
-  return Response::Json(status, ErrorBody(reply, exchange.took_millis()));
+  return Response::Json(
+      status, ErrorBody({status, code, std::string(message), {}}, exchange.took_millis()));
+}
+
+static Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {
+  const ErrorReply reply = TokenErrorReply(failure);
+  return Response::Json(reply.http_status, ErrorBody(reply, exchange.took_millis()));
+}
+
+std::optional<Response> RequireToken(Exchange* exchange, std::string_view token) {
+  const auth::AuthFailure failure =
+      token.empty() ? auth::AuthFailure::kMissing : exchange->Authenticate(token);
+  if (failure == auth::AuthFailure::kNone) return std::nullopt;
+  return RefuseToken(*exchange, failure);
 }
 
 std::optional<Response> RequireBearer(Exchange* exchange) {
-  if (!exchange->head.has(net::Header::kAuthorization)) {
-    return EnvelopeError(*exchange, 401, "MISSING_AUTHORIZATION", "Authentication required");
-  }
-  const auto token = BearerToken(exchange->head.value(net::Header::kAuthorization));
-  if (!token || token->empty()) {
-    return EnvelopeError(*exchange, 401, "INVALID_CREDENTIALS", "Invalid credentials");
-  }
-  auth::TokenCheck check = exchange->CheckToken(*token);
-  if (!check.ok()) return RefuseToken(*exchange, check.failure);
-  exchange->identity = std::move(check.identity);
-  exchange->token_expires_seconds = check.expires_seconds;
-  return std::nullopt;
+  const net::RequestHead& head = exchange->head;
+  const std::string_view token = BearerToken(head.value(net::Header::kAuthorization)).value_or("");
+  if (token.empty() && head.has(net::Header::kAuthorization))
+    return RefuseToken(*exchange, auth::AuthFailure::kMalformed);
+  return RequireToken(exchange, token);
 }
 
 bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock) {
@@ -52,29 +54,6 @@ std::optional<Response> RefuseChangedAccount(const Exchange& exchange) {
   if (admitted.ok()) return std::nullopt;
   const bool changed = admitted.code() == ErrorCode::kUnauthorized;
   return RefuseToken(exchange, changed ? auth::AuthFailure::kInvalid : auth::AuthFailure::kBackend);
-}
-
-Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {
-  using auth::AuthFailure;
-  switch (failure) {
-    case AuthFailure::kMissing:
-      return EnvelopeError(exchange, 401, "MISSING_AUTHORIZATION", "Authentication required");
-    case AuthFailure::kExpired:
-      return EnvelopeError(exchange, 401, "TOKEN_EXPIRED", "Invalid credentials");
-    case AuthFailure::kSetupRequired:
-      return EnvelopeError(exchange, 401, "SETUP_REQUIRED", "Server requires initial setup");
-    case AuthFailure::kRemoteDenied:
-      return EnvelopeError(exchange, 403, "REMOTE_ACCESS_DENIED", "Access denied");
-    case AuthFailure::kIssuerGone: {
-      Response busy = EnvelopeError(exchange, 503, "AUTHENTICATION_ERROR",
-                                    "The issuer of the token cannot be asked; try again");
-      return busy;
-    }
-    case AuthFailure::kBackend:
-      return EnvelopeError(exchange, 500, "AUTHENTICATION_ERROR", "Authentication failed");
-    default:
-      return EnvelopeError(exchange, 401, "INVALID_CREDENTIALS", "Invalid credentials");
-  }
 }
 
 }  // namespace kalamdb::server

@@ -10,15 +10,15 @@
 
 namespace kalamdb::server {
 
-// Fills exchange->identity, or says why not (the SQL envelope).
+// Fills exchange->identity, or says why not (the SQL envelope). An empty token is a missing one.
+std::optional<Response> RequireToken(Exchange* exchange, std::string_view token);
+// The same for the token of the Authorization header.
 std::optional<Response> RequireBearer(Exchange* exchange);
 // Allows for an honest request that began just before its token expired.
 bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock);
 // For a request whose body has arrived after its head. A client can delay that for hours, and
 // meanwhile its token may have expired, or its account may have lost its rights.
 std::optional<Response> RefuseChangedAccount(const Exchange& exchange);
-// The answer to a refused token.
-Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure);
 // The token of `Bearer <token>`, the scheme in any case; nothing when the header is of another
 // kind.
 std::optional<std::string_view> BearerToken(std::string_view authorization);

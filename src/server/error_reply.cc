@@ -94,17 +94,34 @@ std::string Place(const Status& status, std::string_view request_text) {
 
 }  // namespace
 
+ErrorReply TokenErrorReply(auth::AuthFailure failure) {
+  using auth::AuthFailure;
+  switch (failure) {
+    case AuthFailure::kMissing:
+      return {401, "MISSING_AUTHORIZATION", "Authentication required", {}};
+    case AuthFailure::kExpired:
+      return {401, "TOKEN_EXPIRED", "Invalid credentials", {}};
+    case AuthFailure::kSetupRequired:
+      return {401, "SETUP_REQUIRED", "Server requires initial setup", {}};
+    case AuthFailure::kRemoteDenied:
+      return {403, "REMOTE_ACCESS_DENIED", "Access denied", {}};
+    case AuthFailure::kIssuerGone:
+      return {
+          503, "AUTHENTICATION_ERROR", "The issuer of the token cannot be asked; try again", {}};
+    case AuthFailure::kBackend:
+      return {500, "AUTHENTICATION_ERROR", "Authentication failed", {}};
+    default:
+      return {401, "INVALID_CREDENTIALS", "Invalid credentials", {}};
+  }
+}
+
 ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   const Status& status = failure.status;
   const ErrorClass c = ClassOf(status.code());
-  ErrorReply reply;
   // Nothing has run, so the client may get a new token and send the request again.
-  if (status.reason() == Reason::kAccountChanged && !failure.running) {
-    reply.http_status = 401;
-    reply.code = "INVALID_CREDENTIALS";
-    reply.message = "Invalid credentials";
-    return reply;
-  }
+  if (status.reason() == Reason::kAccountChanged && !failure.running)
+    return TokenErrorReply(auth::AuthFailure::kInvalid);
+  ErrorReply reply;
   reply.http_status = c.http_status;
   reply.code = c.code;
   if (const std::string_view instead = WithheldAs(status, role); !instead.empty()) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "auth/authenticator.h"
 #include "base/ids.h"
 #include "engine/answer.h"
 
@@ -21,6 +22,8 @@ struct ErrorReply {
 // then, of running statements and for admins, their text with passwords blanked: `line 2, column 8:
 // SELECT ...`.
 ErrorReply MakeErrorReply(const engine::Failure& failure, Role role);
+// For a token that is refused. Every endpoint that answers with the envelope of SQL says it so.
+ErrorReply TokenErrorReply(auth::AuthFailure failure);
 // {"status":"error","results":[],"took":0.97,"error":{...}}
 std::string ErrorBody(const ErrorReply& reply, double took_millis);
 // Appends `"error":{...}` without a comma.

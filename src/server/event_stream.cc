@@ -78,13 +78,7 @@ std::optional<Response> RefuseRequest(Exchange* exchange, EventRequest* request)
         "snapshot=false, replaces=true");
   }
   // Tickets are good once.
-  const std::string token = x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x);
-  if (token.empty()) {
-    return EnvelopeError(x, 401, "MISSING_AUTHORIZATION", "Authentication required");
-  }
-  request->client = exchange->CheckToken(token);
-  if (request->client.ok()) return std::nullopt;
-  return RefuseToken(x, request->client.failure);
+  return RequireToken(exchange, x.issuer_answer != nullptr ? x.issuer_answer->token : TokenOf(x));
 }
 
 }  // namespace
@@ -102,8 +96,8 @@ void EventStream::Begin(IoLoop* loop, net::Transport transport, const IpAddress&
                         const Exchange& exchange, const EventRequest& request, Heads heads) {
   live::SessionRequest session;
   session.client_ip = exchange.client.ToString();
-  session.identity = request.client.identity;
-  session.expires_seconds = request.client.expires_seconds;
+  session.identity = exchange.identity;
+  session.expires_seconds = exchange.token_expires_seconds;
   // The loop's reference.
   auto* c = new EventStream(loop, std::move(transport), peer, exchange.client, std::move(heads));
   c->Start(std::move(session), {}, [&] {

@@ -12,7 +12,6 @@
 namespace kalamdb::server {
 
 struct EventRequest {
-  auth::TokenCheck client;
   live::SubscribeRequest subscription;
 };
 

@@ -206,11 +206,7 @@ Status PostgresConnection::Admit(size_t statements) {
     return Unauthorized(std::string(why));
   }
   for (size_t i = 0; i < statements; ++i) {
-    if (context.sql_limiter.Allow(session_->account().user, IoLoop::NowMillis())) continue;
-    return {
-        ErrorCode::kTooMany,
-        fmt::format("Too many queries per second. The limit is rate_limit.max_queries_per_sec ({})",
-                    context.config.rate_limit.max_queries_per_sec)};
+    if (!context.AllowStatement(session_->account().user)) return context.TooManyStatements();
   }
   return {};
 }
@@ -221,7 +217,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
     return Refuse(postgres::kAdminShutdown, why);
   ServerContext& context = *loop_->context();
   // Drivers do not retry after a rate-limit error, so their statements wait instead.
-  if (!context.sql_limiter.Allow(request.user, IoLoop::NowMillis())) {
+  if (!context.AllowStatement(request.user)) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
     return context.postgres_sessions.ResumeLater(process_);
   }

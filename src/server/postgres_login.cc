@@ -74,7 +74,7 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
         fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),
         "Name all nodes in the connection string: clients try one after the other.");
   }
-  if (!context.auth_limiter.Allow(peer_.Network().ToString(), IoLoop::NowMillis())) {
+  if (!context.AllowLogin(peer_)) {
     return Refuse(postgres::kTooManyConnections, "too many logins; try again in a second");
   }
   login_ = std::make_shared<Login>();

@@ -10,20 +10,25 @@ double Exchange::took_millis() const {
   return static_cast<double>(context->deps.clock->MonotonicMicros() - started_micros) / 1000.0;
 }
 bool Exchange::encrypted() const { return connection->encrypted(); }
-auth::TokenCheck Exchange::CheckToken(std::string_view token) {
+
+auth::AuthFailure Exchange::Authenticate(std::string_view token) {
   using auth::AuthFailure;
   auth::TokenCheck check =
       context->deps.authenticator->CheckAccessToken(token, connection->loop()->last_token());
-  if (check.failure != AuthFailure::kForeign) return check;
+  if (check.ok()) {
+    identity = std::move(check.identity);
+    token_expires_seconds = check.expires_seconds;
+  }
+  if (check.failure != AuthFailure::kForeign) return check.failure;
   if (issuer_answer == nullptr) {
     foreign_token = token;
-  } else {
-    // Without a failure, the issuer accepted the token, and the cache has dropped it since.
-    const AuthFailure failure = issuer_answer->failure;
-    check.failure = failure == AuthFailure::kNone ? AuthFailure::kIssuerGone : failure;
+    return AuthFailure::kForeign;
   }
-  return check;
+  // Without a failure, the issuer accepted the token, and the cache has dropped it since.
+  const AuthFailure failure = issuer_answer->failure;
+  return failure == AuthFailure::kNone ? AuthFailure::kIssuerGone : failure;
 }
+
 void Exchange::Answer(Response response) { connection->OnAnswer(std::move(response)); }
 std::shared_ptr<ReplyChannel> Exchange::Defer() {
   std::shared_ptr<ReplyChannel> channel = connection->Defer();

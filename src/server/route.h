@@ -38,7 +38,7 @@ struct Exchange {
   std::string_view head_bytes;
   IpAddress client;         // after the proxy rules
   bool local = false;       // a process of this machine, as far as anybody can tell
-  auth::Identity identity;  // set by Admit of routes that need a token
+  auth::Identity identity;  // set by Authenticate
   int64_t token_expires_seconds = INT64_MAX;  // Unix time; set with `identity`
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves
   int64_t started_micros = 0;  // monotonic
@@ -47,15 +47,16 @@ struct Exchange {
   std::shared_ptr<BodyStream> stream;
   // A token whose issuer has to be asked first, on a worker. The request is then restarted with the
   // issuer's answer.
-  std::string_view foreign_token;
+  std::string foreign_token;
   std::shared_ptr<const IssuerAnswer> issuer_answer;
 
   // All addresses of one network count as one client.
   [[nodiscard]] std::string network() const { return client.Network().ToString(); }
   [[nodiscard]] bool encrypted() const;
   [[nodiscard]] double took_millis() const;
-  // Checks an access token. Call it only while the request is being admitted: see foreign_token.
-  auth::TokenCheck CheckToken(std::string_view token);
+  // Checks an access token, and sets `identity` if it is good. Call it only from Route::Admit, and
+  // refuse the request if it fails: see foreign_token.
+  [[nodiscard]] auth::AuthFailure Authenticate(std::string_view token);
   // The answer may take hours, so a hand-over of the cluster's lead does not wait for it.
   void ExpectLongAnswer();
 

@@ -47,4 +47,11 @@ ServerContext::ServerContext(const ServerDeps& d)
 
 ServerContext::~ServerContext() = default;
 
+Status ServerContext::TooManyStatements() const {
+  return {ErrorCode::kTooMany,
+          fmt::format("Too many queries per second. Please slow down. The limit is "
+                      "rate_limit.max_queries_per_sec ({})",
+                      config.rate_limit.max_queries_per_sec)};
+}
+
 }  // namespace kalamdb::server

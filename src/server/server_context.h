@@ -26,6 +26,16 @@ struct ServerContext {
   explicit ServerContext(const ServerDeps& d);
   ~ServerContext();
 
+  // Takes a statement from the account's rate, over every protocol. False: see TooManyStatements.
+  [[nodiscard]] bool AllowStatement(const std::string& user) {
+    return sql_limiter.Allow(user, IoLoop::NowMillis());
+  }
+  [[nodiscard]] Status TooManyStatements() const;
+  // Takes an attempt to log in from the rate of the client's network; loopback is not exempt.
+  [[nodiscard]] bool AllowLogin(const IpAddress& client) {
+    return auth_limiter.Allow(client.Network().ToString(), IoLoop::NowMillis());
+  }
+
   const ServerDeps deps;
   const ServerConfig& config;
   const size_t max_sockets;     // connections of all kinds

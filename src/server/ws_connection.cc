@@ -163,9 +163,7 @@ LiveConnection::Phase WsConnection::QueueEnd(int code, std::string_view reason) 
   return Phase::kClosing;
 }
 
-bool WsConnection::AllowAuthAttempt() {
-  return loop_->context()->auth_limiter.Allow(client_.Network().ToString(), IoLoop::NowMillis());
-}
+bool WsConnection::AllowAuthAttempt() { return loop_->context()->AllowLogin(client_); }
 
 void WsConnection::OnReadDeadline(DeadlineClass which) {
   switch (which) {
