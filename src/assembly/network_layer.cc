@@ -47,8 +47,9 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
     if (!stats.ok()) runtime_.log->Warn("stats", "/metrics: {}", stats.message());
   };
   deps.max_sockets = runtime_.files.sockets;
-  deps.router = runtime_.node == nullptr ? MakeRouter() : MakeNodeRouter();
-  if (runtime_.node != nullptr) {
+  if (runtime_.node == nullptr) {
+    deps.router = MakeRouter();
+  } else {
     deps.cluster = &runtime_.node->gate();
     deps.store_hangs = [this] { return runtime_.node->StoreHangs(); };
     if (!runtime_.follows) deps.leader_router = MakeRouter();
@@ -60,7 +61,7 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
         std::chrono::seconds(runtime_.config.execution.handler_timeout_seconds == 0
                                  ? 3600
                                  : runtime_.config.execution.handler_timeout_seconds + 5));
-    deps.forwarder = forwarder.get();
+    deps.router = MakeNodeRouter(forwarder.get());
     if (runtime_.follows) {
       services_.authenticator->set_leader_refuses(
           [this](std::string_view token) { return forwarder->LeaderRefuses(token); });

@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "assembly/sql_layer.h"
-#include "server/forwarder.h"
+#include "routes/forwarder.h"
 #include "server/http_server.h"
 #include "server/telemetry.h"
 

@@ -5,7 +5,7 @@
 
 #include "auth/enrollment.h"
 #include "base/ascii.h"
-#include "server/auth_answers.h"
+#include "routes/auth_answers.h"
 #include "server/route.h"
 #include "server/server_context.h"
 

@@ -6,7 +6,6 @@
 #include "cluster/peer_link.h"
 #include "cluster/store_copy.h"
 #include "routes/routers.h"
-#include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "types/convert.h"
@@ -21,8 +20,9 @@ constexpr size_t kMostMessages = 512 << 20;
 
 class NodeRoute : public Route {
  public:
+  NodeRoute() : Route({.for_nodes = true}) {}
   std::optional<Response> Admit(Exchange* x) const override {
-    if (!IsFromNode(*x->context, x->head)) return Response::Empty(401);
+    if (!x->from_node) return Response::Empty(401);
     cluster::Gate* const gate = x->context->deps.cluster;
     const std::optional<std::string> text =
         QueryParameter(x->head.query(), cluster::kHistoryParameter);

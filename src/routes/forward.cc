@@ -1,11 +1,11 @@
 // What a follower does with the requests that only the leader can answer.
 #include "cluster/gate.h"
 #include "routes/auth_route.h"
+#include "routes/forwarder.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "routes/sql_form.h"
 #include "server/bearer.h"
-#include "server/forwarder.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/request_memory.h"
@@ -52,9 +52,10 @@ int64_t WaitOfFetch(const Exchange& x) {
 
 // One request from its arrival to its answer. The destructor answers if nothing else has.
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
-  Forwarding(Exchange* x, ForwardedRequest r)
-      : deps(x->context->deps),
-        pool(IsDownload(x->head) ? &deps.workers->downloads : &deps.workers->forwards),
+  Forwarding(Exchange* x, Forwarder* f, ForwardedRequest r)
+      : forwarder(f),
+        pool(IsDownload(x->head) ? &x->context->deps.workers->downloads
+                                 : &x->context->deps.workers->forwards),
         share(ClientKey(x->identity.user, x->client)),
         request(std::move(r)),
         wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
@@ -78,18 +79,18 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 
   void Ask() {
     if (IoLoop::NowMillis() >= wait_until) {
-      return deps.forwarder->Ask(std::move(request), channel.get());
+      return forwarder->Ask(std::move(request), channel.get());
     }
     bool again = false;
     ForwardedRequest attempt = request;
     attempt.is_repeated = [&again](const client::HttpResponse& answer) {
       return again = answer.status == 200 && topics::IsEmptyBatch(answer.body);
     };
-    deps.forwarder->Ask(std::move(attempt), channel.get());
+    forwarder->Ask(std::move(attempt), channel.get());
     if (again) BeginAgainSoon();
   }
 
-  const ServerDeps& deps;
+  Forwarder* const forwarder;
   workers::WorkerPool* const pool;
   const std::string share;
   ForwardedRequest request;
@@ -100,6 +101,10 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 
 class ForwardRoute final : public Route {
  public:
+  explicit ForwardRoute(Forwarder* forwarder, bool takes_files = false)
+      : Route({.unpacks = true, .takes_files = takes_files, .forwards = true}),
+        forwarder_(forwarder) {}
+
   // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
   // As on the leader, only a small body is read without a valid token.
   std::optional<Response> Admit(Exchange* x) const override {
@@ -109,9 +114,8 @@ class ForwardRoute final : public Route {
       return std::nullopt;
     }
     if (auto refusal = RequireBearer(x)) return refusal;
-    const bool fits =
-        !head.chunked && head.content_length <= LimitBody(*x->context, head, kMaxFormBytes);
-    if (fits || !MayUpload(head)) return std::nullopt;
+    const bool fits = !head.chunked && head.content_length <= LimitBody(*x, kMaxFormBytes);
+    if (fits || !MayUpload(*x)) return std::nullopt;
     return NotLeader(*x);
   }
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
@@ -122,9 +126,6 @@ class ForwardRoute final : public Route {
                            : fault == BodyFault::kTooLarge ? 413
                                                            : 400);
   }
-
-  [[nodiscard]] bool unpacks() const override { return true; }
-  [[nodiscard]] bool forwards() const override { return true; }
 
   void Handle(Exchange* x) const override {
     // This node led when the upload began.
@@ -157,24 +158,22 @@ class ForwardRoute final : public Route {
     }
     request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
     if (SecureCookies(*x)) request.http.headers += "X-Forwarded-Proto: https\r\n";
-    const auto forwarding = std::make_shared<Forwarding>(x, std::move(request));
+    const auto forwarding = std::make_shared<Forwarding>(x, forwarder_, std::move(request));
     if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
   }
+
+ private:
+  Forwarder* const forwarder_;
 };
 
 }  // namespace
 
-Response NotLeader(const Exchange& exchange) {
-  const std::string leader = exchange.context->deps.cluster->LeaderAddress();
-  return EnvelopeError(
-      exchange, 503, "NOT_LEADER",
-      "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
-}
-
-void AddForwardRoutes(Router* router) {
-  router->AddPrefix(net::Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>());
-  router->AddPrefix(net::Method::kGet, "/v1/", std::make_unique<ForwardRoute>());
-  router->AddPrefix(net::Method::kPost, "/v1/", std::make_unique<ForwardRoute>());
+void AddForwardRoutes(Router* router, Forwarder* forwarder) {
+  router->Add(net::Method::kPost, kSqlPath,
+              std::make_unique<ForwardRoute>(forwarder, /*takes_files=*/true));
+  router->AddPrefix(net::Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>(forwarder));
+  router->AddPrefix(net::Method::kGet, "/v1/", std::make_unique<ForwardRoute>(forwarder));
+  router->AddPrefix(net::Method::kPost, "/v1/", std::make_unique<ForwardRoute>(forwarder));
 }
 
 }  // namespace kalamdb::server

@@ -1,13 +1,107 @@
-// POST /v1/api/live/ticket: what a page puts into the URL of an EventSource, which can send no
-// header.
+// The ways into live queries: the WebSocket, server-sent events, and tickets for those.
+#include <charconv>
+
+#include "base/json_text.h"
+#include "base/percent.h"
+#include "routes/auth_answers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
+#include "server/http_connection.h"
 #include "server/server_context.h"
+#include "server/websocket_upgrade.h"
 
 namespace kalamdb::server {
 
 namespace {
 
+std::string TokenOfEvents(const Exchange& x) {
+  if (x.head.has(net::Header::kAuthorization)) {
+    return std::string(BearerToken(x.head.value(net::Header::kAuthorization)).value_or(""));
+  }
+  if (const auto ticket = QueryParameter(x.head.query(), "ticket")) {
+    return x.context->live_tickets.Redeem(*ticket, IoLoop::NowMillis());
+  }
+  // SameSite keeps pages of other sites out.
+  return std::string(FindCookie(x.head.value(net::Header::kCookie), kAccessCookie).value_or(""));
+}
+
+// Leaves `out` unset for an empty text. False: the text is no number that `out` can hold.
+template <class Number>
+bool ReadOption(std::string_view text, std::optional<Number>* out) {
+  if (text.empty()) return true;
+  const char* const last = text.data() + text.size();
+  const auto [end, error] = std::from_chars(text.data(), last, out->emplace());
+  return text.front() != '-' && error == std::errc() && end == last;
+}
+
+// A client that reconnects automatically sends its last position in a header.
+std::string PositionOf(const net::RequestHead& head) {
+  const std::string from(head.value(net::Header::kLastEventId));
+  return from.empty() ? QueryParameter(head.query(), "from").value_or("") : from;
+}
+
+// False: a parameter is wrong.
+bool ReadSubscription(const net::RequestHead& head, live::SubscribeRequest* out) {
+  const auto parameter = [&](std::string_view name) { return QueryParameter(head.query(), name); };
+  std::optional<std::string> sql = parameter("sql");
+  if (!sql) return false;
+  out->sql = std::move(*sql);
+  out->id = parameter("id").value_or("live");
+  out->replaces = parameter("replaces") == "true";
+  const std::string ns = parameter("namespace").value_or("");
+  if (!IsValidUtf8(out->sql) || !IsValidUtf8(out->id) || !IsValidUtf8(ns) ||
+      !out->SetNamespace(ns)) {
+    return false;
+  }
+  const std::string from = PositionOf(head);
+  if (parameter("snapshot") == "false" && from.empty()) return true;
+  live::SnapshotOptions& options = out->options.emplace();
+  std::optional<uint64_t> batch_size;
+  if (!ReadOption(parameter("batch_size").value_or(""), &batch_size)) return false;
+  if (batch_size) options.SetBatchSize(*batch_size);
+  return ReadOption(from, &options.from) &&
+         ReadOption(parameter("last_rows").value_or(""), &options.last_rows);
+}
+
+class SocketRoute : public Route {
+ public:
+  SocketRoute() : Route({.takes_socket = true}) {}
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
+  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault) const override {
+    return Response::Empty(400);
+  }
+};
+
+// The session checks the token, which may also come in the first message.
+class WebSocketRoute final : public SocketRoute {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override {
+    if (IsWebSocketHead(x->head)) return std::nullopt;
+    return Response::Empty(400);
+  }
+  void Handle(Exchange* x) const override { x->connection->BecomeWebSocket(*x); }
+};
+
+class EventsRoute final : public SocketRoute {
+ public:
+  std::optional<Response> Admit(Exchange* x) const override {
+    if (live::SubscribeRequest subscription; !ReadSubscription(x->head, &subscription)) {
+      return EnvelopeError(
+          *x, 400, "INVALID_INPUT",
+          "Expected: ?sql=SELECT..., and perhaps id, namespace, batch_size, last_rows, from, "
+          "snapshot=false, replaces=true");
+    }
+    // Tickets are good once.
+    return RequireToken(x, x->issuer_answer ? x->issuer_answer->token : TokenOfEvents(*x));
+  }
+  void Handle(Exchange* x) const override {
+    live::SubscribeRequest subscription;
+    ReadSubscription(x->head, &subscription);  // Admit has found it good
+    x->connection->BecomeEventStream(*x, subscription);
+  }
+};
+
+// A page puts the ticket into the URL of an EventSource, which can send no header.
 class LiveTicketRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
@@ -32,6 +126,8 @@ class LiveTicketRoute final : public Route {
 }  // namespace
 
 void AddLiveRoutes(Router* router) {
+  router->Add(net::Method::kGet, "/v1/ws", std::make_unique<WebSocketRoute>());
+  router->Add(net::Method::kGet, "/v1/api/live", std::make_unique<EventsRoute>());
   router->Add(net::Method::kPost, "/v1/api/live/ticket", std::make_unique<LiveTicketRoute>());
 }
 

@@ -2,14 +2,14 @@
 
 namespace kalamdb::server {
 
-std::unique_ptr<Router> MakeNodeRouter() {
+std::unique_ptr<Router> MakeNodeRouter(Forwarder* forwarder) {
   auto router = std::make_unique<Router>();
   AddClusterRoutes(router.get());
   AddHealthRoutes(router.get());
   AddLiveRoutes(router.get());  // they read this node's own copy
   AddWebRoutes(router.get());
   AddMetricsRoutes(router.get());
-  AddForwardRoutes(router.get());
+  AddForwardRoutes(router.get(), forwarder);
   return router;
 }
 

@@ -11,11 +11,15 @@ namespace kalamdb::server {
 // Clients know three paths to uploaded files.
 inline constexpr std::string_view kFilePaths[] = {"/v1/files/", "/api/v1/files/", "/v1/api/files/"};
 inline constexpr std::string_view kExportPath = "/v1/exports/";
+inline constexpr char kSqlPath[] = "/v1/api/sql";
+
+class Forwarder;
 
 // The routes of a server that is alone, or answers as the leader of a cluster.
 std::unique_ptr<Router> MakeRouter();
 // What every node of a cluster answers itself; all other requests go to the leader.
-std::unique_ptr<Router> MakeNodeRouter();
+// `forwarder` outlives the router.
+std::unique_ptr<Router> MakeNodeRouter(Forwarder* forwarder);
 
 // One function per family of routes, each in a file of its own.
 void AddHealthRoutes(Router* router);
@@ -30,6 +34,6 @@ void AddMetricsRoutes(Router* router);
 void AddTopicRoutes(Router* router);
 void AddFileRoutes(Router* router);
 void AddClusterRoutes(Router* router);
-void AddForwardRoutes(Router* router);
+void AddForwardRoutes(Router* router, Forwarder* forwarder);
 
 }  // namespace kalamdb::server

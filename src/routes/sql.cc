@@ -21,6 +21,8 @@ constexpr size_t kMostFormCollected = 64 << 10;
 
 class SqlRoute final : public Route {
  public:
+  SqlRoute() : Route({.unpacks = true, .takes_files = true}) {}
+
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;
     if (x->context->AllowStatement(x->identity.user)) return std::nullopt;
@@ -29,8 +31,8 @@ class SqlRoute final : public Route {
 
   std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {
     const net::RequestHead& head = x->head;
-    if (!MayUpload(head)) return nullptr;
-    const size_t limit = LimitBody(*x->context, head, kMaxFormBytes);
+    if (!MayUpload(*x)) return nullptr;
+    const size_t limit = BodyLimit(*x);
     if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
     Response busy = RefuseBody(*x, BodyFault::kNoMemory);
     return std::make_shared<BodyStream>(
@@ -50,12 +52,9 @@ class SqlRoute final : public Route {
     }
     return EnvelopeError(x, 400, "INVALID_INPUT",
                          fault == BodyFault::kTooLarge
-                             ? fmt::format("Request body exceeds {} bytes",
-                                           LimitBody(*x.context, x.head, body_limit(x.head)))
+                             ? fmt::format("Request body exceeds {} bytes", BodyLimit(x))
                              : std::string("Content-Encoding is not understood"));
   }
-
-  [[nodiscard]] bool unpacks() const override { return true; }
 
   void Handle(Exchange* x) const override {
     if (x->stream != nullptr) return x->stream->Finish(x->Defer());
@@ -73,7 +72,7 @@ class SqlRoute final : public Route {
         !net::EqualsIgnoreCase(encoding, "x-gzip")) {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
-    asked.limit = LimitBody(*x->context, x->head, body_limit(x->head));
+    asked.limit = BodyLimit(*x);
     const std::string_view body = x->body;
     const bool form = !asked.form.empty();
     if (!packed && !form && body.size() <= kReadAtOnce) {
@@ -173,7 +172,7 @@ class SqlRoute final : public Route {
 }  // namespace
 
 void AddSqlRoute(Router* router) {
-  router->Add(net::Method::kPost, "/v1/api/sql", std::make_unique<SqlRoute>());
+  router->Add(net::Method::kPost, kSqlPath, std::make_unique<SqlRoute>());
 }
 
 }  // namespace kalamdb::server

@@ -3,7 +3,7 @@
 
 #include "base/ascii.h"
 #include "base/ids.h"
-#include "server/json_visit.h"
+#include "routes/json_visit.h"
 #include "sql/parser.h"
 
 namespace kalamdb::server {

@@ -1,22 +1,13 @@
-// GET /v1/api/live?sql=...: one query followed over plain HTTP. The messages of docs/websocket.md
-// come as server-sent events, whose ids are the `_seq` to resume from.
+// A connection that follows one query over plain HTTP. The messages of docs/websocket.md come as
+// server-sent events, whose ids are the `_seq` to resume from.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "server/live_connection.h"
-#include "server/response.h"
 #include "server/route.h"
 
 namespace kalamdb::server {
-
-struct EventRequest {
-  live::SubscribeRequest subscription;
-};
-
-// Returns the refusal, or nothing if the request is granted and counted, as RefuseUpgrade does.
-std::optional<Response> RefuseEvents(Exchange* exchange, EventRequest* request);
 
 class EventStream final : public LiveConnection {
  public:
@@ -26,7 +17,8 @@ class EventStream final : public LiveConnection {
     std::string events, refusal;
   };
   static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
-                    const Exchange& exchange, const EventRequest& request, Heads heads);
+                    const Exchange& exchange, const live::SubscribeRequest& subscription,
+                    Heads heads);
 
  private:
   EventStream(IoLoop* loop, net::Transport transport, const IpAddress& peer,

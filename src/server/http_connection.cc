@@ -2,6 +2,7 @@
 #include "server/http_connection.h"
 
 #include "base/ascii.h"
+#include "server/event_stream.h"
 #include "server/input_turn.h"
 #include "server/protection.h"
 #include "server/router.h"
@@ -13,6 +14,24 @@ namespace kalamdb::server {
 namespace {
 
 constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
+
+// Has the route make a live connection of the socket, or returns the refusal. `rest`: the bytes
+// behind the head.
+std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
+  if (x->context->deps.sessions == nullptr) return Response::Empty(404);
+  // An address that is banned is told nothing about its tokens.
+  if (auto refusal = RefuseLive(x->context, x->head, x->client)) return refusal;
+  std::optional<Response> refusal = x->route->Admit(x);
+  if (!refusal && (x->head.chunked || x->head.content_length != 0))
+    refusal = x->route->RefuseBody(*x, BodyFault::kTooLarge);
+  if (refusal) {
+    ReleaseLiveSlot(x->context, x->client);
+    return refusal;
+  }
+  x->body = rest;
+  x->route->Handle(x);
+  return std::nullopt;
+}
 
 }  // namespace
 
@@ -158,24 +177,23 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
       context.proxies.Resolve(peer_, head, TicketOf(context, head).has_value());
   exchange.client = client.address;
   exchange.local = client.local;
-  const bool may_live = context.deps.sessions != nullptr && head.method == net::Method::kGet;
-  const bool upgrade = may_live && head.path() == "/v1/ws";
-  const bool events = may_live && head.path() == "/v1/api/live";
-  if ((upgrade || events) && !loop_->answers().empty()) {
+  exchange.route = context.deps.router->Find(head.method, head.path());
+  const bool takes_socket = exchange.route != nullptr && exchange.route->traits.takes_socket;
+  if (takes_socket && !loop_->answers().empty()) {
     FlushAnswers();  // the socket changes hands with nothing left to send
     if (closed() || blocked()) return 0;
   }
   exchange.issuer_answer = std::move(issuer_answer_);
   const bool anew = exchange.issuer_answer != nullptr;
   // Messages between cluster nodes, ten a second, do not count as client requests.
-  const bool from_node = IsFromNode(context, head);
-  if (!anew && !from_node) loop_->CountRequest();
+  exchange.from_node = IsFromNode(exchange);
+  if (!anew && !exchange.from_node) loop_->CountRequest();
   exchange.started_micros = context.deps.clock->MonotonicMicros();
   answered_ = false;
   answer_.keep_alive = head.keep_alive;
   answer_.http10 = head.http10;
   answer_.head_only = head.method == net::Method::kHead;
-  if (context.deps.telemetry != nullptr && !from_node) {
+  if (context.deps.telemetry != nullptr && !exchange.from_node) {
     answer_.span = context.deps.telemetry->Begin(net::MethodName(head.method), head.path(),
                                                  head.value(net::Header::kTraceParent));
   }
@@ -200,27 +218,19 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   if (Cors::IsPreflight(head)) {
     return refuse(context.cors.AnswerPreflight(head, &answer_.allowed_origin));
   }
-  if (upgrade || events) {
-    EventRequest request;
-    if (auto refusal = upgrade ? RefuseUpgrade(&context, head, exchange.client)
-                               : RefuseEvents(&exchange, &request)) {
-      return refuse(std::move(*refusal));
-    }
-    if (!whole || head.content_length != 0) {
-      ReleaseLiveSlot(&context, exchange.client);
-      return refuse(Response::Empty(400));
-    }
-    upgrade ? Upgrade(exchange, rest) : FollowQuery(exchange, request);
+  if (takes_socket) {
+    if (auto refusal = TakeSocket(&exchange, rest)) return refuse(std::move(*refusal));
     return in.size();
   }
   if (!anew) {
-    if (auto refusal = Protect(&context, head, exchange.client)) return refuse(std::move(*refusal));
+    if (auto refusal = Protect(exchange)) return refuse(std::move(*refusal));
   }
-  const Route* const route = exchange.route = FindRoute(head);
+  AnswerAsLeader(&exchange);
+  const Route* const route = exchange.route;
   if (route == nullptr) return refuse(Response::Empty(404));
   if (auto refusal = route->Admit(&exchange)) return refuse(std::move(*refusal));
   exchange.stream = route->OpenStream(&exchange);
-  const size_t limit = exchange.stream != nullptr ? SIZE_MAX : BodyLimit(*route, head);
+  const size_t limit = exchange.stream != nullptr ? SIZE_MAX : BodyLimit(exchange);
   if (head.content_length > limit) {
     return refuse(route->RefuseBody(exchange, BodyFault::kTooLarge));
   }
@@ -264,12 +274,13 @@ net::Transport HttpConnection::HandOver() {
   return Release();
 }
 
-void HttpConnection::Upgrade(const Exchange& exchange, std::string_view rest) {
+void HttpConnection::BecomeWebSocket(const Exchange& exchange) {
   RecordStatus(101);
-  BeginWebSocket(loop_, HandOver(), peer_, exchange, rest);
+  BeginWebSocket(loop_, HandOver(), peer_, exchange);
 }
 
-void HttpConnection::FollowQuery(const Exchange& exchange, const EventRequest& request) {
+void HttpConnection::BecomeEventStream(const Exchange& exchange,
+                                       const live::SubscribeRequest& subscription) {
   // The end of the connection ends the answer, as HTTP/1.0 has it.
   answer_.http10 = true;
   answer_.keep_alive = false;
@@ -278,7 +289,7 @@ void HttpConnection::FollowQuery(const Exchange& exchange, const EventRequest& r
   WriteHead(&heads.events, 200, "text/event-stream",
             "cache-control: no-store\r\nx-accel-buffering: no\r\n", 0, true);
   WriteHead(&heads.refusal, 400, kJsonType, {}, 0, true);
-  EventStream::Begin(loop_, HandOver(), peer_, exchange, request, std::move(heads));
+  EventStream::Begin(loop_, HandOver(), peer_, exchange, subscription, std::move(heads));
 }
 
 std::shared_ptr<ReplyChannel> HttpConnection::Defer() {

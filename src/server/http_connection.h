@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "base/chunked_body.h"
+#include "live/protocol.h"
 #include "net/request_parser.h"
 #include "server/body_stream.h"
-#include "server/event_stream.h"
 #include "server/reply_channel.h"
 #include "server/response.h"
 #include "server/route.h"
@@ -39,6 +39,9 @@ class HttpConnection final : public AnsweredStream {
   std::shared_ptr<ReplyChannel> Defer();
   // A hand-over of the cluster's lead does not wait for the request at hand any more.
   void ReleaseAdmission();
+  // Instead of an answer, for a route that takes the socket.
+  void BecomeWebSocket(const Exchange& exchange);
+  void BecomeEventStream(const Exchange& exchange, const live::SubscribeRequest& subscription);
 
  private:
   struct Pending {
@@ -86,22 +89,19 @@ class HttpConnection final : public AnsweredStream {
   std::string_view Consume(std::string_view in);
   // One request whose head ends at `head_size`; the bytes of `in` that it used.
   size_t BeginRequest(std::string_view in, size_t head_size);
-  // Null: 404. The leader of a cluster counts the request until EndRequest.
-  const Route* FindRoute(const net::RequestHead& head);
+  // Replaces a route that forwards by the leader's own, if this node may answer as the leader. The
+  // cluster then counts the request until EndRequest.
+  void AnswerAsLeader(Exchange* exchange);
   void EndRequest();
   // The request at hand is no longer deferred.
   void TakeBack();
   // Suspends the current request until the issuer of its token has answered, then restarts it.
   void AskIssuer(const Exchange& exchange);
   void KeepForBody(Exchange exchange, std::string_view head_bytes, size_t body_limit);
-  // The limit for the decoded body, whatever its encoding.
-  [[nodiscard]] size_t BodyLimit(const Route& route, const net::RequestHead& head) const;
   size_t ContinueBody(std::string_view in);
   void HandleWithBody(Exchange* exchange, std::string_view body);
   // Whether the body's stream has no room: the socket is left alone until it has.
   bool WaitsForStream();
-  void Upgrade(const Exchange& exchange, std::string_view rest);
-  void FollowQuery(const Exchange& exchange, const EventRequest& request);
   // The socket goes on to another kind of connection.
   net::Transport HandOver();
   void Park();

@@ -4,6 +4,7 @@
 #include "server/bearer.h"
 #include "server/http_connection.h"
 #include "server/protection.h"
+#include "server/router.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -20,10 +21,6 @@ constexpr int64_t kMostSavedTimeouts = 4;
 constexpr size_t kSmallBody = 4096;
 
 }  // namespace
-
-size_t HttpConnection::BodyLimit(const Route& route, const net::RequestHead& head) const {
-  return LimitBody(*loop_->context(), head, route.body_limit(head));
-}
 
 void HttpConnection::KeepForBody(Exchange exchange, std::string_view head_bytes,
                                  size_t body_limit) {
@@ -85,9 +82,13 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   }
   exchange.memory = std::move(request->memory);
   // This node may have ceased to lead meanwhile.
-  if (!exchange.route->forwards()) exchange.route = FindRoute(exchange.head);
+  if (!exchange.route->traits.forwards) {
+    exchange.route =
+        exchange.context->deps.router->Find(exchange.head.method, exchange.head.path());
+    AnswerAsLeader(&exchange);
+  }
   // The leader checks a forwarded request, and the reader of a stream checks while it reads.
-  const bool checked = exchange.route->forwards() || exchange.stream != nullptr;
+  const bool checked = exchange.route->traits.forwards || exchange.stream != nullptr;
   if (auto refusal = checked ? std::nullopt : RefuseChangedAccount(exchange)) {
     OnAnswer(std::move(*refusal));
     return used;
@@ -111,11 +112,11 @@ void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   const std::string_view encoding =
       net::TrimBlanks(exchange->head.value(net::Header::kContentEncoding));
   if (body.empty() || encoding.empty() || net::EqualsIgnoreCase(encoding, "identity") ||
-      route->unpacks()) {
+      route->traits.unpacks) {
     return handle(body);
   }
   std::string plain;
-  const size_t limit = std::min(BodyLimit(*route, exchange->head), kMostUnpackedHere);
+  const size_t limit = std::min(BodyLimit(*exchange), kMostUnpackedHere);
   const InflateOutcome outcome =
       net::EqualsIgnoreCase(encoding, "gzip") || net::EqualsIgnoreCase(encoding, "x-gzip")
           ? InflateGzip(body, limit, &plain)

@@ -1,6 +1,5 @@
 // The part of an HTTP connection that concerns a cluster: who may answer a request, and how the
 // connection passes from one server of a node to the next (docs/decisions/031).
-#include "server/forwarder.h"
 #include "server/http_connection.h"
 #include "server/protection.h"
 #include "server/router.h"
@@ -8,12 +7,11 @@
 
 namespace kalamdb::server {
 
-const Route* HttpConnection::FindRoute(const net::RequestHead& head) {
-  const ServerContext& context = *loop_->context();
-  const Route* const route = context.deps.router->Find(head.method, head.path());
-  if (context.deps.leader_router == nullptr || route == nullptr || !route->forwards()) return route;
-  admitted_ = context.deps.cluster->Admit(TicketOf(context, head));
-  return admitted_ ? context.deps.leader_router->Find(head.method, head.path()) : route;
+void HttpConnection::AnswerAsLeader(Exchange* x) {
+  const ServerDeps& deps = x->context->deps;
+  if (deps.leader_router == nullptr || x->route == nullptr || !x->route->traits.forwards) return;
+  admitted_ = deps.cluster->Admit(TicketOf(*x->context, x->head));
+  if (admitted_) x->route = deps.leader_router->Find(x->head.method, x->head.path());
 }
 
 void HttpConnection::ReleaseAdmission() {

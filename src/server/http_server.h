@@ -37,12 +37,10 @@ class Broker;
 namespace kalamdb::server {
 
 class Telemetry;
-class Forwarder;
-
 class Router;
 
-// What the server works with; everything outlives it. `sessions` null: built without live queries,
-// /v1/ws is 404.
+// What the server works with; everything outlives it. `sessions` null: built without live queries, so
+// routes that take the socket are 404.
 struct ServerDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
@@ -61,10 +59,9 @@ struct ServerDeps {
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
   cluster::Gate* cluster = nullptr;
-  std::function<bool()> store_hangs;    // runs on I/O threads
-  cluster::CopySource* copy = nullptr;  // for nodes that join
-  bool follows = false;                 // another node decides
-  Forwarder* forwarder = nullptr;
+  std::function<bool()> store_hangs;             // runs on I/O threads
+  cluster::CopySource* copy = nullptr;           // for nodes that join
+  bool follows = false;                          // another node decides
   Telemetry* telemetry = nullptr;                // may be null
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
   storage::HotStore* store = nullptr;            // may be null; what /health looks at

@@ -43,10 +43,11 @@ Response TooManyConnections(uint32_t current, uint32_t max) {
   return r;
 }
 
-bool IsFromNode(const ServerContext& context, const net::RequestHead& head) {
-  if (context.deps.cluster == nullptr || !head.path().starts_with("/v1/api/cluster/")) return false;
-  const auto key = BearerToken(head.value(net::Header::kAuthorization));
-  return key && SameBytes(*key, context.deps.cluster->options().key);
+bool IsFromNode(const Exchange& x) {
+  const cluster::Gate* const gate = x.context->deps.cluster;
+  if (gate == nullptr || x.route == nullptr || !x.route->traits.for_nodes) return false;
+  const auto key = BearerToken(x.head.value(net::Header::kAuthorization));
+  return key && SameBytes(*key, gate->options().key);
 }
 
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context,
@@ -57,28 +58,38 @@ std::optional<cluster::Ticket> TicketOf(const ServerContext& context,
 }
 
 MemoryShare MemoryFor(const Exchange& x) {
-  if (IsFromNode(*x.context, x.head)) return MemoryShare(x.context->node_memory);
+  if (x.from_node) return MemoryShare(x.context->node_memory);
   return x.context->request_memory.ShareFor(x.identity.user, x.identity.role, x.client);
 }
 
-size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit) {
-  const RateLimitSection& limits = context.config.rate_limit;
-  return limits.enable_connection_protection && !IsFromNode(context, head)
+size_t LimitBody(const Exchange& x, size_t limit) {
+  const RateLimitSection& limits = x.context->config.rate_limit;
+  return limits.enable_connection_protection && !x.from_node
              ? std::min<size_t>(limit, limits.request_body_limit_bytes)
              : limit;
 }
 
-bool MayUpload(const net::RequestHead& head) {
-  return head.method == net::Method::kPost && net::HasFormBody(head) &&
-         head.path() == "/v1/api/sql" && !head.has(net::Header::kContentEncoding) &&
-         !head.has(net::Header::kTicket);
+size_t BodyLimit(const Exchange& x) { return LimitBody(x, x.route->body_limit(x.head)); }
+
+bool MayUpload(const Exchange& x) {
+  return x.route != nullptr && x.route->traits.takes_files && net::HasFormBody(x.head) &&
+         !x.head.has(net::Header::kContentEncoding) && !x.head.has(net::Header::kTicket);
 }
 
-std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
-                                const IpAddress& client) {
+Response NotLeader(const Exchange& exchange) {
+  const std::string leader = exchange.context->deps.cluster->LeaderAddress();
+  return EnvelopeError(
+      exchange, 503, "NOT_LEADER",
+      "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
+}
+
+std::optional<Response> Protect(const Exchange& x) {
+  ServerContext* const context = x.context;
+  const net::RequestHead& head = x.head;
+  const IpAddress& client = x.client;
   const RateLimitSection& limits = context->config.rate_limit;
-  if (!limits.enable_connection_protection || IsFromNode(*context, head)) return std::nullopt;
-  if (head.content_length > limits.request_body_limit_bytes && !MayUpload(head)) {
+  if (!limits.enable_connection_protection || x.from_node) return std::nullopt;
+  if (head.content_length > limits.request_body_limit_bytes && !MayUpload(x)) {
     return Response::Json(
         413, fmt::format(
                  R"({{"error":"BODY_TOO_LARGE","message":"{}","size_bytes":{},"max_bytes":{}}})",

@@ -14,20 +14,23 @@ namespace kalamdb::server {
 struct Exchange;
 struct ServerContext;
 
-// Whether another node of the cluster has sent it: limits are for clients.
-bool IsFromNode(const ServerContext& context, const net::RequestHead& head);
+// Whether another node of the cluster has sent it; for Exchange::from_node.
+bool IsFromNode(const Exchange& exchange);
 // An empty share for the body of a request.
 MemoryShare MemoryFor(const Exchange& exchange);
 // The ticket of a request that another node has forwarded.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
 // The size limit of a body, also after unpacking, for a route whose own limit is `limit`.
-size_t LimitBody(const ServerContext& context, const net::RequestHead& head, size_t limit);
-// Whether it is a form with SQL that may carry files: the limits of [files] bound it then, and not
-// those of bodies.
-bool MayUpload(const net::RequestHead& head);
+size_t LimitBody(const Exchange& exchange, size_t limit);
+// The same with the limit of the request's route.
+size_t BodyLimit(const Exchange& exchange);
+// Whether it is a form that may carry files: the limits of [files] bound it then, and not those of
+// bodies.
+bool MayUpload(const Exchange& exchange);
 // Returns the refusal of the request, or nothing if it may go on.
-std::optional<Response> Protect(ServerContext* context, const net::RequestHead& head,
-                                const IpAddress& client);
+std::optional<Response> Protect(const Exchange& exchange);
+// The answer to an upload that this node of a cluster cannot pass on. It names the leader.
+Response NotLeader(const Exchange& exchange);
 Response TooManyRequests();
 Response AddressBanned(int64_t seconds);
 Response NoFreeConnection();

@@ -38,6 +38,7 @@ struct Exchange {
   std::string_view head_bytes;
   IpAddress client;         // after the proxy rules
   bool local = false;       // a process of this machine, as far as anybody can tell
+  bool from_node = false;   // another node of the cluster has sent it
   auth::Identity identity;  // set by Authenticate
   int64_t token_expires_seconds = INT64_MAX;  // Unix time; set with `identity`
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves
@@ -76,9 +77,25 @@ enum class BodyFault : uint8_t {
   kNoMemory,     // the bodies of all requests together are too large at the moment: 503
 };
 
+// How a connection treats the requests of a route.
+struct RouteTraits {
+  // Handle takes a compressed body as it is.
+  bool unpacks = false;
+  // A form may carry files; see MayUpload.
+  bool takes_files = false;
+  // It stands in for the routes of a cluster's leader.
+  bool forwards = false;
+  // The nodes of a cluster call it. With the cluster's key, the limits for clients do not apply.
+  bool for_nodes = false;
+  // Handle takes the socket for a live connection, and gets the bytes behind the head as `body`.
+  // The limits for live connections apply instead of those for requests.
+  bool takes_socket = false;
+};
+
 // Immutable; called on every I/O thread.
 class Route {
  public:
+  explicit Route(RouteTraits t = {}) : traits(t) {}
   virtual ~Route() = default;
   // The head is there, the body need not be: an answer refuses the request before its body is read.
   virtual std::optional<Response> Admit(Exchange*) const { return std::nullopt; }
@@ -91,10 +108,8 @@ class Route {
   // No worker takes the request. `status` is 429 if the client itself has too much waiting, else
   // 503. By default the body is the envelope of SQL.
   [[nodiscard]] virtual Response RefuseWork(const Exchange& exchange, int status) const;
-  // Whether Handle takes a compressed body as it is.
-  [[nodiscard]] virtual bool unpacks() const { return false; }
-  // Whether it stands in for the routes of a cluster's leader.
-  [[nodiscard]] virtual bool forwards() const { return false; }
+
+  const RouteTraits traits;
 };
 
 }  // namespace kalamdb::server

@@ -11,8 +11,6 @@
 
 namespace kalamdb::server {
 
-namespace {
-
 bool IsWebSocketHead(const net::RequestHead& head) {
   // The key is 16 bytes in base64.
   const std::string_view key = head.value(net::Header::kWebSocketKey);
@@ -21,8 +19,6 @@ bool IsWebSocketHead(const net::RequestHead& head) {
          head.value(net::Header::kWebSocketVersion) == "13" && key.size() == 24 &&
          key.ends_with("==");
 }
-
-}  // namespace
 
 std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client) {
@@ -78,14 +74,6 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
   return std::nullopt;
 }
 
-std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
-                                      const IpAddress& client) {
-  if (auto refusal = RefuseLive(context, head, client)) return refusal;
-  if (IsWebSocketHead(head)) return std::nullopt;
-  ReleaseLiveSlot(context, client);
-  return Response::Empty(400);
-}
-
 void ReleaseLiveSlot(ServerContext* context, const IpAddress& client) {
   context->websockets.fetch_sub(1);
   if (context->config.rate_limit.enable_connection_protection && !client.loopback()) {
@@ -94,7 +82,7 @@ void ReleaseLiveSlot(ServerContext* context, const IpAddress& client) {
 }
 
 void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,
-                    const Exchange& exchange, std::string_view rest) {
+                    const Exchange& exchange) {
   const net::RequestHead& head = exchange.head;
   std::string handshake =
       "HTTP/1.1 101 Switching Protocols\r\nupgrade: websocket\r\n"
@@ -114,7 +102,7 @@ void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& pee
     request.bearer_token = *token;
   }
   WsConnection::Begin(loop, std::move(transport), peer, exchange.client, std::move(request),
-                      handshake, std::string(rest));
+                      handshake, std::string(exchange.body));
 }
 
 }  // namespace kalamdb::server

@@ -1,4 +1,4 @@
-// GET /v1/ws: who gets a WebSocket, and the handshake.
+// Who gets a live connection, and the handshake of a WebSocket.
 #pragma once
 
 #include <optional>
@@ -16,14 +16,11 @@ namespace kalamdb::server {
 // nothing if it is granted. It then counts for the address and the server until ReleaseLiveSlot.
 std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
                                    const IpAddress& client);
-// The same for a WebSocket.
-std::optional<Response> RefuseUpgrade(ServerContext* context, const net::RequestHead& head,
-                                      const IpAddress& client);
 // Releases what a granted upgrade holds.
 void ReleaseLiveSlot(ServerContext* context, const IpAddress& client);
-// Answers 101 and makes the connection that goes on with the socket. `rest`: bytes that came behind
-// the head.
+[[nodiscard]] bool IsWebSocketHead(const net::RequestHead& head);
+// Answers 101 and makes the connection that goes on with the socket.
 void BeginWebSocket(IoLoop* loop, net::Transport transport, const IpAddress& peer,
-                    const Exchange& exchange, std::string_view rest);
+                    const Exchange& exchange);
 
 }  // namespace kalamdb::server

@@ -9,7 +9,7 @@
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/request_parser.h"
-#include "server/auth_answers.h"
+#include "routes/auth_answers.h"
 #include "server/cors.h"
 
 namespace {

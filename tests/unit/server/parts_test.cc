@@ -7,9 +7,9 @@
 #include "net/known_heads.h"
 #include "net/multipart.h"
 #include "net/request_parser.h"
+#include "routes/json_visit.h"
 #include "server/deadlines.h"
 #include "server/file_budget.h"
-#include "server/json_visit.h"
 #include "server/rate_limiter.h"
 #include "server/response.h"
 

@@ -1,4 +1,4 @@
-#include "server/forwarder.h"
+#include "routes/forwarder.h"
 
 #include "base/error_words.h"
 #include "server/error_reply.h"

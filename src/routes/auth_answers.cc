@@ -1,10 +1,10 @@
 // Bodies, cookies and errors of the auth routes.
-#include "server/auth_answers.h"
+#include "routes/auth_answers.h"
 
 #include "auth/password.h"
 #include "base/json_text.h"
+#include "routes/json_visit.h"
 #include "server/bearer.h"
-#include "server/json_visit.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {

@@ -1,5 +1,5 @@
 // Boost.JSON's event parser behind the visitor.
-#include "server/json_visit.h"
+#include "routes/json_visit.h"
 
 #include <boost/json/basic_parser_impl.hpp>
 

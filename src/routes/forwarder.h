@@ -71,8 +71,4 @@ class Forwarder {
   std::vector<std::unique_ptr<client::HttpClient>> idle_;  // under mutex_
 };
 
-struct Exchange;
-// The answer to an upload that this node cannot pass on. It names the leader.
-Response NotLeader(const Exchange& exchange);
-
 }  // namespace kalamdb::server
