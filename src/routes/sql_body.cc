@@ -50,9 +50,10 @@ class ParamsReader {
   }
   [[nodiscard]] Status Finish() const {
     if (count_ <= kMaxReadParams) return Status::Ok();
-    return Status(
-        ErrorCode::kParameterBinding,
-        fmt::format("Parameter count exceeded: maximum 50 parameters allowed, got {}", count_));
+    return Status(ErrorCode::kParameterBinding,
+                  fmt::format("Parameter count exceeded: got {}; the limit is "
+                              "execution.max_parameters, and never more than {}",
+                              count_, kMaxReadParams));
   }
 
  private:

@@ -186,12 +186,20 @@ class TestHttp(unittest.TestCase):
         self.assertLess(time.time() - started, 15)
         s.close()
 
+    def test_the_refusal_of_a_long_body_names_the_limit(self):
+        headers = {"Authorization": "Bearer " + self.root.token, "Content-Type": "application/json"}
+        body = b" " * 2097153
+        for sent, more in ((body, {}), (gzip.compress(body), {"Content-Encoding": "gzip"})):
+            status, _, answer = self.server.request("POST", "/v1/api/sql", sent, {**headers, **more})
+            self.assertEqual((status, json.loads(answer)["error"]["message"]), (400, "Request body exceeds 2097152 bytes"))
+
     def test_parameters_are_bound_by_value_and_kind(self):
         row = self.root.rows("SELECT $1, $2, $3, $4, $5", [9007199254740993, 1.5, "it's; --", True, None])[0]
         self.assertEqual(row, ["9007199254740993", 1.5, "it's; --", True, None])
         self.assertEqual(self.root.error("SELECT $1", [[1]]).code, "INVALID_PARAMETER")
         self.assertIn("No value found", self.root.error("SELECT $2", [1]).message)
         self.assertIn("Parameter count exceeded", self.root.error("SELECT $1", list(range(51))).message)
+        self.assertIn("execution.max_parameters, and never more than 1024", self.root.error("SELECT $1", list(range(1025))).message)
         self.assertIn("Parameter size exceeded", self.root.error("SELECT $1", ["x" * 524289]).message)
         self.assertEqual(self.root.error("SELECT 1; SELECT 2", [1]).code, "PARAMS_WITH_BATCH")
 
