@@ -104,7 +104,8 @@ class TransactionBook {
   void Forget(const TransactionPtr& transaction);
   // Only the owner may kill a transaction, unless `anybody` is set. Otherwise kNotFound.
   Status Kill(const std::string& id, const std::string& owner, bool anybody);
-  // Aborts the multi-request transactions of an account that has lost its rights. Does not wait.
+  // Aborts the multi-request transactions of an account that has lost its rights. It frees
+  // their rows, but waits for no running request.
   void AbortAllOf(std::string_view owner);
 
   // Rolls back transactions that were idle for too long. Returns their number, and when to check

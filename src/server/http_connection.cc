@@ -18,7 +18,7 @@ constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
 // Has the route make a live connection of the socket, or returns the refusal. `rest`: the bytes
 // behind the head.
 std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
-  if (x->context->deps.sessions == nullptr) return Response::Empty(404);
+  if (x->context->deps.sessions == nullptr) return Protect(*x).value_or(Response::Empty(404));
   // An address that is banned is told nothing about its tokens.
   if (auto refusal = RefuseLive(x->context, x->head, x->client)) return refusal;
   std::optional<Response> refusal = x->route->Admit(x);

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/chunked_body.h"
-#include "live/protocol.h"
+#include "live_protocol/protocol.h"
 #include "net/request_parser.h"
 #include "server/body_stream.h"
 #include "server/reply_channel.h"

@@ -39,8 +39,8 @@ namespace kalamdb::server {
 class Telemetry;
 class Router;
 
-// What the server works with; everything outlives it. `sessions` null: built without live queries, so
-// routes that take the socket are 404.
+// What the server works with; everything outlives it. `sessions` null: built without live queries,
+// so routes that take the socket are 404.
 struct ServerDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
