@@ -3,7 +3,6 @@
 
 #include "postgres/session.h"
 #include "types/convert.h"
-#include "types/pg_types.h"
 
 namespace kalamdb::postgres {
 
@@ -17,27 +16,6 @@ std::string TextOf(const Argument& argument, const std::vector<Value>& values) {
   if (const Value& value = values[argument.parameter - 1]; !value.null())
     AppendText(&text, value.datum());
   return text;
-}
-
-// The type to which EXECUTE casts an argument for a parameter of this type. A number with a scale
-// of its own, an array and a value of an unknown type pass as text, which the parameter then reads.
-std::string_view CastFor(int32_t oid) {
-  const auto type = std::ranges::find(PgTypes(), oid, &PgType::oid);
-  const bool as_text =
-      type == PgTypes().end() || type->kind == TypeKind::kDecimal || type->kind == TypeKind::kText;
-  return as_text ? "text" : type->name;
-}
-
-// Has one column for each expression. `types`: of the parameters.
-std::string QueryOfArguments(const ExecutePrepared& s, const std::vector<int32_t>& types) {
-  std::string query;
-  for (size_t i = 0; i < s.values.size(); ++i) {
-    if (s.values[i].parameter == 0) continue;
-    query += fmt::format("{} CAST(({}) AS {})", query.empty() ? "SELECT" : ",",
-                         s.expressions[s.values[i].parameter - 1],
-                         CastFor(i < types.size() ? types[i] : 0));
-  }
-  return query;
 }
 
 // Of a 'D' message. They point into it.
@@ -166,15 +144,16 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
     (*bound)->formats = portal->formats;
     RunInEngine(*bound);
   };
-  if (s.expressions.empty()) return run({});
+  if (s.query.empty()) return run({});
   // The engine computes them, so that a cast means what it means in every other statement.
   engine::SqlRequest request;
-  request.sql = QueryOfArguments(s, prepared->types);
+  request.sql = s.query;
   ResultWriter::Options options;
   options.format = std::make_unique<RowMessages>(std::vector<int16_t>(), /*describes=*/false);
   options.keeps_in = account_.memory;
   Submit(std::move(request), std::move(options), [this, &s, run](Outcome& outcome) {
-    if (outcome.rows != 1 || outcome.kept->columns.size() != s.expressions.size())
+    const auto expected = std::ranges::max(s.values, {}, &Argument::parameter).parameter;
+    if (outcome.rows != 1 || outcome.kept->columns.size() != expected)
       return Fail(InvalidSql("each argument of EXECUTE must be one value"));
     // This thread reads them.
     constexpr size_t kMostComputedBytes = 32 << 10;
@@ -182,7 +161,14 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
       return Fail(LimitExceeded(
           fmt::format("the arguments of EXECUTE may have {} bytes", kMostComputedBytes)));
     }
-    run(CellsOf(outcome.kept->messages));
+    std::vector<Bind::Value> cells = CellsOf(outcome.kept->messages);
+    for (size_t i = 0; i < cells.size(); ++i) {
+      // A result shows t and f, but a cast to text gives the words.
+      if (cells[i] && outcome.kept->columns[i].type.kind == TypeKind::kBoolean) {
+        cells[i] = *cells[i] == "t" ? "true" : "false";
+      }
+    }
+    run(cells);
   });
 }
 

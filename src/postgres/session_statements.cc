@@ -226,6 +226,7 @@ Parsed ParseExecute(TokenCursor* cursor) {
   KDB_ASSIGN_OR_RETURN(execute.name, ParseName(cursor));
   if (cursor->AtEnd()) return Is(std::move(execute));
   KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('('));
+  size_t computed = 0;
   do {
     if (execute.values.size() == kMostListed)
       return NotImplemented(fmt::format("EXECUTE takes up to {} arguments", kMostListed));
@@ -238,8 +239,9 @@ Parsed ParseExecute(TokenCursor* cursor) {
       execute.values.push_back(std::move(*constant));
       continue;
     }
-    execute.expressions.emplace_back(cursor->Between(begin, cursor->position()));
-    execute.values.push_back({.parameter = execute.expressions.size()});
+    execute.query += fmt::format("{} ({})", computed == 0 ? "SELECT" : ",",
+                                 cursor->Between(begin, cursor->position()));
+    execute.values.push_back({.parameter = ++computed});
   } while (cursor->AcceptSymbol(','));
   KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());

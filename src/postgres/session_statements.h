@@ -55,8 +55,8 @@ struct PrepareStatement {
 };
 struct ExecutePrepared {
   std::string name;
-  std::vector<Argument> values;          // $n stands for the value of expression n
-  std::vector<std::string> expressions;  // the arguments that are not constants
+  std::vector<Argument> values;  // $n stands for column n of `query`
+  std::string query;             // computes the values that are not constants; empty: all are
 };
 struct Deallocate {
   std::string name;  // empty: all

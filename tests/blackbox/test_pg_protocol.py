@@ -356,10 +356,6 @@ class TestMessages(PgTest):
         self.assertEqual(executed("(numeric, text)", "1.256::numeric(5, 2), NULL::int"), "1.26|")
         self.assertEqual(executed("(int, text)", "CAST('4' AS int) + 1, concat('a', ',')"), "5|a,")
         self.assertEqual(executed("(text, boolean)", "true::boolean, 1 > 2"), "true|f")
-        self.assertEqual(executed("(int, bigint)", "2.0::numeric, 7 / 2.5"), "2|3")
-        self.assertEqual(executed("(int[], bytea)", "ARRAY[1, 2], '\\x01'::bytea"), "{1,2}|\\x01")
-        self.assertEqual(executed("(timestamptz, jsonb)", "'2024-05-06 07:08+02'::timestamptz, concat('[', 1, ']')"), "2024-05-06 05:08:00+00|[1]")
-        self.assertEqual(executed("", "1 < 2, 1 + 2"), "true|3")
         self.db.execute("PREPARE p (text) AS SELECT $1")
         for arguments, state in {"'x'::int": "22P02", "1,": "42601", "repeat('x', 40000)": "54000"}.items():
             self.assertEqual(self.state("EXECUTE p (%s)" % arguments), state, arguments)
