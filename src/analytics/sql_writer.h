@@ -375,6 +375,9 @@ std::optional<DataType> ElementType(const Fragment& array);
 // each of their results goes through AsBranch, and the whole choice through OfBranches.
 std::string AsBranch(const Fragment& result);
 std::string OfBranches(std::string choice, const std::optional<DataType>& type);
+// For a value of unknown type that DuckDB is going to cast to `to`. If the cast would round it, the
+// run fails with the message of NeedsKnownType(what).
+std::string Unrounded(const std::string& value, const DataType& to, std::string_view what);
 // A text becomes the interval that it spells; other values stay. DuckDB must not read such a text
 // itself: it drops some fields and refuses others.
 Fragment AsInterval(Fragment value);

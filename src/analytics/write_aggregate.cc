@@ -99,8 +99,8 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
     Unify(asts, &results);
     KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, CastToCommonType(asts, &results));
     if (results[0].type && !results[1].type) {
-      // DuckDB would round the default to the type of the value.
-      return NeedsKnownType(fmt::format("the default of {}", e.name));
+      // DuckDB casts the default to the type of the value.
+      results[1].sql = Unrounded(results[1].sql, *results[0].type, "the default of " + e.name);
     }
     for (Fragment& result : results) {
       if (common && result.type != common) result = Cast(result, *common, false);

@@ -4,6 +4,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "expr/node.h"
@@ -12,10 +13,12 @@
 namespace kalamdb::analytics {
 namespace {
 
-// Whether a text value may begin like a number. Only a literal shows that it does not.
-bool MayBeNumber(const sql::Expr& text) {
-  return text.kind != sql::ExprKind::kLiteral ||
-         text.value.datum().text().find_first_of(" +-.0123456789") == 0;
+// Whether a text literal or parameter spells a number with a fraction. A parameter with other
+// decimal places gets another plan.
+bool SpellsFraction(const sql::Expr& text, std::span<const Value> params) {
+  const Value& value = text.kind == sql::ExprKind::kParam ? params[text.number - 1] : text.value;
+  double number = 0;
+  return expr::PlacesOfValue(value.datum()) > 0 && ParseDouble(Trim(value.datum().text()), &number);
 }
 
 }  // namespace
@@ -89,6 +92,19 @@ std::string OfBranches(std::string choice, const std::optional<DataType>& type) 
   return fmt::format("CAST({} AS {})", choice, DuckDbTypeName(*type));
 }
 
+std::string Unrounded(const std::string& value, const DataType& to, std::string_view what) {
+  const bool list = to.kind == TypeKind::kList;
+  // DuckDB makes an INTEGER of a bare NULL.
+  const DataType one = list                         ? to.element()
+                       : to.kind == TypeKind::kNull ? DataType::Of(TypeKind::kInt)
+                                                    : to;
+  if (!IsNumeric(one.kind) && one.kind != TypeKind::kDate) return value;
+  return fmt::format(
+      "list_transform([{}], lambda kdb_value: CASE WHEN CAST(kdb_value AS {}{}) <> kdb_value "
+      "THEN error({}) ELSE kdb_value END)[1]",
+      value, DuckDbTypeName(one), list ? "[]" : "", QuoteText(NeedsKnownType(what).message()));
+}
+
 void SqlWriter::SpellDecimals(const std::vector<const sql::Expr*>& asts, Args* args) {
   uint8_t scale = 0;
   bool decimals = false;
@@ -158,10 +174,10 @@ Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Ex
     Unify(asts, args);
     for (size_t i = 0; i < 2; ++i) {
       const Fragment& other = (*args)[1 - i];
-      if (other.type || other.interval || !(*args)[i].text_value || !MayBeNumber(*asts[i]))
-        continue;
-      // DuckDB would round the text to the other type, or read it as an interval of its own.
-      return NeedsKnownType("what is compared with this text");
+      if (other.type || other.interval || !(*args)[i].text_value) continue;
+      // DuckDB would round the text to the other type.
+      if (SpellsFraction(*asts[i], options_.params))
+        return NeedsKnownType("what is compared with this text");
     }
     return Status::Ok();
   }

@@ -99,6 +99,8 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     return InvalidSql("each UNION query must have the same number of columns");
   }
   Status unknown;  // reported last, because the widened columns may tell the type in the next pass
+  std::vector<std::string> later;  // the outputs of the second term
+  bool checks = false;
   for (size_t i = 0; i < first.columns.size(); ++i) {
     if (second.columns[i].masked && !first.columns[i].masked) {
       // Further rounds may carry the value into any column.
@@ -106,19 +108,26 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     }
     const std::optional<DataType>& kept = first.columns[i].type;
     const std::optional<DataType>& next = second.columns[i].type;
+    later.push_back(second.columns[i].sql);
     if (!kept) continue;
     if (const auto wider = next ? WidenedFor(*kept, *next) : std::nullopt) {
       widened_->insert_or_assign(std::pair(number, i), *wider);
     }
     // DuckDB casts the later values to the first term's type, and so would round or lose them.
-    const bool loses = kept->kind == TypeKind::kNull
-                           ? !next || next->kind == TypeKind::kList
-                           : !next && WidenedFor(*kept, DataType::Of(TypeKind::kDouble));
-    if (loses)
-      unknown = NeedsKnownType(fmt::format("column \"{}\" in both terms of a recursive query",
-                                           registered->columns[i].name));
+    const std::string what = fmt::format("column \"{}\" in both terms of a recursive query",
+                                         registered->columns[i].name);
+    if (!next) {
+      later[i] = Unrounded(later[i], *kept, what);
+      checks = checks || later[i] != second.columns[i].sql;
+    } else if (kept->kind == TypeKind::kNull && next->kind == TypeKind::kList) {
+      unknown = NeedsKnownType(what);
+    }
   }
   KDB_RETURN_IF_ERROR(unknown);
+  if (checks) {
+    second.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(later, ", "), second.sql,
+                             QuoteIdentifier(UniqueName("side")));
+  }
   first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
   return first;
 }

@@ -149,6 +149,34 @@ SELECT lag(a, 1, (ARRAY[ARRAY[1.5]])[1][1]) OVER () FROM t
 statement error needs a known type
 WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT (ARRAY[ARRAY[2.5]])[1][1] FROM r WHERE n < 2) SELECT * FROM r
 
+# A value of unknown type is accepted where nothing is rounded.
+
+query
+SELECT x > '1 hour', x > '1.5 days', (ARRAY[interval '1 day'])[1] > '1 hour' FROM unnest(ARRAY[interval '1 day']) x
+----
+true|false|true
+
+query
+SELECT (ARRAY[ARRAY[1,2]])[1][1] = '1', (ARRAY[ARRAY[1,2]])[1][2] IN ('1', '2'), (ARRAY[ARRAY['a']])[1][1] = '1 Main St', (ARRAY[ARRAY['a']])[1][1] = '10.0.0.1'
+----
+true|true|false|false
+
+statement error needs a known type
+SELECT (ARRAY[ARRAY[1]])[1][1] IN ('2', ' 14e-1')
+
+query
+SELECT lag(a, 1, (ARRAY[ARRAY[7]])[1][1]) OVER w, lead(s, 1, (ARRAY[ARRAY['z']])[1][1]) OVER w, lag(ARRAY[a], 1, (ARRAY[ARRAY[7]])[1]) OVER w FROM t WINDOW w AS (ORDER BY id)
+----
+7|y|[7]
+10|z|[10]
+
+query
+WITH RECURSIVE r(n, x) AS (SELECT 1, NULL UNION ALL SELECT (ARRAY[ARRAY[2,3]])[1][n], (ARRAY[ARRAY[5,6]])[1][n] FROM r WHERE n < 3) SELECT n, x::text FROM r
+----
+1|NULL
+2|5
+3|6
+
 # Embeddings can be chosen and compared.
 
 statement ok
