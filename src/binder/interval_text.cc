@@ -70,7 +70,8 @@ class IntervalReader {
   [[nodiscard]] std::optional<Interval> interval() const {
     const Interval sum{static_cast<int32_t>(months_), static_cast<int32_t>(days_),
                        static_cast<int64_t>(micros_)};
-    if (sum.months != months_ || sum.days != days_ || sum.micros != micros_) return std::nullopt;
+    if (too_large_ || sum.months != months_ || sum.days != days_ || sum.micros != micros_)
+      return std::nullopt;
     return sum;
   }
 
@@ -164,13 +165,14 @@ class IntervalReader {
   static bool IsWhole(Int128 number) { return number % kOneUnit == 0; }
   int Sign() { return !Take("+") && Take("-") ? -1 : 1; }
 
-  // Times kOneUnit. A number that no part can hold stays just above that range.
+  // Times kOneUnit. A number that no part can hold is cut off, and spoils the whole interval.
   std::optional<Int128> Number() {
     constexpr Int128 kTooLarge = (Int128{1} << 64) * kOneUnit;
     const std::string_view whole = While(IsDigit), fraction = Take(".") ? While(IsDigit) : "";
     if (whole.empty() && fraction.empty()) return std::nullopt;
     Int128 number = 0, place = kOneUnit;
     for (const char c : whole) number = std::min(number * 10 + (c - '0') * kOneUnit, kTooLarge);
+    too_large_ = too_large_ || number == kTooLarge;
     for (const char c : fraction) number += (c - '0') * (place /= 10);
     return number;
   }
@@ -194,6 +196,7 @@ class IntervalReader {
 
   std::string_view rest_;
   Int128 months_ = 0, days_ = 0, micros_ = 0;
+  bool too_large_ = false;
   uint32_t seen_ = 0;  // a bit for each of kIntervalUnits
 };
 

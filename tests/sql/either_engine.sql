@@ -87,6 +87,9 @@ SELECT ts + interval '1 day 2 days' FROM spans
 statement error out of range
 SELECT interval '99999999999999999999999999999999999999999 days'
 
+statement error out of range
+SELECT interval '99999999999999999999999 us -18446744073709551.616 ms'
+
 # Aggregates, windows and table functions have types.
 
 query
