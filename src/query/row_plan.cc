@@ -168,7 +168,9 @@ bool RowPlan::ChangesSequences() const {
              return node.name() == "nextval" || node.name() == "setval";
            });
   };
-  return changes(scan_.predicate) || std::ranges::any_of(outputs_, changes, &OutputExpr::expr) ||
+  // The outputs over aggregates are computed once, in either engine.
+  return changes(scan_.predicate) ||
+         (!aggregated_ && std::ranges::any_of(outputs_, changes, &OutputExpr::expr)) ||
          std::ranges::any_of(sort_exprs_, changes, &OutputExpr::expr) ||
          std::ranges::any_of(
              aggregates_, [&](const Aggregate& a) { return changes(a.arg) || changes(a.filter); });

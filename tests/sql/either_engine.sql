@@ -362,3 +362,8 @@ query
 SELECT nextval('once')
 ----
 2
+
+query
+SELECT count(*), nextval('once') FROM u
+----
+2|3
