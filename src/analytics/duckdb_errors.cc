@@ -116,6 +116,12 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
     return InternalError("Analytical engine: " + message);
   }
   if (kind == "IO") return StorageError(std::move(message));
+  // DuckDB compares a date with a timestamp as timestamps, whose range is smaller.
+  // Its message names the types in which it stores them.
+  if (message.starts_with("Type INT32 with value") &&
+      message.find("can't be cast to the destination type INT64") != std::string::npos) {
+    return LimitExceeded(message, Reason::kTimeOutOfRange);
+  }
   return ExecutionError(message, ReasonOf(message, kWordsOfValues));
 }
 

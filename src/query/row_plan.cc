@@ -143,7 +143,7 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   KDB_ASSIGN_OR_RETURN(RowLimit limit, EvalLimit(context));
   if (limit.limit == 0) return sink.Begin(columns_);
   KDB_ASSIGN_OR_RETURN(const bool analytical, IsForAnalytics(context, limit));
-  if (analytical) return NeedsAnalytics("rows in segments");
+  if (analytical) return NeedsAnalytics(IsPage() ? kPageOfSegments : "rows in segments");
   if (aggregated_) return RunAggregated(context, limit, sink, truncated);
   if (!sort_exprs_.empty()) return RunSorted(context, limit, sink, truncated);
   return RunStreamed(context, limit, sink, truncated);
@@ -190,8 +190,7 @@ Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& 
   // DuckDB takes values for rows that it then drops, and EngineFallback would take them again.
   if (ChangesSequences()) return false;
   if (scan_.path.kind != AccessPath::Kind::kIndex) return true;
-  const bool page = !aggregated_ && (limit_ != nullptr || offset_ != nullptr);
-  if (page && sort_exprs_.empty() && OrderOfTies().empty()) return false;
+  if (IsPage() && sort_exprs_.empty() && OrderOfTies().empty()) return false;
   KDB_ASSIGN_OR_RETURN(const bool few_entries, LeadsToFew(sources_, scan_, context));
   return !few_entries;
 }

@@ -13,6 +13,9 @@
 
 namespace kalamdb::query {
 
+// The message with which a run declines if LIMIT or OFFSET may exclude some of its rows.
+inline constexpr std::string_view kPageOfSegments = "a page of rows in segments";
+
 // One output cell. Plain columns are read without an evaluation.
 struct OutputExpr {
   expr::ExprPtr expr;
@@ -56,6 +59,9 @@ class RowPlan final : public SelectPlan {
   // better choice, and it would give the same rows.
   Result<bool> IsForAnalytics(const RunContext& context, const RowLimit& limit) const;
   [[nodiscard]] bool ChangesSequences() const;
+  [[nodiscard]] bool IsPage() const {
+    return !aggregated_ && (limit_ != nullptr || offset_ != nullptr);
+  }
   Result<RowLimit> EvalLimit(const RunContext& context) const;
   // Each row of FROM that WHERE lets through; false from `visit` stops.
   template <typename Visit>

@@ -27,10 +27,10 @@ Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sour
 }
 
 // Whether another engine could do without this error. A timeout, a cancellation or a failure of the
-// disk ends the statement.
-bool MayBeOfEngine(const Status& error) {
+// disk ends the statement. So does a wrong value, unless its row may lie outside of the page.
+bool MayBeOfEngine(const Status& error, bool page) {
   const ErrorCode code = error.code();
-  return code == ErrorCode::kExecution || code == ErrorCode::kInvalidSql ||
+  return (page && code == ErrorCode::kExecution) || code == ErrorCode::kInvalidSql ||
          code == ErrorCode::kNotImplemented || code == ErrorCode::kLimit;
 }
 
@@ -62,16 +62,20 @@ sql::SelectPtr InOrderOfRowEngine(const sql::Select& select, const Sources& sour
 bool EngineFallback::TryNext(Status* outcome, PlanOptions* options, RunContext* context) {
   const bool declined = outcome->code() == ErrorCode::kNeedsAnalytics;
   if (!of_analytics_.ok()) {
-    // Any other error, such as a timeout, is the true reason why the statement ends.
-    if (declined) *outcome = of_analytics_;
+    // The first error tells more than the timeout of the slower engine. A lack of memory does not:
+    // with more time the statement would succeed.
+    const bool late =
+        outcome->code() == ErrorCode::kTimeout && of_analytics_.reason() != Reason::kQueryMemory;
+    if (declined || late) *outcome = of_analytics_;
     return false;
   }
   if (declined && options->engine == EngineChoice::kAuto) {
     options->engine = EngineChoice::kAnalyticsOnly;
     moved_ = true;
+    page_ = outcome->message() == kPageOfSegments;
     return true;
   }
-  if (outcome->reason() != Reason::kQueryMemory && !(moved_ && MayBeOfEngine(*outcome)))
+  if (outcome->reason() != Reason::kQueryMemory && !(moved_ && MayBeOfEngine(*outcome, page_)))
     return false;
   of_analytics_ = *outcome;
   options->engine = EngineChoice::kRowOnly;

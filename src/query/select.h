@@ -49,8 +49,9 @@ using SelectPlanPtr = std::shared_ptr<const SelectPlan>;
 //   2. the analytical engine, if the run outgrew the row engine. It spills to disk;
 //   3. the row engine, if the analytical one ran out of memory. DuckDB sorts segments to give their
 //      rows in the order of keys. The row engine is slower, but needs no memory for that.
-//      After step 2 also if DuckDB refuses the query or fails in it: it has limits of its own, and
-//      computes values for rows that LIMIT excludes. A flush must not make such a query fail.
+//      After step 2 also if DuckDB refuses the query or meets a limit of its own, or if it fails
+//      in a query with LIMIT or OFFSET, because it computes values for rows that these exclude.
+//      A flush must not make such a query fail.
 class EngineFallback {
  public:
   // Call it with the outcome of planning and running, unless rows have left that cannot be taken
@@ -60,6 +61,7 @@ class EngineFallback {
 
  private:
   bool moved_ = false;   // step 2 was taken
+  bool page_ = false;    // for a query with LIMIT or OFFSET
   Status of_analytics_;  // the error that led to step 3
 };
 

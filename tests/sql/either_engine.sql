@@ -367,3 +367,22 @@ query
 SELECT count(*), nextval('once') FROM u
 ----
 2|3
+
+# A wrong value ends a query without LIMIT or OFFSET at once. Only the row engine takes defaults before it meets that value.
+
+statement ok
+CREATE SEQUENCE spent;
+CREATE TABLE quotients (id BIGINT PRIMARY KEY DEFAULT nextval('spent'), g INT)
+
+statement error division by zero
+INSERT INTO quotients (g) SELECT 1 / (id - 2900) FROM p
+
+hot
+
+statement ok
+ALTER SEQUENCE spent RESTART
+
+query
+SELECT nextval('spent')
+----
+1
