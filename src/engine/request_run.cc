@@ -184,6 +184,7 @@ Status RequestRun::RunAndAnswer(const StatementSteps& steps, const sql::Statemen
   Findings findings = call_.findings;
   const int64_t begun = call_.deps.clock->MonotonicMicros();
   const Result<StatementResult> result = RunStatement(steps, statement, &findings, rows);
+  if (findings.changed_engine) call_.KeepNoPlan();
   const TransactionLease& transaction = call_.session.transaction;
   if (findings.plan != nullptr) {
     call_.NoteTables(*findings.plan, call_.deps.clock->MonotonicMicros() - begun, !result.ok());

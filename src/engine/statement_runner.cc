@@ -20,6 +20,7 @@ class Attempts {
       : steps_(steps),
         statement_(statement),
         plan_(findings->plan),
+        changed_engine_(findings->changed_engine),
         options_(steps.Options()),
         context_(steps.Context()) {
     // Another request may have changed the transaction's tables while this one waited.
@@ -43,6 +44,7 @@ class Attempts {
   const StatementSteps& steps_;
   const sql::Statement& statement_;
   CachedStatementPtr& plan_;
+  bool& changed_engine_;
   query::PlanOptions options_;
   query::RunContext context_;
   query::EngineFallback fallback_;
@@ -59,8 +61,9 @@ Status Attempts::PlanIfNeeded() {
 }
 
 bool Attempts::NeedsAnotherPlan(Status* outcome) {
-  must_plan_ =
-      outcome->code() == ErrorCode::kRetry || fallback_.TryNext(outcome, &options_, &context_);
+  must_plan_ = outcome->code() == ErrorCode::kRetry;
+  if (!must_plan_ && fallback_.TryNext(outcome, &options_, &context_))
+    must_plan_ = changed_engine_ = true;
   return must_plan_;
 }
 

@@ -12,6 +12,7 @@ struct Findings {
   CachedStatementPtr plan;            // null: it has none yet
   bool needs_analytics = false;       // the row engine has declined it
   bool decide_before_submit = false;  // the writer has refused to evaluate its expressions
+  bool changed_engine = false;        // EngineFallback has chosen `plan`, for this run only
 };
 
 // Starts from `findings`, and leaves there the plan that ran. The caller ends `rows`. The token of
