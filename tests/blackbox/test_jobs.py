@@ -229,11 +229,11 @@ class Statistics(unittest.TestCase):
         with Server() as server:
             root = server.login()
             insert = "INSERT INTO dba.stats VALUES ('000000000000%d', '1', 'old', 1, NULL, now())"
-            root.sql("CREATE INDEX ON dba.stats (metric_name); CREATE INDEX ON dba.stats USING GIN (metric_name);" + insert % 1)
+            root.sql("CREATE INDEX ON dba.stats (metric_name); CREATE INDEX ON dba.stats USING GIN (to_tsvector(metric_name));" + insert % 1)
             ended(root, job_of(root.sql("STORAGE FLUSH TABLE dba.stats")))
             root.sql(insert % 2)
             server.stop()
             root = server.start().login()
             wait_for(lambda: not root.rows("SELECT id FROM dba.stats WHERE id < '1'"))
             self.assertEqual(root.rows("SELECT id FROM dba.stats WHERE metric_name = 'old'"), [])
-            self.assertEqual(root.rows("SELECT id FROM dba.stats WHERE metric_name @@ to_tsquery('old')"), [])
+            self.assertEqual(root.rows("SELECT id FROM dba.stats WHERE to_tsvector(metric_name) @@ to_tsquery('old')"), [])
