@@ -18,6 +18,8 @@ endfunction()
 
 function(kdb_room name)
   cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM" ${ARGN})
+  list(JOIN R_DEPS " " calls)
+  file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name} ${calls}\n")
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
   foreach(ex ${R_EXCLUDE})
     list(FILTER sources EXCLUDE REGEX "/${ex}$")

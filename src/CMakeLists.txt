@@ -1,4 +1,5 @@
 # The rooms, lowest first. Each names only what it calls.
+file(WRITE ${CMAKE_BINARY_DIR}/rooms.txt "")  # kdb_room fills it for tests/rooms.py
 find_package(OpenSSL REQUIRED)
 find_path(KDB_BOOST_INCLUDE boost/beast.hpp REQUIRED)
 

@@ -1,0 +1,25 @@
+#!/usr/bin/python3
+"""Checks that each room includes only headers of the rooms that src/CMakeLists.txt lets it call.
+
+The linker alone does not: it sees no call of an inline function, and the server links all rooms at once.
+"""
+import functools
+import pathlib
+import re
+import sys
+
+ROOT = pathlib.Path(__file__).resolve().parent.parent
+# CMake writes a line for each room: its name, then those that it calls.
+CALLS = {name: calls for name, *calls in map(str.split, (ROOT / "build/release/rooms.txt").read_text().splitlines())}
+
+
+@functools.cache
+def reachable(room):
+    return {room}.union(*map(reachable, CALLS[room]))
+
+
+faults = ["%s includes a header of %s" % (path.relative_to(ROOT), other)
+          for room in CALLS for path in sorted((ROOT / "src" / room).iterdir())
+          for other in re.findall(r'^#include "(\w+)/', path.read_text(), re.M)
+          if other in CALLS and other not in reachable(room)]
+sys.exit("\n".join(faults) or 0)
