@@ -18,6 +18,8 @@ inline constexpr std::string_view kBodyTooLarge = "Request body exceeds maximum 
 inline constexpr std::string_view kRateLimit = "rate_limit.max_";
 // Is in the refusal of `last_rows` for a live query that the server runs again after each change.
 inline constexpr std::string_view kLastRowsOfAnswer = "last_rows is for the rows of one table";
+// Begins the message of kNotImplemented.
+inline constexpr std::string_view kNotImplemented = "Not implemented: ";
 // Is the refusal of a node that reaches no leader.
 inline constexpr std::string_view kForwardFailed = "Failed to forward request to cluster leader";
 

@@ -23,7 +23,8 @@ std::string WhatStays(const std::vector<std::string>& statements, const client::
   if (not_parsed) return kNothing;
   // The server finds some of what it does not support before any statement runs, and some later.
   if (failed == 0 || failed > statements.size() || reply.http_status == 500 ||
-      error.message.find("failed: Not implemented: ") != std::string::npos) {
+      error.message.find(fmt::format("failed: {}", error_words::kNotImplemented)) !=
+          std::string::npos) {
     return "Statements before the one that failed may be committed. Check before you repeat them.";
   }
   size_t done = 0;

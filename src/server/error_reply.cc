@@ -68,7 +68,7 @@ ErrorClass ClassOf(ErrorCode code) {
     case ErrorCode::kTimeout:
       return {400, kExecution, "Timeout: "};
     case ErrorCode::kNotImplemented:
-      return {400, kExecution, "Not implemented: "};
+      return {400, kExecution, error_words::kNotImplemented};
     case ErrorCode::kRetry:
       return {400, kExecution, "Conflict: "};
     case ErrorCode::kTooMany:

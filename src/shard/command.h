@@ -88,8 +88,8 @@ struct RowCommand {
   // The table has a new FOREIGN KEY: the writer looks up what each row refers to, also where the
   // row keeps its values or is only entered into indexes.
   bool proves_references = false;
-  // The command depends on all rows of the table: it conflicts unless WriteWatch::Look still
-  // returns this number. 0: no such dependency.
+  // The command depends on all rows of the table: it conflicts unless WriteWatch::WatchAndCount
+  // still returns this number. 0: no such dependency.
   uint64_t watched = 0;
   // The number of the one index that kEnterIndexes is for. 0: all that are being built.
   uint32_t entered_index = 0;

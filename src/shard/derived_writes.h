@@ -1,5 +1,5 @@
-// Further keys that follow from the change of a row: written in its commit, so that they are there
-// whenever the row is.
+// The entries of the purge queue that follow from the change of a row. They are written in its
+// commit, so that they are there whenever the row is.
 #pragma once
 
 #include <cstdint>
