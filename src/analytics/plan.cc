@@ -63,7 +63,7 @@ AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement s
     : engine_(engine),
       statement_(std::move(statement)),
       row_limit_(options.ConfiguredLimit(statement_.has_limit)),
-      element_form_(options.outputs_stored || options.dialect == sql::Dialect::kPostgres
+      element_form_(options.outputs_stored || RulesOf(options.dialect).array_elements_as_text
                         ? ElementForm::kText
                         : ElementForm::kCell) {}
 

@@ -353,7 +353,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     return InvalidSql(fmt::format("window \"{}\" is already defined", window.name));
   }
   level.declared_columns = rows == Rows::kValues || select.distinct ||
-                           options_.dialect == sql::Dialect::kPostgres ||
+                           !RulesOf(options_.dialect).star_has_system_columns ||
                            (rows == Rows::kResult && options_.declared_columns);
   Scope scope;
   scope.parent = &outer;

@@ -132,7 +132,7 @@ struct StepRunner {
 Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                           const StopToken& stop) {
   const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
-                     (s.cascade || scope.dialect == sql::Dialect::kPostgres);
+                     (s.cascade || RulesOf(scope.dialect).drop_column_cascades);
   const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
   const bool tests_rows =
       modifies && (s.column.max_length != 0 || RescalesUnderChecks(deps, scope, s));

@@ -58,7 +58,7 @@ class Alteration {
     for (catalog::CheckInfo& check : next_.checks) {
       if (s.op != Op::kRenameColumn) break;
       if (check.column == s.column.name) check.column = s.new_name;
-      if (check.column.empty() && scope_.dialect == sql::Dialect::kPostgres) {
+      if (check.column.empty() && RulesOf(scope_.dialect).rename_rewrites_checks) {
         check.text = sql::WithColumnRenamed(check.text, s.column.name, s.new_name);
       }
     }

@@ -89,7 +89,7 @@ class Change {
     const bool null_default = spec.default_value.kind == ColumnDefault::Kind::kLiteral &&
                               spec.default_value.literal.null();
     const bool lacks_value = spec.not_null && (!has_default || null_default);
-    if (lacks_value && dialect_ == sql::Dialect::kKalam) {
+    if (lacks_value && RulesOf(dialect_).added_not_null_needs_default) {
       return Refuse(fmt::format(
           "Cannot add column '{}': NOT NULL needs a DEFAULT for the rows that are there",
           spec.name));

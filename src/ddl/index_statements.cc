@@ -351,8 +351,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
   KDB_ASSIGN_OR_RETURN(const std::optional<jobs::JobRecord> done, deps.jobs->Wait(job, stop));
   if (!done) {
     std::string message = fmt::format("Index {}.{} is being built. Job ID: {}", ns, name, job);
-    // PostgreSQL's clients read no message of a success, and would rely on the index.
-    if (scope.dialect == sql::Dialect::kPostgres) return Status(ErrorCode::kTimeout, message);
+    // Such a client would rely on the index.
+    if (!RulesOf(scope.dialect).reads_messages) return Status(ErrorCode::kTimeout, message);
     return Report{.message = message, .job_ids = {job}, .warns = true};
   }
   if (done->status == jobs::JobStatus::kFailed) {

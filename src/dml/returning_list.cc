@@ -30,7 +30,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
   for (const sql::SelectItem& item : items) {
     if (item.expr->kind == sql::ExprKind::kStar) {
       KDB_ASSIGN_OR_RETURN(const std::vector<size_t> ordinals,
-                           BindStar(*item.expr, scope, dialect != sql::Dialect::kPostgres));
+                           BindStar(*item.expr, scope, RulesOf(dialect).star_has_system_columns));
       for (const size_t i : ordinals) {
         const Column& column = table->schema->column(i);
         add(expr::MakeColumn(i, column.type), column.name);

@@ -375,7 +375,7 @@ class SelectionPlanner {
   }
 
   Result<DmlPlanPtr> Plan(const Selection& s) {
-    const bool postgres = options_.dialect == sql::Dialect::kPostgres;
+    const sql::DialectRules rules = RulesOf(options_.dialect);
     const bool update = kind_ == DmlKind::kUpdate;
     KDB_ASSIGN_OR_RETURN(
         plan_->table_,
@@ -398,7 +398,7 @@ class SelectionPlanner {
     if (predicate.ok()) {
       const expr::Expr& e = **predicate;
       KDB_RETURN_IF_ERROR(CheckIsCondition(e, "WHERE"));
-      if (!postgres && e.node() == expr::Node::kConstant && !e.constant().null() &&
+      if (rules.requires_where && e.node() == expr::Node::kConstant && !e.constant().null() &&
           e.constant().datum().b) {
         return missing;
       }
@@ -410,7 +410,7 @@ class SelectionPlanner {
                            ReturningList::Bind(s.returning, plan_->sources_, plan_->table_, scope_,
                                                options_.dialect));
     }
-    plan_->writes_matches_ = postgres || plan_->returning_ != nullptr;
+    plan_->writes_matches_ = rules.writes_all_matches || plan_->returning_ != nullptr;
     select = select || !plan_->selected_.empty() || options_.engine == EngineChoice::kAnalyticsOnly;
     if (select) {
       KDB_RETURN_IF_ERROR(PlanSelection(s));

@@ -232,8 +232,7 @@ void Call::Limit(int64_t since, bool for_client) {
   stop->Extend(since - deps.clock->MonotonicMicros());
   stop->WatchServer(deps.stopping);
   if (listed != nullptr) stop->WatchKill(&listed->killed());
-  // Clients of PostgreSQL cancel writes too.
-  if (for_client || request.dialect == sql::Dialect::kPostgres) stop->WatchClient(answer->gone());
+  if (for_client || RulesOf(request.dialect).cancels_writes) stop->WatchClient(answer->gone());
 }
 
 void Call::ReportIfSlow(double took_millis) const {

@@ -93,7 +93,7 @@ bool RequestRun::ParseAll() {
     Result<sql::Statement> statement = call_.Parse(i, /*must_be_short=*/false, &syntax_memory_);
     if (!statement.ok()) return refuse(i, statement.status());
     const StatementTraits traits = TraitsOf(*statement);
-    if (request.has_params && request.dialect != sql::Dialect::kPostgres &&
+    if (request.has_params && RulesOf(request.dialect).restricts_parameters &&
         !traits.takes_parameters) {
       return refuse(i, {ErrorCode::kParameterBinding,
                         "Parameters not supported for DDL and admin statements"});

@@ -13,8 +13,7 @@ namespace {
 Status CheckParams(const ServerConfig& config, std::span<const Value> params,
                    sql::Dialect dialect) {
   const uint32_t max_count = config.execution.max_parameters;
-  // PostgreSQL's protocol has a bound of its own, up to which its clients go.
-  if (params.size() > max_count && dialect != sql::Dialect::kPostgres) {
+  if (params.size() > max_count && RulesOf(dialect).restricts_parameters) {
     return {ErrorCode::kParameterBinding,
             fmt::format("Parameter count exceeded: maximum {} parameters allowed, got {}",
                         max_count, params.size())};
@@ -72,7 +71,7 @@ query::PlanOptions StatementSteps::Options() const {
   if (work_->bounded()) options.engine = query::EngineChoice::kRowOnly;
   options.work = work_;
   options.dialect = scope().dialect;
-  options.declared_columns = scope().dialect == sql::Dialect::kPostgres;
+  options.declared_columns = !RulesOf(scope().dialect).star_has_system_columns;
   options.reader = scope().actor_role;
   return options;
 }

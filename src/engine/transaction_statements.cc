@@ -42,7 +42,7 @@ Status CheckMayCommit(const OpenTransaction& t) {
 // transaction has written before it became read-only.
 Status CheckMayCommitChanges(const Session& session) {
   const SqlRequest& request = session.request;
-  if (!request.read_only || request.dialect == sql::Dialect::kPostgres) return {};
+  if (!request.read_only || RulesOf(request.dialect).read_only_commits) return {};
   return InvalidOperation(
       fmt::format(
           "transaction '{}' was rolled back, because a read-only request cannot commit changes",
