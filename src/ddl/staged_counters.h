@@ -1,7 +1,9 @@
 // The counters of sequences as a transaction with DDL uses them. No rollback takes a counter back,
-// so a counter that others use moves only in the steps of its committed definition. Another step
-// could exhaust it, or turn it back over values that were given.
+// so a counter that others use moves only in the steps and within the bounds of its committed
+// definition. Anything else could exhaust it, or turn it back over values that were given.
 #pragma once
+
+#include <optional>
 
 #include "catalog/catalog.h"
 #include "shard/counters.h"
@@ -16,11 +18,14 @@ class StagedCounters final : public shard::Counters {
       : Counters(nullptr, nullptr), committed_(committed), below_(below) {}
 
   Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait) override;
-  Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) override {
-    return below_->Set(sequence, value, given);
-  }
+  Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) override;
 
  private:
+  // The sequence within its committed bounds too, and with the committed step. Nothing: only the
+  // transaction has this counter.
+  Result<std::optional<catalog::SequenceInfo>> AsShared(
+      const catalog::SequenceInfo& sequence) const;
+
   const catalog::Catalog* const committed_;
   shard::Counters* const below_;
 };
