@@ -107,6 +107,13 @@ Status StagedCatalog::RelyOn(const std::string& key) {
   return {};
 }
 
+Result<bool> StagedCatalog::ChangesAlone(const std::string& key) const {
+  const auto before = replaced_.find(key);
+  if (before == replaced_.end() || !records_.contains(key)) return false;
+  KDB_ASSIGN_OR_RETURN(const Record now, below_->ReadRecord(key));
+  return now == before->second;
+}
+
 Status StagedCatalog::Stage(const MetaChange& change) {
   Status status;
   change.batch.ForEach([&](const BatchedWrite& w) {

@@ -31,6 +31,8 @@ class StagedCatalog final : public Catalog {
   Status Stage(const MetaChange& change);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
+  // Whether the transaction has changed the definition with this key, and nobody else has since.
+  Result<bool> ChangesAlone(const std::string& key) const;
   // All records that were staged. The transaction's indexes count as built in them. Tables, views
   // and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict:
   // somebody else has changed one of the records, or has made something that does not fit them. The

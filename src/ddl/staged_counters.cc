@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "catalog/meta_keys.h"
+
 namespace kalamdb::ddl {
 namespace {
 
@@ -32,6 +34,13 @@ Result<int64_t> StagedCounters::Next(const SequenceInfo& sequence, bool may_wait
   KDB_ASSIGN_OR_RETURN(const auto shared, AsShared(sequence));
   if (!shared) return below_->Next(sequence, may_wait);
   if (shared->increment != sequence.increment) {
+    KDB_ASSIGN_OR_RETURN(const bool is_own_change,
+                         staged_->ChangesAlone(catalog::SequenceKey(sequence.ns, sequence.name)));
+    if (!is_own_change) {
+      return Status(ErrorCode::kConflict,
+                    fmt::format("sequence {} was changed by somebody else since; retry",
+                                sequence.qualified()));
+    }
     return InvalidOperation(
         fmt::format("sequence {} has another INCREMENT outside of this transaction: COMMIT before "
                     "taking a value, or RESTART it as well",

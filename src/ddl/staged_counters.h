@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "catalog/catalog.h"
+#include "catalog/staged_catalog.h"
 #include "shard/counters.h"
 
 namespace kalamdb::ddl {
@@ -13,9 +13,10 @@ namespace kalamdb::ddl {
 // Thread-safe.
 class StagedCounters final : public shard::Counters {
  public:
-  // Both outlive it.
-  StagedCounters(const catalog::Catalog* committed, shard::Counters* below)
-      : Counters(nullptr, nullptr), committed_(committed), below_(below) {}
+  // All outlive it.
+  StagedCounters(const catalog::Catalog* committed, const catalog::StagedCatalog* staged,
+                 shard::Counters* below)
+      : Counters(nullptr, nullptr), committed_(committed), staged_(staged), below_(below) {}
 
   Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait) override;
   Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) override;
@@ -27,6 +28,7 @@ class StagedCounters final : public shard::Counters {
       const catalog::SequenceInfo& sequence) const;
 
   const catalog::Catalog* const committed_;
+  const catalog::StagedCatalog* const staged_;
   shard::Counters* const below_;
 };
 

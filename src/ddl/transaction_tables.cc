@@ -45,7 +45,7 @@ TransactionTables::TransactionTables(const Deps& deps, shard::Transaction* work,
     : deps_(deps),
       work_(*work),
       catalog_(deps.sources.catalog, deps.sources.store, [this] { return TakeTableId(); }),
-      counters_(deps.sources.catalog, deps.sources.counters),
+      counters_(deps.sources.catalog, &catalog_, deps.sources.counters),
       staged_(deps),
       memory_(memory) {
   staged_.sources.catalog = &catalog_;
