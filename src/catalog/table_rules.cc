@@ -9,13 +9,6 @@ namespace {
 
 constexpr size_t kMaxRuleBytes = 64 << 10;
 
-// Of the conditions that named types have brought.
-size_t BytesOfTypes(const TableInfo& table) {
-  size_t bytes = 0;
-  for (const CheckInfo& check : table.checks) bytes += check.type.empty() ? 0 : check.text.size();
-  return bytes;
-}
-
 size_t RuleBytes(const TableInfo& table) {
   size_t bytes = 0;
   for (const CheckInfo& check : table.checks) bytes += check.text.size();
@@ -30,11 +23,8 @@ size_t RuleBytes(const TableInfo& table) {
   return bytes;
 }
 
-// A type that gets a label does not count: otherwise anybody's full table could keep the owner of
-// the type from changing it. Types have a bound of their own.
 bool AddsConditions(const TableInfo& old, const TableInfo& wanted) {
-  return wanted.checks.size() > old.checks.size() ||
-         RuleBytes(wanted) - BytesOfTypes(wanted) > RuleBytes(old) - BytesOfTypes(old);
+  return wanted.checks.size() > old.checks.size() || RuleBytes(wanted) > RuleBytes(old);
 }
 
 // How many things `name` stands for. `reference` is the foreign key of that name; null: none.

@@ -134,9 +134,9 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
       if (check.type == qualified) check.text = known.condition;
     }
     catalog::TablePtr changed;
-    KDB_ASSIGN_OR_RETURN(const catalog::MetaChange of_table,
-                         catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-    change.batch.Append(of_table.batch);
+    const auto of_table = catalog.PrepareChangeRules(table, std::move(wanted), &changed);
+    if (!of_table.ok()) return of_table.status().Prefixed(table->qualified() + ": ");
+    change.batch.Append(of_table->batch);
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TYPE", qualified,
                                     fmt::format("Add value: {}", s.value)));

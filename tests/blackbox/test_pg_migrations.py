@@ -323,16 +323,17 @@ class TestMeanings(PgTest):
         self.assertEqual(bob.execute("INSERT INTO tickets (v) VALUES ('a') RETURNING id").fetchall(), [(6,)])
         self.assertEqual(self.state("SELECT setval('tickets_id_seq', 1)", db=ann), "42501")
 
-    def test_a_full_table_keeps_no_label_from_its_type(self):
+    def test_no_label_takes_a_table_beyond_the_bound_of_its_rules(self):
         ann = self.session("ann")
         self.db.execute("CREATE TYPE shade AS ENUM ('x')")
         checks = ", ".join(["CHECK (t <> '%s')" % ("y" * 16360)] * 4)
         ann.execute("CREATE USER TABLE filled (id int PRIMARY KEY, t text, s shade, %s)" % checks)
-        self.db.execute("ALTER TYPE shade ADD VALUE '%s'; ALTER TYPE shade ADD VALUE '%s'" % ("a" * 60, "b" * 60))
-        ann.execute("INSERT INTO filled VALUES (1, 't', '%s')" % ("b" * 60))
-        for more in ("ADD CHECK (id > 0)", "ADD other shade"):
-            with self.assertRaisesRegex(psycopg.Error, "65536 bytes together"):
-                ann.execute("ALTER TABLE filled " + more)
+        add = "ALTER TYPE shade ADD VALUE '%s'; ALTER TYPE shade ADD VALUE '%s'" % ("a" * 60, "b" * 60)
+        with self.assertRaisesRegex(psycopg.Error, r"\.filled: .* 65536 bytes together"):
+            self.db.execute(add)
+        self.assertEqual(self.state("INSERT INTO filled VALUES (1, 't', '%s')" % ("b" * 60), db=ann), "23514")
+        ann.execute("ALTER TABLE filled DROP CONSTRAINT filled_t_check")
+        self.db.execute(add)
 
     def test_every_list_of_a_definition_is_bounded(self):
         for sql, item in (("CREATE INDEX ON nope (%s)", "c%d"), ("CREATE TABLE wide (%s)", "c%d int"), ("CREATE VIEW wide (%s) AS SELECT 1", "c%d"),
