@@ -2,9 +2,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <span>
 #include <variant>
 
 #include "catalog/index_key.h"
+#include "ddl/column_change.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
@@ -115,6 +117,37 @@ size_t StepsSkippedBy(const Deps& deps, const Scope& scope, const sql::AlterStep
   return table.ok() && (*table)->schema->Find(s->column.name) ? s->constraints : 0;
 }
 
+// Whether one of the steps sets or drops the default of the column while that has this name.
+bool ReplacesDefault(std::span<const sql::AlterSteps::Step> steps, const std::string& column) {
+  using Op = sql::AlterTable::Op;
+  for (const sql::AlterSteps::Step& step : steps) {
+    const auto* const s = std::get_if<sql::AlterTable>(&step);
+    if (s == nullptr || s->column.name != column) continue;
+    if (s->op == Op::kRenameColumn) return false;
+    if (s->op == Op::kSetDefault || s->op == Op::kDropDefault) return true;
+  }
+  return false;
+}
+
+// A default that would forbid the first step's change of type goes at once if a later step replaces
+// it anyway.
+Status DropDefaultInTheWay(const Deps& deps, const Scope& scope,
+                           std::span<const sql::AlterSteps::Step> steps, const StopToken& stop) {
+  const auto* const s = std::get_if<sql::AlterTable>(&steps.front());
+  if (s == nullptr || s->op != sql::AlterTable::Op::kModifyColumn) return {};
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s->name));
+  const std::optional<size_t> ordinal = table->schema->Find(s->column.name);
+  if (!ordinal || !TypeCutsDefault(table->schema->column(*ordinal)) ||
+      !ReplacesDefault(steps.subspan(1), s->column.name)) {
+    return {};
+  }
+  sql::AlterTable drop;
+  drop.name = s->name;
+  drop.op = sql::AlterTable::Op::kDropDefault;
+  drop.column.name = s->column.name;
+  return AlterDefinition(deps, scope, drop, stop).status();
+}
+
 struct StepRunner {
   const Deps& deps;
   const Scope& scope;
@@ -157,6 +190,8 @@ Result<Report> AlterSteps(const Deps& deps, const Scope& scope, const sql::Alter
     Report all;
     for (size_t next = 0; next < s.steps.size();) {
       KDB_RETURN_IF_ERROR(stop.Check());
+      KDB_RETURN_IF_ERROR(
+          DropDefaultInTheWay(staged, scope, std::span(s.steps).subspan(next), stop));
       const sql::AlterSteps::Step& step = s.steps[next];
       next += 1 + StepsSkippedBy(staged, scope, step);
       const StepRunner run{staged, scope, stop};

@@ -270,14 +270,8 @@ class Change {
     return {};
   }
 
-  // CURRENT_DATE is stored as NOW(), which only the column's type cuts to a day or a time of day.
   static Status CheckDefaultKeepsMeaning(const Column& column, const DataType& to) {
-    const ColumnDefault& value = column.default_value;
-    const TypeKind from = column.type.kind;
-    const bool is_cut = value.kind == ColumnDefault::Kind::kFunction &&
-                        value.function == ColumnDefault::Function::kNow &&
-                        (from == TypeKind::kDate || from == TypeKind::kTime);
-    if (!is_cut || to.kind == from) return {};
+    if (!TypeCutsDefault(column) || to.kind == column.type.kind) return {};
     return Refuse(
         fmt::format("Cannot modify column '{}': its default would no longer give a {}; "
                     "DROP DEFAULT first",
@@ -358,6 +352,13 @@ class Change {
 };
 
 }  // namespace
+
+bool TypeCutsDefault(const Column& column) {
+  const ColumnDefault& value = column.default_value;
+  return value.kind == ColumnDefault::Kind::kFunction &&
+         value.function == ColumnDefault::Function::kNow &&
+         (column.type.kind == TypeKind::kDate || column.type.kind == TypeKind::kTime);
+}
 
 Status FitDefault(Column* column) {
   ColumnDefault& value = column->default_value;

@@ -30,6 +30,10 @@ struct ColumnChange {
   }
 };
 
+// Whether the default would mean something else under another type. CURRENT_DATE is stored as
+// NOW(), which only the column's type cuts to a day or a time of day.
+bool TypeCutsDefault(const Column& column);
+
 // Brings the default to the column's type.
 Status FitDefault(Column* column);
 

@@ -322,3 +322,21 @@ ALTER TABLE days ALTER d TYPE TEXT
 
 statement ok
 ALTER TABLE days ALTER d DROP DEFAULT, ALTER d TYPE TEXT
+
+# A later step may replace the default, but only that of the same column counts.
+statement ok
+CREATE TABLE dated (id INT PRIMARY KEY, a DATE DEFAULT CURRENT_DATE, b DATE DEFAULT CURRENT_DATE)
+
+statement error DROP DEFAULT first
+ALTER TABLE dated ALTER a TYPE TEXT, ALTER b DROP DEFAULT
+
+statement ok
+ALTER TABLE dated ALTER a TYPE TEXT, ALTER b TYPE TEXT, ALTER a SET DEFAULT 'x', ALTER b DROP DEFAULT
+
+statement ok
+INSERT INTO dated (id) VALUES (1)
+
+query
+SELECT a FROM dated WHERE b IS NULL
+----
+x
