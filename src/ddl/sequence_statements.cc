@@ -93,7 +93,8 @@ Status StillNeeded(const SequenceInfo& sequence, const SequenceUser& user) {
       user.identity == Identity::kNone ? "default" : "identity", user.column.name));
 }
 
-// Gives all tables the definition anew. `disown`: no column owns the sequence any more.
+// Gives all tables the definition anew, once it is clear that the caller may change each of them.
+// `disown`: no column owns the sequence any more.
 Status RenewCopies(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
                    bool disown) {
   KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(deps, sequence));
@@ -101,6 +102,9 @@ Status RenewCopies(const Deps& deps, const Scope& scope, const SequenceInfo& seq
     if (disown && user.identity != Identity::kNone) return StillNeeded(sequence, user);
     KDB_ASSIGN_OR_RETURN(const auto table, deps.sources.catalog->FindTableById(user.table));
     KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, *table));
+  }
+  for (const SequenceUser& user : users) {
+    KDB_ASSIGN_OR_RETURN(const auto table, deps.sources.catalog->FindTableById(user.table));
     catalog::TableInfo wanted = *table;
     for (ColumnSequence& its : wanted.sequences) {
       if (its.column != user.column.id) continue;
@@ -201,12 +205,13 @@ Status ChangeSequence(const Deps& deps, const Scope& scope, SequenceInfo sequenc
                       const sql::SequenceOptions& options) {
   const int64_t former = sequence.counter;
   KDB_RETURN_IF_ERROR(ApplyOptions(deps, options, &sequence));
+  // The tables come first, because they may refuse the change.
+  KDB_RETURN_IF_ERROR(RenewCopies(deps, scope, sequence, /*disown=*/false));
   catalog::MetaChange change = catalog::Catalog::PrepareSequence(sequence);
   if (former != 0 && former != sequence.counter) {
     change.batch.Delete(storage::Family::kMeta, catalog::SequenceCounterKey(former));
   }
-  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(change)));
-  return RenewCopies(deps, scope, sequence, /*disown=*/false);
+  return CommitChange(deps, std::move(change));
 }
 
 Result<Report> CreateSequence(const Deps& deps, const Scope& scope, const sql::CreateSequence& s,

@@ -322,6 +322,11 @@ class TestMeanings(PgTest):
         ann.execute("SELECT setval('tickets_id_seq', 5)")
         self.assertEqual(bob.execute("INSERT INTO tickets (v) VALUES ('a') RETURNING id").fetchall(), [(6,)])
         self.assertEqual(self.state("SELECT setval('tickets_id_seq', 1)", db=ann), "42501")
+        ann.execute("BEGIN; SAVEPOINT a")
+        self.assertEqual(self.state("ALTER SEQUENCE tickets_id_seq RESTART 100", db=ann), "42501")
+        self.assertEqual(self.state("ROLLBACK TO a", db=ann), "0A000")
+        ann.execute("COMMIT")
+        self.assertEqual(self.value("SELECT nextval('tickets_id_seq')"), 7)
 
     def test_no_label_takes_a_table_beyond_the_bound_of_its_rules(self):
         ann = self.session("ann")
