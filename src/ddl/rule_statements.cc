@@ -302,7 +302,9 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
   {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     const catalog::TableInfo wanted = with_check(*table);
-    KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));  // before the long scan
+    // These come before the long scan, which would take a faulty new check for a broken old one.
+    KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));
+    KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, wanted, nullptr).status());
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }
   catalog::TablePtr changed;

@@ -25,7 +25,10 @@ Result<ExprPtr> BindCondition(std::string_view kind, const std::string& name,
   if (look_ups != nullptr) look_ups->CountNullAsFalse(*ast);
   Result<ExprPtr> bound = BindExpr(*ast, scope);
   if (bound.code() == ErrorCode::kNeedsAnalytics) {
-    return InvalidSql(fmt::format("{} '{}' takes expressions over the row alone", kind, name));
+    return InvalidSql(
+        fmt::format("{} '{}' takes expressions over the row alone, and none that need the "
+                    "analytical engine: {}",
+                    kind, name, bound.status().message()));
   }
   if (!bound.ok()) return bound;
   KDB_RETURN_IF_ERROR(CheckIsCondition(**bound, fmt::format("{} '{}'", kind, name)));

@@ -340,6 +340,13 @@ class TestMeanings(PgTest):
         ann.execute("ALTER TABLE filled DROP CONSTRAINT filled_t_check")
         self.db.execute(add)
 
+    def test_a_check_names_the_function_that_it_cannot_have(self):
+        self.db.execute("CREATE TABLE hashed (v text)")
+        for sql in ("CREATE TABLE unmade (v text CHECK (md5(v) <> ''))", "ALTER TABLE hashed ADD CHECK (md5(v) <> '')"):
+            with self.assertRaisesRegex(psycopg.Error, "analytical engine: function md5") as raised:
+                self.db.execute(sql)
+            self.assertNotIn("no longer valid", str(raised.exception))
+
     def test_every_list_of_a_definition_is_bounded(self):
         for sql, item in (("CREATE INDEX ON nope (%s)", "c%d"), ("CREATE TABLE wide (%s)", "c%d int"), ("CREATE VIEW wide (%s) AS SELECT 1", "c%d"),
                           ("ALTER TABLE nope ADD FOREIGN KEY (a) REFERENCES nope (%s)", "c%d"), ("ALTER NAMESPACE nope SET OPTIONS (%s)", "o%d = 1")):
