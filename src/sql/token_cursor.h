@@ -12,8 +12,8 @@
 
 namespace kalamdb::sql {
 
-// Items of any list in a statement, so that code may compare each with each. It leaves room for the
-// columns of the widest table and its constraints.
+// Items of a list that this room's hand-written parser reads, so that code may compare each with
+// each. It leaves room for the columns of the widest table and its constraints.
 inline constexpr size_t kMaxListItems = 2000;
 
 class TokenCursor {
