@@ -103,7 +103,11 @@ void Delivery::Begin(const RowSubscriptionPtr& s) {
   pages_.Start(s, std::move(page), snapshot);
 }
 
-void Delivery::End(const RowSubscriptionPtr& s) { hub()->Unregister(s.get()); }
+void Delivery::End(const RowSubscriptionPtr& s) {
+  hub()->Unregister(s.get());
+  // The Rebinder or a page may keep the subscription for a while, and others need the SendMemory.
+  s->held.Clear();
+}
 
 void Delivery::NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq) {
   PageRequest page;

@@ -83,6 +83,9 @@ class LiveSession final : public Session {
   [[nodiscard]] const std::vector<SubscriptionPtr>& subscriptions() const {
     return subscriptions_.active();
   }
+  [[nodiscard]] SubscriptionPtr Share(const Subscription& s) const {
+    return subscriptions_.Share(s);
+  }
 
   // --- What holds for rows and answers alike, with the loop's mutex held.
   // The subscription exists from here on, in place of the one that had its id.

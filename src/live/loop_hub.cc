@@ -220,11 +220,6 @@ void LoopHub::RequestReload(const std::vector<RowSubscription*>& subscriptions) 
   for (RowSubscription* s : subscriptions) s->session->delivery().RequestReload(*s);
 }
 
-void LoopHub::Unregister(RowSubscription* subscription) {
-  rebinder_.Forget(subscription);
-  feeds_.Remove(subscription);
-}
-
 void LoopHub::CountUnflushed(const std::string& body) {
   unflushed_bytes_ += body.size() + kBytesPerMessage;
 }

@@ -39,10 +39,13 @@ bool PoliciesRead(const SubscriptionQuery& query, TableId id) {
 }  // namespace
 
 void Rebinder::Begin(Inbox::TableChange change) {
-  pending_ = feeds_.SubscribersOf(change.id);
+  const auto add = [this](RowSubscription* s) {
+    pending_.push_back(std::static_pointer_cast<RowSubscription>(s->session->Share(*s)));
+  };
+  for (RowSubscription* s : feeds_.SubscribersOf(change.id)) add(s);
   if (change.emptied()) {
     for (RowSubscription* s : feeds_.sight().All(change.id)) {
-      if (s->query->table->id != change.id) pending_.push_back(s);
+      if (s->query->table->id != change.id) add(s);
     }
   }
   std::ranges::reverse(pending_);
@@ -55,22 +58,14 @@ void Rebinder::Step() {
     if (table() != nullptr && !change_->emptied()) feeds_.Rebind(table());
     return Clear();
   }
-  RowSubscription* const s = pending_.back();
+  const RowSubscriptionPtr s = std::move(pending_.back());
   pending_.pop_back();
-  at_hand_ = s;
-  if (s != nullptr) Apply(s);
-  at_hand_ = nullptr;
+  if (s->attached()) Apply(s.get());
 }
 
 void Rebinder::Clear() {
   change_.reset();
-  std::vector<RowSubscription*>().swap(pending_);
-  at_hand_ = nullptr;
-}
-
-void Rebinder::Forget(RowSubscription* s) {
-  // A search for each subscriber of a dropped table would take quadratic time.
-  if (s != at_hand_) std::ranges::replace(pending_, s, nullptr);
+  std::vector<RowSubscriptionPtr>().swap(pending_);
 }
 
 void Rebinder::Apply(RowSubscription* s) {

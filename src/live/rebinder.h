@@ -26,8 +26,6 @@ class Rebinder {
   void Step();
   // Drops the steps that are left.
   void Clear();
-  // The subscription is about to go.
-  void Forget(RowSubscription* s);
 
   void EndQueriesOfChangedViews();
 
@@ -49,8 +47,8 @@ class Rebinder {
   const HubDeps& deps_;
   FeedIndex& feeds_;
   std::optional<Inbox::TableChange> change_;
-  std::vector<RowSubscription*> pending_;  // each once, the next at the end; null: gone meanwhile
-  const RowSubscription* at_hand_ = nullptr;  // during a step; it is not in pending_
+  // Each once, the next at the end. One that has ended meanwhile is freed by its step.
+  std::vector<RowSubscriptionPtr> pending_;
 };
 
 }  // namespace kalamdb::live

@@ -25,6 +25,13 @@ SubscriptionPtr SubscriptionList::SuccessorOf(std::string_view id) const {
   return found == successors_.end() ? nullptr : *found;
 }
 
+SubscriptionPtr SubscriptionList::Share(const Subscription& s) const {
+  for (const SubscriptionPtr& active : active_) {
+    if (active.get() == &s) return active;
+  }
+  return SuccessorOf(s.id);
+}
+
 std::vector<SubscriptionPtr> SubscriptionList::Where(bool (*wanted)(const SubscriptionPtr&)) const {
   std::vector<SubscriptionPtr> some;
   std::ranges::copy_if(active_, std::back_inserter(some), wanted);

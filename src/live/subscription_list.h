@@ -19,6 +19,9 @@ class SubscriptionList {
   [[nodiscard]] const std::vector<SubscriptionPtr>& active() const { return active_; }
   [[nodiscard]] SubscriptionPtr Find(std::string_view id) const;
   [[nodiscard]] SubscriptionPtr SuccessorOf(std::string_view id) const;
+  // Requires that `s` is in the list. It searches, because enable_shared_from_this would cost every
+  // subscriber 16 bytes.
+  [[nodiscard]] SubscriptionPtr Share(const Subscription& s) const;
   // The active ones, and then the successors. It is a copy, so the caller may remove some.
   [[nodiscard]] std::vector<SubscriptionPtr> Where(bool (*wanted)(const SubscriptionPtr&)) const;
   // The bytes of ids and SQL of all subscriptions except those with this id.

@@ -1,4 +1,4 @@
-// What live queries show after TRUNCATE.
+// What live queries show after TRUNCATE and DROP.
 #include "live_fixture.h"
 
 namespace kalamdb::live {
@@ -56,6 +56,39 @@ TEST_F(TruncateTest, SubscriptionsFollowOneSliceATurnAndMissNothingMeanwhile) {
   Texts changes = Arrives();
   std::ranges::sort(changes);
   EXPECT_EQ(changes, (Texts{"delete 1", "delete 1", "insert 2", "insert 2"}));
+}
+
+TEST_F(TruncateTest, ADropEndsOneSliceOfSubscriptionsATurnAndSkipsThoseThatHaveLeft) {
+  for (const char* id : {"a", "b", "c", "d"}) Subscribe(id, "SELECT id FROM app.t");
+  const TableId id = Table("t")->id;
+  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
+  for (size_t left : {3u, 2u}) {
+    loop_.Turn();
+    const Texts told = outbox_.Take();
+    ASSERT_EQ(told.size(), 1u);
+    EXPECT_NE(told[0].find("NOT_FOUND"), std::string::npos) << told[0];
+    ASSERT_EQ(hub_->List().size(), left);
+  }
+  session_->Unsubscribe(hub_->List()[0].subscription_id);
+  EXPECT_EQ(Changes().size(), 1u);
+  EXPECT_TRUE(hub_->List().empty());
+  EXPECT_FALSE(hub_->Wants(id, ""));
+}
+
+TEST_F(TruncateTest, AConnectionThatClosesDuringADropGivesItsMemoryBackAtOnce) {
+  Change("INSERT INTO t (id) VALUES (1), (2)");
+  for (const char* id : {"a", "b", "c"})
+    Subscribe(id, "SELECT id FROM app.t", R"({"batch_size":1})");
+  Change("INSERT INTO t (id, v) VALUES (3, 'held')");
+  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
+  loop_.Turn();
+  ASSERT_EQ(outbox_.Take().size(), 1u);
+  EXPECT_GT(send_memory_.used(), 0u);
+  std::exchange(session_, nullptr)->OnClosed();
+  EXPECT_EQ(send_memory_.used(), 0u);
+  EXPECT_EQ(Changes(), Texts{});
 }
 
 TEST_F(TruncateTest, ClientsHearOfEachRowThatIsGoneAndGoOn) {
