@@ -44,7 +44,7 @@ void PageScheduler::Start(const RowSubscriptionPtr& s, PageRequest request,
   // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
   // if the flag is set.
   if (s->query->table->stale.load(std::memory_order_acquire)) {
-    return StartLater(s, std::move(request), std::move(snapshot));
+    return AwaitRebinder(s, std::move(request), std::move(snapshot));
   }
   request.query = purpose == PagePurpose::kEmptied ? s->emptied->query : s->query;
   request.serialization = s->serialization;
@@ -92,22 +92,31 @@ void PageScheduler::ReadOnWorker(const RowSubscriptionPtr& s, const PageRequest&
 void PageScheduler::OnPage(const RowSubscriptionPtr& s, PageRequest request, Result<Page> page) {
   // The columns may have changed while a worker read the page.
   const bool outdated = request.purpose != PagePurpose::kEmptied && request.query != s->query;
-  if (outdated || page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request), {});
+  if (outdated || page.code() == ErrorCode::kRetry) return StartLater(s, std::move(request));
   if (page.ok() && page->lacks_memory) return AwaitMemory({s, std::move(request)});
   session_.delivery().FinishPage(s, std::move(page), request.purpose);
 }
 
-// The DDL statement waits in the loop's inbox, and what it does to this subscription comes first.
-void PageScheduler::StartLater(const RowSubscriptionPtr& s, PageRequest request,
-                               storage::SnapshotPtr snapshot) {
+// What the DDL statement does to this subscription comes first. If another statement has followed,
+// Start waits again.
+void PageScheduler::AwaitRebinder(const RowSubscriptionPtr& s, PageRequest request,
+                                  storage::SnapshotPtr snapshot) {
   s->reading = true;
-  session_.Link().Post(
+  session_.hub()->rebinder().AfterChange(
       [this, s, request = std::move(request), snapshot = std::move(snapshot)]() mutable {
         s->reading = false;
-        if (!s->attached()) return;
-        snapshot == nullptr ? StartAnew(s, std::move(request))
-                            : Start(s, std::move(request), std::move(snapshot));
+        // The session may be gone, but not while it has a subscription.
+        if (s->attached()) Start(s, std::move(request), std::move(snapshot));
       });
+}
+
+// It does not wait for the Rebinder, which may have finished the change while the page was read.
+void PageScheduler::StartLater(const RowSubscriptionPtr& s, PageRequest request) {
+  s->reading = true;
+  session_.Link().Post([this, s, request = std::move(request)]() mutable {
+    s->reading = false;
+    if (s->attached()) StartAnew(s, std::move(request));
+  });
 }
 
 // Reads with a new snapshot. Rows may have left the filter since the former one; see

@@ -1,6 +1,6 @@
 // Decides where and when the pages of one connection are read: on the I/O thread if they are short,
-// else on a worker, and later if the connection's queue, the workers or the memory are full.
-// Delivery asks for the pages and sends them.
+// else on a worker, and later if the connection's queue, the workers or the memory are full, or if
+// a DDL statement is on its way. Delivery asks for the pages and sends them.
 //
 // Everything runs on the connection's loop with the loop's lock held.
 #pragma once
@@ -44,8 +44,11 @@ class PageScheduler {
   void EndRead(RowSubscription& s);
   // Goes on with what was read for `request`.
   void OnPage(const RowSubscriptionPtr& s, PageRequest request, Result<Page> page);
-  // Like Start, but after this turn of the loop. Takes a new snapshot if `snapshot` is null.
-  void StartLater(const RowSubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
+  // Like Start, but after the Rebinder has finished a change. Requires that the table is stale.
+  void AwaitRebinder(const RowSubscriptionPtr& s, PageRequest request,
+                     storage::SnapshotPtr snapshot);
+  // Like StartAnew, but after this turn of the loop.
+  void StartLater(const RowSubscriptionPtr& s, PageRequest request);
   void StartAnew(const RowSubscriptionPtr& s, PageRequest request);
   // StartWaiting starts the page anew.
   void Wait(WaitingPage page);

@@ -53,18 +53,29 @@ void Rebinder::Begin(Inbox::TableChange change) {
 }
 
 void Rebinder::Step() {
-  if (pending_.empty()) {
-    // The subscriptions that needed no binding get the new version here.
-    if (table() != nullptr && !change_->emptied()) feeds_.Rebind(table());
-    return Clear();
+  if (!due_.empty()) {
+    const std::function<void()> f = std::move(due_.front());
+    due_.pop_front();
+    return f();
   }
+  if (pending_.empty()) return FinishChange();
   const RowSubscriptionPtr s = std::move(pending_.back());
   pending_.pop_back();
   if (s->attached()) Apply(s.get());
 }
 
+void Rebinder::FinishChange() {
+  // The subscriptions that needed no binding get the new version here.
+  if (table() != nullptr && !change_->emptied()) feeds_.Rebind(table());
+  auto waited = std::move(parked_);
+  Clear();
+  due_ = std::move(waited);
+}
+
 void Rebinder::Clear() {
   change_.reset();
+  parked_.clear();
+  due_.clear();
   std::vector<RowSubscriptionPtr>().swap(pending_);
 }
 

@@ -3,9 +3,12 @@
 //
 // Binding parses SQL, and a table may have thousands of subscribers. So a step handles one of them,
 // and the loop may look at its sockets between two steps. It takes nothing else from its inbox
-// meanwhile. Everything runs with the loop's lock held.
+// meanwhile. The pages that have waited for the statement follow, also one in each step. Everything
+// runs with the loop's lock held.
 #pragma once
 
+#include <functional>
+#include <list>
 #include <optional>
 #include <vector>
 
@@ -21,15 +24,20 @@ class Rebinder {
   Rebinder(const HubDeps* deps, FeedIndex* feeds) : deps_(*deps), feeds_(*feeds) {}
 
   void Begin(Inbox::TableChange change);
-  [[nodiscard]] bool busy() const { return change_.has_value(); }
+  [[nodiscard]] bool busy() const { return change_.has_value() || !due_.empty(); }
   // Requires busy().
   void Step();
-  // Drops the steps that are left.
+  // Calls `f` in a step after the change at hand, or after the next one if there is none. Only a
+  // subscription whose table is stale may wait so: the catalog reports a change to every loop after
+  // it has set that flag, so the change comes even if it is not in the inbox yet.
+  void AfterChange(std::function<void()> f) { parked_.push_back(std::move(f)); }
+  // Drops the steps that are left, and all that waits for a change.
   void Clear();
 
   void EndQueriesOfChangedViews();
 
  private:
+  void FinishChange();
   void Apply(RowSubscription* s);
   // Lets its policies read the emptied table under its new id.
   void FollowWithPolicies(RowSubscription* s);
@@ -49,6 +57,8 @@ class Rebinder {
   std::optional<Inbox::TableChange> change_;
   // Each once, the next at the end. One that has ended meanwhile is freed by its step.
   std::vector<RowSubscriptionPtr> pending_;
+  std::list<std::function<void()>> parked_;  // by AfterChange: at most one for each subscription
+  std::list<std::function<void()>> due_;     // their change is finished
 };
 
 }  // namespace kalamdb::live

@@ -91,6 +91,60 @@ TEST_F(TruncateTest, AConnectionThatClosesDuringADropGivesItsMemoryBackAtOnce) {
   EXPECT_EQ(Changes(), Texts{});
 }
 
+TEST_F(TruncateTest, PagesRestUntilTheStatementArrivesAndThenGoOnOneSliceATurn) {
+  Change("INSERT INTO t (id) VALUES (1), (2)");
+  int64_t first = 0;
+  for (const char* id : {"a", "b", "c"}) {
+    first = LastSeq(Subscribe(id, "SELECT id FROM app.t", R"({"batch_size":1})").at(1));
+  }
+  // The table is stale, and the commit thread has not yet told the loop.
+  catalog_->set_on_table_changed(nullptr);
+  const catalog::TablePtr old = Table("t");
+  ChangeAccess(AccessLevel::kPublic);
+  for (const char* id : {"a", "b", "c"}) NextBatch(id, first);
+  loop_.Turn();
+  ASSERT_EQ(loop_.Turn(), 0u);
+  EXPECT_EQ(outbox_.Take(), Texts{});
+
+  session_->Unsubscribe("b");
+  hub_->OnTableChanged(*old, Table("t"));
+  outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
+  for (int turn = 0; turn < 2; ++turn) {
+    loop_.Turn();
+    const Texts pages = outbox_.Take();
+    ASSERT_EQ(pages.size(), 1u);
+    EXPECT_NE(pages[0].find("\"id\":2"), std::string::npos) << pages[0];
+  }
+  EXPECT_EQ(Changes(), Texts{});
+}
+
+TEST_F(TruncateTest, PagesRestWhileASecondTruncateIsOnItsWay) {
+  Change("INSERT INTO t (id) VALUES (1)");
+  for (const char* id : {"a", "b", "c"}) Subscribe(id, "SELECT id FROM app.t", "{}");
+  Truncate();
+  Truncate();
+  Change("INSERT INTO t (id) VALUES (2)");
+  outbox_.on_notify = [this] { clock_.Advance(1000); };
+  // Each turn lets one follow to a table that is stale already, and that one asks for a page.
+  for (int turn = 0; turn < 3; ++turn) {
+    EXPECT_EQ(loop_.Turn(), 1u);
+    Drained();
+  }
+  Texts changes = Arrives();
+  std::ranges::sort(changes);
+  EXPECT_EQ(changes,
+            (Texts{"delete 1", "delete 1", "delete 1", "insert 2", "insert 2", "insert 2"}));
+}
+
+TEST_F(TruncateTest, APageThatRestsOutlivesItsConnection) {
+  Change("INSERT INTO t (id) VALUES (1), (2)");
+  const Texts first = Subscribe("s", "SELECT id FROM app.t", R"({"batch_size":1})");
+  Truncate();
+  NextBatch("s", LastSeq(first.at(1)));
+  std::exchange(session_, nullptr)->OnClosed();
+  EXPECT_EQ(Changes(), Texts{});
+}
+
 TEST_F(TruncateTest, ClientsHearOfEachRowThatIsGoneAndGoOn) {
   Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 2), (3, 1)");
   Subscribe("s", "SELECT id FROM app.t WHERE n = 1", "{}");
