@@ -8,21 +8,21 @@ using Texts = std::vector<std::string>;
 
 class TruncateTest : public LiveTest {
  protected:
-  void Truncate() {
-    const catalog::TablePtr old = Table("t");
+  void Truncate(const std::string& table = "t") {
+    const catalog::TablePtr old = Table(table);
     catalog::TablePtr emptied;
     Meta(catalog_->PrepareEmptyTable(old, clock_.WallMillis() + 1, &emptied).Take());
     Meta(catalog::Catalog::PrepareDeleteRows(old));
     clock_.Advance(1000);
   }
-  // Users see the rows with n = 1. The changes of the test are not subject to it.
-  void AddPolicy() {
+  // Users see the rows that meet a condition on n. The changes of the test are not subject to it.
+  void AddPolicy(const std::string& condition = "n = 1") {
     role_ = Role::kSystem;
     const catalog::TablePtr old = Table("t");
     catalog::TableInfo wanted = *old;
     catalog::PolicyInfo& policy = wanted.policies.emplace_back();
     policy.name = "p";
-    policy.using_text = "n = 1";
+    policy.using_text = condition;
     wanted.row_security = true;
     wanted.policy_columns = {old->schema->column(*old->schema->Find("n")).id};
     catalog::TablePtr changed;
@@ -215,6 +215,32 @@ TEST_F(TruncateTest, WhoLagsWhileARowGoesOutOfSightIsToldToReload) {
   ASSERT_EQ(arrived.size(), 2u);
   EXPECT_EQ(arrived[0], "delete 1");
   EXPECT_NE(arrived[1].find("RESUME_TOO_OLD"), std::string::npos) << arrived[1];
+}
+
+TEST_F(TruncateTest, WhosePolicyLooksTwiceIntoATableIsToldOnceAndFollowsIt) {
+  Create(
+      "CREATE TABLE app.m (id INT PRIMARY KEY, k INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = "
+      "'PUBLIC')");
+  AddPolicy("n IN (SELECT id FROM app.m) OR n IN (SELECT k FROM app.m)");
+  for (const char* id : {"a", "b"}) Subscribe(id, "SELECT id FROM app.t", "{}");
+  const auto expect_one_reload_each = [this](const char* after) {
+    const Texts told = Arrives();
+    ASSERT_EQ(told.size(), 2u) << after;
+    EXPECT_NE(told[0], told[1]) << after;
+    for (const std::string& m : told) EXPECT_NE(m.find("RESUME_TOO_OLD"), std::string::npos) << m;
+  };
+  const TableId before = Table("m")->id;
+  Truncate("m");
+  expect_one_reload_each("TRUNCATE");
+  EXPECT_FALSE(hub_->Wants(before, ""));
+  Change("INSERT INTO m (id, k) VALUES (1, 2)");
+  expect_one_reload_each("INSERT");
+  hub_->OnLost(Table("m")->id, "");
+  expect_one_reload_each("lost changes");
+  Change("INSERT INTO t (id, n) VALUES (2, 2), (3, 3)");
+  EXPECT_EQ(Changes(), Texts(2, "insert 2"));
+  for (const char* id : {"a", "b"}) session_->Unsubscribe(id);
+  EXPECT_FALSE(hub_->Wants(Table("m")->id, ""));
 }
 
 TEST_F(TruncateTest, WhoComesBackFromBeforeIsToldToReload) {
