@@ -10,8 +10,8 @@
 #include <sstream>
 
 #include "cold/checksum.h"
-#include "types/file_ref.h"
 #include "storage/data_directory.h"
+#include "types/file_ref.h"
 
 namespace kalamdb::backup {
 namespace {

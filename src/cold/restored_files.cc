@@ -14,12 +14,16 @@ namespace fs = std::filesystem;
 
 // An empty file: all files are in their storages again. No storage can have this name.
 constexpr const char* kReturned = "/.returned";
+constexpr const char* kReturnedOfEarlierVersions = "/RETURNED";
 
 }  // namespace
 
 RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(directory)) {
   std::error_code error;
-  if (fs::exists(directory_ + kReturned, error)) fs::remove_all(directory_, error);
+  if (fs::exists(directory_ + kReturned, error) ||
+      fs::is_regular_file(directory_ + kReturnedOfEarlierVersions, error)) {
+    fs::remove_all(directory_, error);
+  }
   present_ = fs::exists(directory_, error);
 }
 
@@ -41,8 +45,6 @@ Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) con
   if (!present_ || fs::exists(directory_ + kReturned, error)) return {};
   for (const auto& of_storage : fs::directory_iterator(directory_, error)) {
     const fs::path& base = of_storage.path();
-    // Earlier versions left a mark of another name, after they had returned everything.
-    if (!of_storage.is_directory(error)) continue;
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
     for (const auto& file : fs::recursive_directory_iterator(base, error)) {
       if (!file.is_regular_file(error)) continue;

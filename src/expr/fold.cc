@@ -32,9 +32,10 @@ class Folding {
       args.push_back(std::move(*folded));
     }
     if (!changed && !simplifies) return e;
-    if (grown_ > kMostGrowth) return e;
-    if (!frame_.Spend(operation.UnitsOfWithArgs(args)))
-      return std::exchange(frame_.error, Status::Ok());
+    // An operation that does not grow keeps what was folded below it.
+    const uint64_t units = operation.UnitsOfWithArgs(args);
+    if (units != 0 && grown_ > kMostGrowth) return e;
+    if (!frame_.Spend(units)) return std::exchange(frame_.error, Status::Ok());
     uint64_t nodes = 1;
     for (const ExprPtr& arg : args) nodes += arg->size();
     ExprPtr made = operation.WithArgs(std::move(args));

@@ -157,8 +157,7 @@ void IndexEntries::Clear() {
   changed_.clear();
 }
 
-Result<bool> IndexEntries::HasEntry(const std::string& scope, const std::string& prefix,
-                                    ReadAllowance* reads) const {
+Result<bool> IndexEntries::HasEntry(const std::string& prefix) const {
   const std::string end = storage::PrefixEnd(prefix);
   const auto last = noted_.lower_bound(end);
   for (auto it = noted_.lower_bound(prefix); it != last; ++it) {
@@ -177,17 +176,16 @@ Result<bool> IndexEntries::HasEntry(const std::string& scope, const std::string&
     KDB_RETURN_IF_ERROR(it.status());
     return false;
   }
-  // Many entries were deleted here. A RowWalk passes them once and remembers the range, so that a
-  // client cannot make this thread pass them again and again.
+  // Many entries were deleted here. A RowWalk remembers the range, so that the next command need
+  // not pass them again. Nothing bounds the first pass.
   WorkMeter work(nullptr);
-  storage::RowWalk walk(*store_, {.prefix = scope, .lower = prefix, .upper = end, .by_index = true},
+  storage::RowWalk walk(*store_,
+                        {.lower = prefix, .upper = end, .by_index = true, .entries_only = true},
                         store_->GetSnapshot(), &work);
   while (true) {
     KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
     if (!found) return false;
-    if (!stays(walk.entry())) continue;
-    KDB_RETURN_IF_ERROR(reads->Charge(walk.row().size()));
-    return true;
+    if (stays(walk.entry())) return true;
   }
 }
 

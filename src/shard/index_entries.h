@@ -18,7 +18,6 @@
 #include "catalog/postings.h"
 #include "catalog/stored_row.h"
 #include "shard/batch_overlay.h"
-#include "shard/read_allowance.h"
 #include "shard/row_numbers.h"
 #include "storage/hot_store.h"
 #include "storage/write_batch.h"
@@ -53,9 +52,7 @@ class IndexEntries {
   // values in a unique index.
   Status CheckAtEnd();
   // Whether a row has an entry that begins with `prefix`, of an index that FOREIGN KEYs need.
-  // `scope`: the storage::OwnerPrefix of these rows.
-  Result<bool> HasEntry(const std::string& scope, const std::string& prefix,
-                        ReadAllowance* reads) const;
+  Result<bool> HasEntry(const std::string& prefix) const;
   // The key of the row that an entry leads to; empty: there is none.
   Result<std::string> Holder(const std::string& entry) const;
   // Take a mark before a command; Rollback to that mark undoes the command's changes of entries.

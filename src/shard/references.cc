@@ -77,9 +77,8 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     demand.violation = fmt::format(
         "update or delete on table \"{}\" violates foreign key constraint \"{}\": rows refer to it",
         table.name, r.name);
-    const TableId other = r.table == 0 ? table.id : r.table;
-    demand.referrers = storage::IndexPrefix(other, r.entries, row.owner);
-    demand.scope_of_referrers = storage::OwnerPrefix(other, row.owner);
+    demand.referrers =
+        storage::IndexPrefix(r.table == 0 ? table.id : r.table, r.entries, row.owner);
     if (!AppendValues(*values, &demand.referrers)) continue;
     // The same key may be there again.
     const std::optional<size_t> key = table.schema->primary_key();
@@ -129,8 +128,7 @@ Status References::CheckAtEnd(ReadAllowance* reads) {
     KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key, &known, reads));
     if (is_there) continue;
     if (!demand.referrers.empty()) {
-      KDB_ASSIGN_OR_RETURN(const bool referred,
-                           entries_->HasEntry(demand.scope_of_referrers, demand.referrers, reads));
+      KDB_ASSIGN_OR_RETURN(const bool referred, entries_->HasEntry(demand.referrers));
       if (!referred) continue;
     }
     // Report first the violations that no retry can fix.

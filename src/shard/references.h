@@ -36,9 +36,8 @@ class References {
   };
   struct Demand {
     Key key;
-    // The prefix of the entries of the rows that name the key. Empty: the key has to be there.
-    std::string referrers;
-    std::string scope_of_referrers;  // their storage::OwnerPrefix
+    std::string
+        referrers;  // prefix of the entries of those that name the key; empty: it has to be there
     std::string violation;
     ErrorCode code = ErrorCode::kConstraintViolation;
   };

@@ -71,7 +71,7 @@ class TestExplain(unittest.TestCase):
     def test_a_long_array_is_read_once_and_not_for_each_row(self):
         self.root.sql("CREATE TABLE n.many (id INT PRIMARY KEY, n INT); INSERT INTO n.many SELECT i, i FROM generate_series(1, 20000) g(i)")
         array = "{%s}" % ",".join(map(str, range(15001, 40000)))
-        for condition in ("id = ANY ($1)", "id = ANY ($1::int[])", "n = ANY ($1::int[])", "id = ANY ($1) AND n > 0"):
+        for condition in ("id = ANY ($1)", "id = ANY ($1::int[])", "n = ANY ($1::int[])", "id = ANY ($1) AND n = ANY ($1)"):
             self.assertEqual(int(self.root.rows("SELECT count(*) FROM n.many WHERE " + condition, [array])[0][0]), 5000)
 
     def test_the_way_to_the_rows_is_told_and_nothing_is_run(self):
