@@ -98,7 +98,7 @@ std::string Guarded(std::string_view filter, const Fragment& value, const sql::E
 Status CheckIsNoText(const Fragment& array);
 
 // Refuses a value whose type is not known here, where DuckDB's rules could give a wrong answer.
-// Such are rows, and the elements of arrays of arrays, rows or intervals.
+// This applies to rows, and to the elements of arrays of arrays, rows or intervals.
 Status NeedsKnownType(std::string_view what);
 
 // Hands out unique names: a name that is already taken gets a number appended.

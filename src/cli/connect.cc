@@ -62,7 +62,7 @@ Status LogInWithOptions(Context* context, bool may_ask) {
   return options.save_credentials ? context->login->Save() : Status::Ok();
 }
 
-// That of --token, or that of the configuration unless the options name a user or a stored profile.
+// The token of --token, else the configured one unless the options name a user or a stored profile.
 std::optional<std::string> GivenToken(const Context& context) {
   const Options& options = context.options;
   const ShellConfig& config = context.config;

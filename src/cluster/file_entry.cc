@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/durable_file.h"
 #include "base/local_files.h"
 #include "cold/directory_store.h"
 #include "storage/data_directory.h"
@@ -113,7 +114,7 @@ Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
     for (uint64_t offset = 0; !file.eof(); offset += piece.size()) {
       file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
       if (file.bad() || (!file && !file.eof())) {
-        return FileError("read", path, {errno, std::generic_category()});
+        return ErrnoError("read", path);
       }
       const std::string_view bytes(piece.data(), static_cast<size_t>(file.gcount()));
       KDB_RETURN_IF_ERROR(AppendChange(&entry, {kind, path, offset, bytes}));

@@ -29,7 +29,7 @@ Status MarkAsMember(const storage::DataDirectory& data) {
        {data.Path(part::kLocalStorage, kStorageMark), data.Path(part::kMember)}) {
     KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
     if (is_there) continue;
-    if (!std::ofstream(path)) return FileError("write", path, {errno, std::generic_category()});
+    if (!std::ofstream(path)) return ErrnoError("write", path);
     KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
   }
   return {};

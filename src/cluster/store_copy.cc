@@ -181,11 +181,8 @@ class Fetch {
     std::error_code error;
     fs::create_directories(path.parent_path(), error);
     const File file(path);
-    if (file.fd < 0) return FileError("write", path, {errno, std::generic_category()});
-    const auto sync = [&] {
-      return fsync(file.fd) == 0 ? Status()
-                                 : FileError("sync", path, {errno, std::generic_category()});
-    };
+    if (file.fd < 0) return ErrnoError("write", path);
+    const auto sync = [&] { return fsync(file.fd) == 0 ? Status() : ErrnoError("sync", path); };
     for (uint64_t from = 0; from < size;) {
       KDB_ASSIGN_OR_RETURN(
           const std::string piece,

@@ -6,7 +6,7 @@
 #include <memory>
 #include <vector>
 
-#include "base/local_files.h"
+#include "base/durable_file.h"
 
 namespace kalamdb::cold {
 
@@ -16,13 +16,13 @@ Status ForEachPiece(const std::string& path,
                     const std::function<void(const unsigned char*, size_t)>& take) {
   constexpr size_t kPieceBytes = 256 << 10;
   const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
-  if (file == nullptr) return FileError("read", path, {errno, std::generic_category()});
+  if (file == nullptr) return ErrnoError("read", path);
   std::vector<unsigned char> piece(kPieceBytes);
   while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
     take(piece.data(), size);
   }
   if (std::ferror(file.get()) == 0) return {};
-  return FileError("read", path, {errno, std::generic_category()});
+  return ErrnoError("read", path);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/durable_file.h"
 #include "base/json_text.h"
 #include "base/local_files.h"
 #include "base/percent.h"
@@ -221,7 +222,7 @@ Status ObjectStore::Get(const std::string& path, const std::string& local_file, 
   request.most_bytes = most_bytes;
   KDB_RETURN_IF_ERROR(Perform(&request, stop));
   if (std::fclose(file.release()) == 0) return {};
-  return FileError("write", local_file, {errno, std::generic_category()});
+  return ErrnoError("write", local_file);
 }
 
 Status ObjectStore::Read(const std::string& path, const FileRead& read, const StopToken* stop) {

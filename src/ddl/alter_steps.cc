@@ -129,8 +129,8 @@ bool ReplacesDefault(std::span<const sql::AlterSteps::Step> steps, const std::st
   return false;
 }
 
-// A default that would forbid the first step's change of type goes at once if a later step replaces
-// it anyway.
+// A default that would forbid the first step's change of type is dropped first if a later step
+// replaces it anyway.
 Status DropDefaultInTheWay(const Deps& deps, const Scope& scope,
                            std::span<const sql::AlterSteps::Step> steps, const StopToken& stop) {
   const auto* const s = std::get_if<sql::AlterTable>(&steps.front());

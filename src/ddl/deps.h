@@ -33,7 +33,8 @@ struct Deps {
   auth::Users* users = nullptr;
   auth::AuditLog* audit = nullptr;
   jobs::Jobs* jobs = nullptr;
-  // Every change of the catalog goes here and not to `executor`, so that a transaction gets it.
+  // A statement's changes of the catalog go here and not to `executor`, so that a transaction gets
+  // them.
   Committer* committer = AtOnce();
   // False while the server takes back a change, which it must do whatever became of the account.
   bool checks_actor = true;

@@ -20,6 +20,7 @@ class StagedCounters final : public shard::Counters {
 
   Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait) override;
   Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) override;
+  void Discard(std::span<const int64_t> counters) override { below_->Discard(counters); }
 
  private:
   // The sequence within its committed bounds too, and with the committed step. Nothing: only the

@@ -1,5 +1,5 @@
-// What reaches a subscriber of an answer (answer_book.h): the whole answer in pages, then the
-// differences of each run.
+// What reaches a subscriber of an answer (live_answers/answer_book.h): the whole answer in pages,
+// then the differences of each run.
 //
 // Differences are held while pages are sent and while the connection's queue is full. When they are
 // too many, or the answer gets other columns, the whole answer comes again. A client that has not
@@ -23,7 +23,7 @@ class AnswerDelivery {
  public:
   explicit AnswerDelivery(LiveSession* session);
 
-  // --- These four are also those of Delivery.
+  // --- LiveSession::WithDelivery calls these four, here or in Delivery.
   void Begin(const AnswerSubscriptionPtr& s);
   // On any thread.
   void End(const AnswerSubscriptionPtr& s);

@@ -22,7 +22,7 @@ class Delivery {
  public:
   explicit Delivery(LiveSession* session) : session_(session), pages_(session) {}
 
-  // --- These four are also those of AnswerDelivery.
+  // --- LiveSession::WithDelivery calls these four, here or in AnswerDelivery.
   // Registers the subscription and acknowledges it, with the first page if it has a snapshot. Calls
   // LiveSession::Accept before the acknowledgement, or RemoveWithError on failure.
   void Begin(const RowSubscriptionPtr& s);

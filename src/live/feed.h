@@ -21,8 +21,8 @@ namespace kalamdb::live {
 class ChangeSink {
  public:
   virtual ~ChangeSink() = default;
-  // `body` is the change without what names its receiver (server_messages.h), shared by all
-  // receivers of one shape and serialization.
+  // `body` is the change without what names its receiver (live_protocol/server_messages.h), shared
+  // by all receivers of one shape and serialization.
   virtual void Deliver(RowSubscription& subscription, int64_t seq, const SharedBytes& body) = 0;
   // The subscription has missed the changes after `offered`: it reads them from storage, on a
   // worker.

@@ -34,7 +34,7 @@ class MessageRate {
   [[nodiscard]] bool ignored() const { return refusals_ >= kMostRefusals; }
 
  private:
-  // By so many its refused messages may exceed its accepted ones.
+  // The client is disconnected when its refused messages outnumber its accepted ones by this many.
   static constexpr uint16_t kMostRefusals = 1000;
   // This many bytes count as one message.
   static constexpr size_t kBytesPerToken = 16 << 10;

@@ -8,9 +8,9 @@
 
 #include "base/ascii.h"
 #include "base/descriptors.h"
+#include "base/durable_file.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
-#include "base/local_files.h"
 #include "base/sha256.h"
 #include "engine/file_service.h"
 #include "net/multipart.h"
@@ -34,7 +34,7 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   bool good = fd >= 0 && WriteAll(fd, bytes);
   if (fd >= 0 && close(fd) != 0) good = false;
-  return good ? Status() : FileError("write", path, {errno, std::generic_category()});
+  return good ? Status() : ErrnoError("write", path);
 }
 
 class SqlForm final : public BodyReader, private net::FormVisitor {

@@ -27,7 +27,7 @@ class Counters {
   // Makes `value` the next value, or the one after it if `given` is true. Waits for the commit.
   virtual Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);
   // Deletes the counters of sequences that were never committed. Does not wait.
-  void Discard(std::span<const int64_t> counters);
+  virtual void Discard(std::span<const int64_t> counters);
   // Call it at shutdown, so that the next run leaves no gaps. Waits for the commit.
   Status ReturnReserves();
 
