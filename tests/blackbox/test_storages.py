@@ -184,7 +184,8 @@ class Storages(unittest.TestCase):
                 self.assertEqual(len(root.rows("SELECT v FROM t WHERE id = %d" % key)), 1)
             files = [os.path.getsize(path) for path in glob.glob(server.directory + "/data/cache/small/default/t/*/*.parquet")]
             self.assertLessEqual(sum(files), 20000)
-            self.assertIn("remote_cache_bytes", root.error("SELECT COUNT(DISTINCT v) FROM t").message)
+            self.assertEqual(root.value("SELECT COUNT(DISTINCT v) FROM t"), "1000")  # the row engine reads them in turn
+            self.assertIn("remote_cache_bytes", root.error("SELECT v, COUNT(*) FROM t GROUP BY v").message)
 
     def test_a_backup_brings_back_what_was_in_other_storages(self):
         directory = tempfile.mkdtemp(prefix="kalamdb-archive-")
