@@ -56,11 +56,11 @@ TEST_F(ColumnChangeTest, ANewColumnStandsBehindTheTablesOwnAndHasAnIdThatNoneEve
 }
 
 TEST_F(ColumnChangeTest, RowsAreLookedAtOnlyWhereTheyMatter) {
-  using Rows = ColumnChange::Rows;
-  EXPECT_EQ(Change("ADD c INT DEFAULT 5")->rows, Rows::kAny);
-  EXPECT_EQ(Change("ADD c TIMESTAMP NOT NULL DEFAULT NOW()")->rows, Rows::kAny);
-  EXPECT_EQ(Change("ADD c BIGINT DEFAULT SNOWFLAKE_ID()")->rows, Rows::kNone);
-  EXPECT_EQ(Change("ALTER v SET NOT NULL")->rows, Rows::kNotNull);
+  EXPECT_FALSE(Change("ADD c INT DEFAULT 5")->depends_on_rows());
+  EXPECT_FALSE(Change("ADD c TIMESTAMP NOT NULL DEFAULT NOW()")->depends_on_rows());
+  EXPECT_EQ(Change("ADD c BIGINT DEFAULT SNOWFLAKE_ID()")->why_empty,
+            "gets another default in each row");
+  EXPECT_TRUE(Change("ALTER v SET NOT NULL")->not_null.has_value());
   EXPECT_EQ(Change("ALTER v SET NOT NULL")->not_null, 1U);
   EXPECT_EQ(Change("MODIFY v TEXT")->changes, false);
 }
