@@ -184,19 +184,22 @@ Status Jobs::Kill(std::string_view id) {
   return {};
 }
 
+// A job's last record is committed a moment before the job gives up its key and its place. It shows
+// as finished only afterwards, so that whoever sees its end can start the same job again.
 Status Jobs::ForEach(const std::function<bool(const JobRecord&)>& visit) const {
   std::map<std::string, JobRecord> open;
   {
     const std::lock_guard lock(impl_->mutex);
     for (const auto& [order, entry] : impl_->open) {
-      if (entry->state != Impl::Entry::State::kReserved) open.emplace(order, entry->record);
+      // A job that was killed and still runs is among the finished ones.
+      if (entry->state != Impl::Entry::State::kReserved && !entry->killed) {
+        open.emplace(order, entry->record);
+      }
     }
   }
-  // A job that ended since, or was killed and still runs, is among the finished ones.
   bool more = true;
   KDB_RETURN_IF_ERROR(impl_->book.ForEachFinished([&](const JobRecord& job) {
-    open.erase(JobBook::OrderOf(job.id));
-    return more = visit(job);
+    return open.contains(JobBook::OrderOf(job.id)) || (more = visit(job));
   }));
   for (auto job = open.begin(); more && job != open.end(); ++job) more = visit(job->second);
   return {};

@@ -38,7 +38,7 @@ struct Jobs::Impl {
     std::string account;               // JobRequest::account; not known after a restart
     std::shared_ptr<Status> failure;   // JobRequest::failure
     int64_t due_micros = 0;            // by the monotonic clock
-    bool killed = false;               // under `changing`
+    bool killed = false;               // set under both locks
     bool saved_as_running = false;     // its stored record says so; only its run reads this
     std::atomic<bool> stopped{false};  // asked to end
     bool needs_files = false;          // the next run begins with the FileLease; under `mutex`

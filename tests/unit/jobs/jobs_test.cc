@@ -42,7 +42,7 @@ class JobsTest : public shard::ShardFixture {
     failing_.below = executor_.get();
     deps.executor = &failing_;
     deps.clock = &time_;
-    deps.log = log_.get();
+    deps.log = jobs_log_.get();
     deps.run_on_worker = [this](std::string_view, std::function<void()> run) {
       if (std::exchange(launch_throws_, false)) throw std::bad_alloc();
       if (has_workers_) workers_.push_back(std::move(run));
@@ -97,6 +97,7 @@ class JobsTest : public shard::ShardFixture {
     return all;
   }
 
+  std::unique_ptr<Logger> jobs_log_ = Logger::Open({.console = false}).Take();
   ManualClock time_{kStart * 1000};
   std::deque<std::function<void()>> workers_;
   bool has_workers_ = true;
@@ -124,6 +125,29 @@ TEST_F(JobsTest, AnExceptionOutsideOfTheHandlerTakesNoPlaceForGood) {
 }
 
 Result<JobOutcome> Succeed(JobContext&) { return JobOutcome::Completed("done"); }
+
+TEST_F(JobsTest, WhoeverSeesTheEndOfAJobCanUseItsKey) {
+  OpenJobs();
+  Register("work", Succeed);
+  jobs_->Start();
+  const std::string id = Submit("work", "key");
+  const auto check = [&] {
+    catalog::MetaChange change;
+    const bool key_is_free = jobs_->AddTo(&change, {"work", "{}", "key"}).ok();
+    EXPECT_EQ(IsFinished(All()[id].status), key_is_free);
+    return key_is_free;
+  };
+  // The end of a job is logged between the commit of its record and the end of its run.
+  int lines = 0;
+  jobs_log_->set_listener([&](LogLevel, std::string_view, std::string_view) {
+    ++lines;
+    check();
+  });
+  RunWorkers();
+  jobs_log_->set_listener(nullptr);
+  EXPECT_EQ(lines, 1);
+  EXPECT_TRUE(check());
+}
 
 TEST_F(JobsTest, JobsThatWaitForFilesTakeNoThreadAndGetThemInOrder) {
   OpenJobs();
