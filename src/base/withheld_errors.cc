@@ -65,6 +65,7 @@ std::string_view WithheldAs(const Status& status, Role reader) {
     case ErrorCode::kCorruption:
     case ErrorCode::kInternal:
     case ErrorCode::kNeedsAnalytics:
+    case ErrorCode::kPostponed:
     case ErrorCode::kNeedsPool:
     case ErrorCode::kOk:
       return "SQL request failed";

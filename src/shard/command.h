@@ -57,7 +57,7 @@ class Mutation {
   // refuses the whole command: kRetry, kNeedsPool when deciding is too much work for the writer.
   virtual Result<Action> Decide(const RowView* current, std::string* row) = 0;
   // Whether Decide reads the values of the row, and not only its version. The writer has no values
-  // of a cold row, and then answers kNeedsPool.
+  // of a cold row, and then answers kNeedsPool. A mutation that reads no values may be asked again.
   [[nodiscard]] virtual bool reads_row() const { return true; }
   // The memory that the mutation holds while its command is queued.
   [[nodiscard]] virtual size_t bytes() const { return 0; }

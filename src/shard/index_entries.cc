@@ -9,7 +9,6 @@
 #include "catalog/index_key.h"
 #include "shard/decision.h"
 #include "storage/keys.h"
-#include "storage/row_walk.h"
 #include "types/vector_code.h"
 
 namespace kalamdb::shard {
@@ -136,6 +135,8 @@ void IndexEntries::Note(const catalog::TableInfo& table, const catalog::IndexInf
   const auto [known, is_new] = noted_.emplace(entry, is_there);
   changed_.emplace_back(entry, is_new ? std::nullopt : std::optional(known->second));
   known->second = is_there;
+  if (!is_there) return;
+  for (EntryWatcher* const watcher : watchers_) watcher->OnEntryAdded(entry);
 }
 
 void IndexEntries::Rollback(size_t mark) {
@@ -157,36 +158,19 @@ void IndexEntries::Clear() {
   changed_.clear();
 }
 
-Result<bool> IndexEntries::HasEntry(const std::string& prefix) const {
-  const std::string end = storage::PrefixEnd(prefix);
-  const auto last = noted_.lower_bound(end);
-  for (auto it = noted_.lower_bound(prefix); it != last; ++it) {
-    if (it->second) return true;
+IndexEntries::Unwritten IndexEntries::UnwrittenWith(const std::string& prefix) const {
+  Unwritten unwritten;
+  for (auto it = noted_.lower_bound(prefix);
+       it != noted_.end() && it->first.starts_with(prefix) && !unwritten.any_added; ++it) {
+    unwritten.any_added = it->second;
+    unwritten.removed += it->second ? 0 : 1;
   }
-  const auto stays = [this](std::string_view entry) {
-    const auto noted = noted_.find(entry);
-    return noted == noted_.end() || noted->second;
-  };
-  storage::Iterator it =
-      store_->NewIterator(Family::kSeqs, prefix, end, nullptr, storage::DeadRanges::kWorthKnowing);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    if (stays(it.key())) return true;
-  }
-  if (!it.gave_up()) {
-    KDB_RETURN_IF_ERROR(it.status());
-    return false;
-  }
-  // Many entries were deleted here. A RowWalk remembers the range, so that the next command need
-  // not pass them again. Nothing bounds the first pass.
-  WorkMeter work(nullptr);
-  storage::RowWalk walk(*store_,
-                        {.lower = prefix, .upper = end, .by_index = true, .entries_only = true},
-                        store_->GetSnapshot(), &work);
-  while (true) {
-    KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
-    if (!found) return false;
-    if (stays(walk.entry())) return true;
-  }
+  return unwritten;
+}
+
+bool IndexEntries::IsRemoved(std::string_view entry) const {
+  const auto noted = noted_.find(entry);
+  return noted != noted_.end() && !noted->second;
 }
 
 Status IndexEntries::CheckAtEnd() {

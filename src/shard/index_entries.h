@@ -38,6 +38,16 @@ struct IndexedRow {
   bool owner_is_erased = false;  // the postings then go with all of their owner's
 };
 
+// Is told of each entry that a command adds to an index that FOREIGN KEYs need, also if the command
+// fails afterwards.
+class EntryWatcher {
+ public:
+  virtual void OnEntryAdded(const std::string& entry) = 0;
+
+ protected:
+  ~EntryWatcher() = default;
+};
+
 // Belongs to the commit thread.
 class IndexEntries {
  public:
@@ -48,11 +58,9 @@ class IndexEntries {
   // Adds what follows from a change to `writes`.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
                 catalog::IndexChoice indexes, storage::WriteBatch* writes);
-  // At the end of each command, failed or not: kAlreadyExists when two rows would have the same
+  // At the end of each command: kAlreadyExists when two rows would have the same
   // values in a unique index.
   Status CheckAtEnd();
-  // Whether a row has an entry that begins with `prefix`, of an index that FOREIGN KEYs need.
-  Result<bool> HasEntry(const std::string& prefix) const;
   // The key of the row that an entry leads to; empty: there is none.
   Result<std::string> Holder(const std::string& entry) const;
   // Take a mark before a command; Rollback to that mark undoes the command's changes of entries.
@@ -60,6 +68,16 @@ class IndexEntries {
   void Rollback(size_t mark);
   // Call it when the overlay is cleared.
   void Clear();
+
+  // For indexes that FOREIGN KEYs need: what the batch changes, and the store does not show yet.
+  struct Unwritten {
+    bool any_added = false;
+    size_t removed = 0;  // complete only if none was added
+  };
+  [[nodiscard]] Unwritten UnwrittenWith(const std::string& prefix) const;
+  [[nodiscard]] bool IsRemoved(std::string_view entry) const;
+  void Watch(EntryWatcher* watcher) { watchers_.push_back(watcher); }
+  void Unwatch(EntryWatcher* watcher) { std::erase(watchers_, watcher); }
 
  private:
   struct Dispute {
@@ -73,7 +91,7 @@ class IndexEntries {
   Status Remove(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                 const IndexedRow& row, const std::string& entry, bool unique,
                 storage::WriteBatch* writes);
-  // Remembers an entry of the batch that is not written yet, for HasEntry.
+  // Remembers an entry of the batch that is not written yet.
   void Note(const catalog::TableInfo& table, const catalog::IndexInfo& index,
             const std::string& entry, bool is_there);
 
@@ -84,6 +102,7 @@ class IndexEntries {
   // Entries of indexes that FOREIGN KEYs need, as the batch leaves them, and what each was before.
   std::map<std::string, bool, std::less<>> noted_;
   std::vector<std::pair<std::string, std::optional<bool>>> changed_;
+  std::vector<EntryWatcher*> watchers_;
   std::deque<std::string> kept_;  // keys that the overlay points at and no command holds
 };
 

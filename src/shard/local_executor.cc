@@ -77,10 +77,13 @@ struct LocalExecutor::Impl {
   struct Pending {
     Command command;
     size_t bytes;
+    uint64_t number;  // rises in the order of submission
     Status status = {};
     size_t first = 0, end = 0;  // its part of the record's changes
     std::vector<std::string> rows = {};
     bool is_long = false;
+    bool postponed = false;  // it has gone back to the queue
+    std::unique_ptr<ReferrerSearch> search = {};
   };
 
   std::mutex mutex;
@@ -91,6 +94,7 @@ struct LocalExecutor::Impl {
   std::vector<Done> refused;  // answered from the commit thread, as everything is
   // Of the commands in both queues and of those that are being committed.
   size_t held_bytes = 0;
+  uint64_t submitted = 0;
   bool holds_oversized = false;  // one that weighs more than max_queued_bytes; not in held_bytes
   bool sleeping = false;
   std::optional<std::promise<void>> releasing;  // of the thread that waits in ReleaseMemory
@@ -114,11 +118,13 @@ struct LocalExecutor::Impl {
   void Run();
   bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
+  bool WaitsForEarlier(const Pending& p);
   Status Apply();
   void CollectRows(Pending* p);
   void Finish(Pending* p);
   void Answer(const Done& done, CommandOutcome&& outcome);
-  void Release(const std::vector<Pending>& taken, size_t begin, size_t end);
+  void Postpone(Pending* p);
+  void Release(std::vector<Pending>* taken, size_t begin, size_t end);
   void WatchClock();
 };
 
@@ -138,10 +144,10 @@ void LocalExecutor::Impl::Submit(Command&& command) {
         refused.push_back(std::exchange(command.done, nullptr));
       } else {
         if (is_long) {
-          long_queue.push_back({std::move(command), bytes});
+          long_queue.push_back({std::move(command), bytes, ++submitted});
           long_queue.back().is_long = true;
         } else {
-          queue.push_back({std::move(command), bytes});
+          queue.push_back({std::move(command), bytes, ++submitted});
         }
         command.done = nullptr;
         (oversized ? holds_oversized = true : held_bytes += bytes);
@@ -153,15 +159,39 @@ void LocalExecutor::Impl::Submit(Command&& command) {
   if (command.done) command.done(Refusal(refusal));
 }
 
-void LocalExecutor::Impl::Release(const std::vector<Pending>& taken, size_t begin, size_t end) {
+// Puts a command behind the long ones, so that all get their turns. Under the mutex.
+void LocalExecutor::Impl::Postpone(Pending* p) {
+  try {
+    if (stopping && !p->command.is_barrier) {
+      p->status = Refusal(kShuttingDown).status;
+      return;
+    }
+    p->is_long = true;
+    long_queue.push_back(std::move(*p));
+    p->postponed = true;
+  } catch (const std::bad_alloc&) {
+    p->status = NotEnoughMemory();
+  }
+}
+
+void LocalExecutor::Impl::Release(std::vector<Pending>* taken, size_t begin, size_t end) {
   std::lock_guard lock(mutex);
   for (size_t i = begin; i < end; ++i) {
-    if (taken[i].bytes > options.max_queued_bytes) {
+    Pending& p = (*taken)[i];
+    if (p.status.code() == ErrorCode::kPostponed) Postpone(&p);
+    if (p.postponed) continue;
+    if (p.bytes > options.max_queued_bytes) {
       holds_oversized = false;
     } else {
-      held_bytes -= taken[i].bytes;
+      held_bytes -= p.bytes;
     }
   }
+}
+
+bool LocalExecutor::Impl::WaitsForEarlier(const Pending& p) {
+  if (!p.command.is_barrier) return false;
+  const std::lock_guard lock(mutex);
+  return std::ranges::any_of(long_queue, [&](const Pending& o) { return o.number < p.number; });
 }
 
 bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* turned_away) {
@@ -217,7 +247,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     if ((alone || p.is_long) && end > begin) break;
     ++end;
     p.first = writer->record().changes();
-    p.status = writer->Add(&p.command);
+    p.status =
+        WaitsForEarlier(p) ? Status(ErrorCode::kPostponed, "") : writer->Add(&p.command, &p.search);
     p.end = writer->record().changes();
     if (alone || p.is_long || writer->bytes() >= options.max_batch_bytes) break;
   }
@@ -257,7 +288,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     }
   }
   WatchClock();
-  Release(*taken, begin, end);  // first, so that an answered sender may submit again
+  Release(taken, begin, end);  // first, so that an answered sender may submit again
   for (size_t i = begin; i < end; ++i) Finish(&(*taken)[i]);
   writer->Clear(committed.ok());
   return end;
@@ -303,6 +334,7 @@ void LocalExecutor::Impl::CollectRows(Pending* p) {
 }
 
 void LocalExecutor::Impl::Finish(Pending* p) {
+  if (p->postponed) return;
   CommandOutcome outcome;
   if (p->status.ok()) {
     for (size_t i = p->first; i < p->end; ++i) {

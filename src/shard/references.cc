@@ -120,23 +120,26 @@ Result<bool> References::IsThere(const Key& key, KnownRows* known, ReadAllowance
   return live;
 }
 
-Status References::CheckAtEnd(ReadAllowance* reads) {
+Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSearch>* search) {
   const std::vector<Demand> demands = std::exchange(demands_, {});
   Status retry;
+  bool unknown = false;
   KnownRows known;
   for (const Demand& demand : demands) {
     KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key, &known, reads));
     if (is_there) continue;
     if (!demand.referrers.empty()) {
-      KDB_ASSIGN_OR_RETURN(const bool referred, entries_->HasEntry(demand.referrers));
-      if (!referred) continue;
+      if (*search == nullptr) *search = std::make_unique<ReferrerSearch>(store_, entries_);
+      KDB_ASSIGN_OR_RETURN(const ReferrerSearch::Found found, (*search)->Find(demand.referrers));
+      unknown |= found == ReferrerSearch::Found::kUnknown;
+      if (found != ReferrerSearch::Found::kYes) continue;
     }
     // Report first the violations that no retry can fix.
     if (demand.code != ErrorCode::kRetry)
       return {demand.code, demand.violation, Reason::kForeignKeyViolation};
     retry = {demand.code, demand.violation};
   }
-  return retry;
+  return retry.ok() && unknown ? Status(ErrorCode::kPostponed, "") : retry;
 }
 
 }  // namespace kalamdb::shard

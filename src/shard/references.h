@@ -2,12 +2,14 @@
 // and go in any order.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <unordered_map>
 #include <vector>
 
 #include "shard/index_entries.h"
 #include "shard/read_allowance.h"
+#include "shard/referrer_search.h"
 
 namespace kalamdb::shard {
 
@@ -15,16 +17,16 @@ namespace kalamdb::shard {
 class References {
  public:
   // All outlive it.
-  References(const storage::HotStore* store, const BatchOverlay* overlay,
-             const IndexEntries* entries)
+  References(const storage::HotStore* store, const BatchOverlay* overlay, IndexEntries* entries)
       : store_(store), overlay_(overlay), entries_(entries) {}
 
   // Notes what must hold after a change: the keys that the new row names exist, and no row names a
   // key that is gone.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row);
-  // At the end of each command, failed or not. kConstraintViolation; kRetry when a row has come
-  // that ON DELETE would have changed.
-  Status CheckAtEnd(ReadAllowance* reads);
+  // At the end of each command. kConstraintViolation; kRetry when a row has come
+  // that ON DELETE would have changed. kPostponed: `search`, which is made when it is needed, has
+  // to advance first.
+  Status CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSearch>* search);
   // Forgets the notes of a command that was abandoned.
   void Clear() { demands_.clear(); }
 
@@ -47,7 +49,7 @@ class References {
 
   const storage::HotStore* const store_;
   const BatchOverlay* const overlay_;
-  const IndexEntries* const entries_;
+  IndexEntries* const entries_;
   std::vector<Demand> demands_;
 };
 

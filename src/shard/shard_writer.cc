@@ -50,6 +50,21 @@ catalog::Operation OperationOf(RowChange::Kind kind) {
                                           : catalog::Operation::kDelete;
 }
 
+// Prepares a command that is rolled back for another run.
+Status Postpone(Command* command, ReferrerSearch* search) {
+  for (RowCommand& rows : command->rows) {
+    // Such a mutation may have replaced the row of its write, and can be asked only once.
+    const auto decides = [](const RowWrite& w) { return w.mutation && w.mutation->reads_row(); };
+    if (std::ranges::any_of(rows.writes, decides)) {
+      return {ErrorCode::kNeedsPool, "many rows that referred to a key were deleted"};
+    }
+    // This run has counted as a write.
+    if (rows.watched != 0) rows.watched = rows.table->watch.WatchAndCount();
+  }
+  search->Suspend();
+  return {ErrorCode::kPostponed, ""};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store, const Clock* clock,
@@ -67,7 +82,13 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
   return writer;
 }
 
-Status ShardWriter::Add(Command* command) {
+Status ShardWriter::Add(Command* command, std::unique_ptr<ReferrerSearch>* search) {
+  Status status = AddOrRollBack(command, search);
+  if (status.code() != ErrorCode::kPostponed) search->reset();
+  return status;
+}
+
+Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search) {
   const CommitRecord::Mark mark = record_.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
   const size_t first_change = record_.changes();
@@ -75,9 +96,13 @@ Status ShardWriter::Add(Command* command) {
   const TopicWriter::Mark topics_mark = topics_.BeginCommand();
   Status status;
   try {
+    if (*search != nullptr) {
+      KDB_ASSIGN_OR_RETURN(const bool finished, (*search)->Advance());
+      if (!finished) return {ErrorCode::kPostponed, ""};
+    }
     status = AddAll(command);
-    const Status checked = CheckAtEnd(*command);
-    if (status.ok()) status = checked;
+    if (status.ok()) status = CheckAtEnd(*command, search);
+    if (status.code() == ErrorCode::kPostponed) status = Postpone(command, search->get());
     if (status.ok() && command->most_changed_bytes != 0 &&
         BytesOfChanges(record_, first_change) > command->most_changed_bytes) {
       status = Status(ErrorCode::kNeedsPool, "");
@@ -100,10 +125,9 @@ Status ShardWriter::Add(Command* command) {
 }
 
 // Checks the constraints that must hold at the end of a command, but not during it.
-Status ShardWriter::CheckAtEnd(const Command& command) {
+Status ShardWriter::CheckAtEnd(const Command& command, std::unique_ptr<ReferrerSearch>* search) {
   Status not_unique = index_entries_.CheckAtEnd();
-  const Status without_key = references_.CheckAtEnd(&reads_);
-  if (not_unique.ok()) return without_key;
+  if (not_unique.ok()) return references_.CheckAtEnd(&reads_, search);
   for (const RowCommand& rows : command.rows) {
     if (rows.duplicates_retry) return {ErrorCode::kRetry, "a row came with these values"};
   }

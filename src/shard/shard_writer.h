@@ -33,7 +33,9 @@ class ShardWriter {
                                                    const PipelineOptions& options);
 
   // Adds the whole outcome of `command` to the record, or returns an error and adds nothing.
-  Status Add(Command* command);
+  // `search` starts as null. kPostponed: keep it, and call again with it at the start of a later
+  // batch. After any other result it is null again.
+  Status Add(Command* command, std::unique_ptr<ReferrerSearch>* search);
   // Completes the record with the shards' counters. Does nothing when no command changed anything.
   Status Finish();
   // Call it after Finish. If the record was not `applied`, the writer forgets its commands
@@ -44,7 +46,8 @@ class ShardWriter {
 
   // Of all commands since Clear.
   [[nodiscard]] const CommitRecord& record() const { return record_; }
-  // The size of the record with its old rows, without some counters; 0: no command changed anything.
+  // The size of the record with its old rows, without some counters; 0: no command changed
+  // anything.
   [[nodiscard]] size_t bytes() const {
     return record_.writes().bytes() + record_.mark().old_rows + topics_.bytes();
   }
@@ -95,8 +98,9 @@ class ShardWriter {
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
 
+  Status AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search);
   Status AddAll(Command* command);
-  Status CheckAtEnd(const Command& command);
+  Status CheckAtEnd(const Command& command, std::unique_ptr<ReferrerSearch>* search);
   Status AddRows(RowCommand* rows, uint32_t index);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);

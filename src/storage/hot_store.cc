@@ -156,6 +156,10 @@ std::string_view Iterator::key() const { return ToView(impl_->it->key()); }
 std::string_view Iterator::value() const { return ToView(impl_->it->value()); }
 Status Iterator::status() const { return ToStatus(impl_->it->status(), "scan"); }
 bool Iterator::gave_up() const { return impl_->it->status().IsIncomplete(); }
+std::string Iterator::gave_up_at() const {
+  std::string key;
+  return impl_->it->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();
+}
 
 struct HotStore::Impl {
   using Clock = std::chrono::steady_clock;

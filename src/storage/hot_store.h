@@ -70,6 +70,8 @@ class Iterator {
   [[nodiscard]] Status status() const;
   // Whether the walk ended because one move met more deleted entries than `max_skipped` allows.
   [[nodiscard]] bool gave_up() const;
+  // The key at which a forward move gave up. The keys that the move passed before it are deleted.
+  [[nodiscard]] std::string gave_up_at() const;
 
  private:
   friend class HotStore;

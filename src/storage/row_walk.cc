@@ -98,7 +98,6 @@ Result<bool> RowWalk::CrossGap() {
 }
 
 Result<bool> RowWalk::Load() {
-  if (range_.entries_only) return true;
   if (range_.through_seqs()) {
     row_key_.assign(range_.prefix).append(it_.value());
     KDB_ASSIGN_OR_RETURN(const bool found, rows_.Get(row_key_, &row_));

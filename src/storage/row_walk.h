@@ -23,7 +23,6 @@ struct RowRange {
   [[nodiscard]] bool through_seqs() const { return by_seq || by_index; }
   bool reverse = false;
   bool with_tombstones = false;
-  bool entries_only = false;  // with `by_index`: no row is read, and `prefix` may be empty
 };
 // All rows of an owner or of a table, in the order of their keys.
 RowRange RowsWithPrefix(const std::string& prefix);

@@ -1,7 +1,6 @@
 """FOREIGN KEYs while others write: no row ever names one that is not there."""
 import random
 import threading
-import time
 import unittest
 
 from kalamdb import Server, SqlError
@@ -32,23 +31,18 @@ class TestReferences(unittest.TestCase):
         self.assertEqual(self.root.value("SELECT COUNT(*) FROM f.rooms WHERE id > 999"), "1")
         self.root.sql("BEGIN; DELETE FROM f.rooms WHERE id = 1000; DELETE FROM f.seats WHERE room = 1000; COMMIT")
 
-    def test_the_writer_passes_deleted_referrers_only_once(self):
+    def test_a_referrer_is_found_behind_many_deleted_ones(self):
         self.root.sql("CREATE TABLE f.p (id INT PRIMARY KEY); CREATE TABLE f.c (id INT PRIMARY KEY, p INT REFERENCES f.p);"
-                      "INSERT INTO f.p VALUES (1), (2); INSERT INTO f.c VALUES (0, 2);"
-                      "INSERT INTO f.c SELECT i, 1 FROM generate_series(1, 100000) g(i)")
-        self.root.sql("DELETE FROM f.c WHERE id BETWEEN 1 AND 99999")
-
-        def refusal_seconds(key):
-            began = time.monotonic()
-            self.assertIn("refer to it", self.root.error("DELETE FROM f.p WHERE id = %d" % key).message)
-            return time.monotonic() - began
-
-        behind_deleted, plain = (min(refusal_seconds(key) for _ in range(30)) for key in (1, 2))
-        self.assertLess(behind_deleted, 4 * plain)
-        # An entry in the middle of the deleted ones is seen.
-        self.root.sql("INSERT INTO f.c VALUES (500, 1); DELETE FROM f.c WHERE id = 100000")
-        refusal_seconds(1)
-        self.root.sql("BEGIN; DELETE FROM f.p WHERE id = 1; DELETE FROM f.c WHERE id = 500; COMMIT")
+                      "CREATE TABLE f.d (id INT PRIMARY KEY, p INT REFERENCES f.p ON DELETE CASCADE); INSERT INTO f.p VALUES (1), (2), (3);"
+                      "INSERT INTO f.c SELECT i, 1 + i % 2 FROM generate_series(1, 40000) g(i);"
+                      "INSERT INTO f.d SELECT i, 3 FROM generate_series(1, 20000) g(i)")
+        self.root.sql("DELETE FROM f.c WHERE id < 40000; DELETE FROM f.d WHERE id % 1000 <> 0")
+        for refused in ("DELETE FROM f.p WHERE id = 1", "DELETE FROM f.p WHERE id < 3", "BEGIN; DELETE FROM f.p; COMMIT"):
+            self.assertIn("refer to it", self.root.error(refused).message)
+        self.assertEqual(self.root.value("DELETE FROM f.p WHERE id = 2 RETURNING id"), 2)
+        self.root.sql("DELETE FROM f.p WHERE id = 3")
+        self.root.sql("BEGIN; DELETE FROM f.p WHERE id = 1; DELETE FROM f.c WHERE id = 40000; COMMIT")
+        self.assertEqual([self.root.value("SELECT COUNT(*) FROM f." + t) for t in "pcd"], ["0"] * 3)
 
     def test_unique_values_change_places_while_somebody_deletes(self):
         self.root.sql("CREATE TABLE f.doors (id BIGINT PRIMARY KEY) WITH (TYPE = 'SHARED')")
