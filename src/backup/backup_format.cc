@@ -3,12 +3,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <fstream>
 #include <iomanip>
 #include <map>
 #include <sstream>
 
+#include "base/whole_number.h"
 #include "cold/checksum.h"
 #include "storage/data_directory.h"
 #include "types/file_ref.h"
@@ -56,15 +56,12 @@ std::optional<std::map<std::string, ListedFile>> ReadFileList(std::istream& list
       checksums = true;
       continue;
     }
-    uint64_t number = 0;
-    const char* const end = word.data() + word.size();
-    if (std::from_chars(word.data(), end, number).ptr != end || !(list >> std::quoted(name))) {
-      return std::nullopt;
-    }
+    const std::optional<uint64_t> number = ParseWhole<uint64_t>(word);
+    if (!number || !(list >> std::quoted(name))) return std::nullopt;
     if (checksums) {
-      files[name].checksum = static_cast<uint32_t>(number);
+      files[name].checksum = static_cast<uint32_t>(*number);
     } else {
-      files[name].bytes = number;
+      files[name].bytes = *number;
     }
   }
   const auto lacks_checksum = [](const auto& file) { return !file.second.checksum; };
@@ -78,10 +75,7 @@ std::string NameOfCopy(uint64_t number) { return fmt::format("{}{}", kCopyPrefix
 
 std::optional<uint64_t> NumberOfCopy(std::string_view name) {
   if (!name.starts_with(kCopyPrefix)) return std::nullopt;
-  uint64_t number = 0;
-  const char* const end = name.data() + name.size();
-  const auto read = std::from_chars(name.data() + kCopyPrefix.size(), end, number);
-  return read.ec == std::errc() && read.ptr == end ? std::optional(number) : std::nullopt;
+  return ParseWhole<uint64_t>(name.substr(kCopyPrefix.size()));
 }
 
 bool IsMarkName(std::string_view name) { return name == kMark || name == kFreshMark; }

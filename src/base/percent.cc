@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
+
+#include "base/whole_number.h"
 
 namespace kalamdb {
 
@@ -28,11 +29,9 @@ std::optional<std::string> PercentDecoded(std::string_view text) {
       continue;
     }
     if (text.size() - i < 3) return std::nullopt;
-    unsigned char byte = 0;
-    const char* const end = text.data() + i + 3;
-    const auto [stop, error] = std::from_chars(text.data() + i + 1, end, byte, 16);
-    if (error != std::errc() || stop != end) return std::nullopt;
-    plain += static_cast<char>(byte);
+    const auto byte = ParseWhole<unsigned char>(text.substr(i + 1, 2), 16);
+    if (!byte) return std::nullopt;
+    plain += static_cast<char>(*byte);
     i += 2;
   }
   return plain;

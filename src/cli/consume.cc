@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/ascii.h"
+#include "base/whole_number.h"
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "client/display_width.h"
@@ -250,10 +250,8 @@ Status Invalid(std::string message) {
 }
 
 Result<uint64_t> Number(std::string_view option, std::string_view text) {
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() ||
-      value > 1'000'000'000) {
+  const uint64_t value = ParseWhole<uint64_t>(text).value_or(UINT64_MAX);
+  if (value > 1'000'000'000) {
     return Invalid(fmt::format("Invalid {} value: {}. Use a whole number", option, text));
   }
   return value;

@@ -6,10 +6,9 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-#include <charconv>
-
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
+#include "base/whole_number.h"
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/live_query.h"
@@ -50,9 +49,8 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
     std::string_view text = equals == std::string_view::npos ? "" : Trim(entry.substr(equals + 1));
     if (text.size() >= 2 && text.front() == '\'' && text.back() == '\'')
       text = text.substr(1, text.size() - 2);
-    int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc() || end != text.data() + text.size() || value < 0) {
+    const int64_t value = ParseWhole<int64_t>(text).value_or(-1);
+    if (value < 0) {
       return Status(ErrorCode::kInvalidInput,
                     fmt::format("Parse error: no number in OPTIONS: {}", entry));
     }

@@ -2,10 +2,10 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <chrono>
 #include <limits>
 
+#include "base/whole_number.h"
 #include "client/json.h"
 #include "client/text.h"
 #include "types/convert.h"
@@ -19,11 +19,7 @@ constexpr int64_t kMicrosPerDay = 86'400 * kMicrosPerSecond;
 std::optional<int64_t> Integer(const boost::json::value& cell) {
   if (cell.is_int64()) return cell.get_int64();
   if (!cell.is_string()) return std::nullopt;
-  const auto& text = cell.get_string();
-  int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  return ParseWhole<int64_t>(cell.get_string());
 }
 
 std::string Relative(int64_t micros) {

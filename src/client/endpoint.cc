@@ -4,10 +4,9 @@
 #include <arpa/inet.h>
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "base/ascii.h"
 #include "base/ip_address.h"
+#include "base/whole_number.h"
 
 namespace kalamdb::client {
 namespace {
@@ -80,10 +79,8 @@ Result<Endpoint> ParseServerUrl(std::string_view text) {
   }
   if (!scheme_given) endpoint.tls = !IsLoopbackHost(endpoint.host);
   if (!port.empty()) {
-    port.remove_prefix(1);
-    const auto [end, error] =
-        std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
-    if (error != std::errc() || end != port.data() + port.size() || endpoint.port == 0) {
+    endpoint.port = ParseWhole<uint16_t>(port.substr(1)).value_or(0);
+    if (endpoint.port == 0) {
       return Bad(text, "the port is no number from 1 to 65535");
     }
   } else if (endpoint.tls) {

@@ -5,10 +5,10 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <charconv>
 
 #include "base/bytes.h"
 #include "base/json_text.h"
+#include "base/whole_number.h"
 #include "client/json.h"
 #include "client/text.h"
 
@@ -24,9 +24,9 @@ bool ReadNumber(const json::object& object, std::string_view name, int64_t* numb
     *number = member->get_int64();
     return true;
   }
-  const std::string_view text = StringMember(object, name);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *number);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
+  const std::optional<int64_t> written = ParseWhole<int64_t>(StringMember(object, name));
+  *number = written.value_or(*number);
+  return written.has_value();
 }
 
 Status Malformed(std::string_view what) {
@@ -62,9 +62,8 @@ Result<TopicStart> TopicStart::Parse(std::string_view text) {
   start.kind = Kind::kEarliest;
   if (lower == "earliest") return start;
   start.kind = Kind::kOffset;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), start.offset);
-  if (text.empty() || error != std::errc() || end != text.data() + text.size() ||
-      start.offset < 0) {
+  start.offset = ParseWhole<int64_t>(text).value_or(-1);
+  if (start.offset < 0) {
     return Status(ErrorCode::kInvalidInput,
                   fmt::format("'{}' is neither earliest, latest nor an offset", text));
   }

@@ -1,9 +1,9 @@
 // Environment variables that override the file. A variable that is set to nothing counts as set.
 #include <fmt/format.h>
 
-#include <charconv>
 #include <type_traits>
 
+#include "base/whole_number.h"
 #include "config/options.h"
 #include "config/raw_config.h"
 
@@ -20,11 +20,10 @@ bool SwitchOf(std::string_view text, OptionTraits::Form form) {
 
 template <typename T>
 bool ParseBounded(std::string_view text, const OptionTraits& traits, T* out) {
-  text = Trim(text);
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, *out);
-  return error == std::errc() && stop == end && std::cmp_greater_equal(*out, traits.least) &&
-         std::cmp_less_equal(*out, traits.most);
+  const std::optional<T> number = ParseWhole<T>(Trim(text));
+  if (!number) return false;
+  *out = *number;
+  return std::cmp_greater_equal(*out, traits.least) && std::cmp_less_equal(*out, traits.most);
 }
 
 void Override(const Option& option, const std::string& variable, const std::string& text,

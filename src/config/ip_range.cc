@@ -2,9 +2,10 @@
 
 #include <arpa/inet.h>
 
-#include <charconv>
 #include <cstring>
 #include <string>
+
+#include "base/whole_number.h"
 
 namespace kalamdb::config {
 
@@ -33,13 +34,8 @@ std::optional<IpRange> IpRange::Parse(std::string_view text) {
   const size_t slash = text.find('/');
   if (!ParseAddress(text.substr(0, slash), &range.base_, &v4)) return std::nullopt;
   if (slash != std::string_view::npos) {
-    const std::string_view bits = text.substr(slash + 1);
-    const char* end = bits.data() + bits.size();
-    int prefix = -1;
-    auto [stop, error] = std::from_chars(bits.data(), end, prefix);
-    if (error != std::errc() || stop != end || prefix < 0 || prefix > (v4 ? 32 : 128)) {
-      return std::nullopt;
-    }
+    const int prefix = ParseWhole<int>(text.substr(slash + 1)).value_or(-1);
+    if (prefix < 0 || prefix > (v4 ? 32 : 128)) return std::nullopt;
     range.prefix_ = v4 ? kMappedPrefix + prefix : prefix;
   }
   return range;

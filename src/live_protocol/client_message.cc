@@ -3,10 +3,10 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
-#include <charconv>
 
 #include "base/json_text.h"
 #include "base/msgpack.h"
+#include "base/whole_number.h"
 #include "topics/wire.h"
 #include "types/json_tree.h"
 
@@ -36,11 +36,7 @@ Result<std::optional<int64_t>> Sequence(const json::object& o, std::string_view 
   if (v == nullptr || v->is_null()) return std::optional<int64_t>();
   if (v->is_int64()) return std::optional<int64_t>(v->as_int64());
   if (v->is_string()) {
-    const std::string_view text = v->as_string();
-    int64_t value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error == std::errc() && end == text.data() + text.size())
-      return std::optional<int64_t>(value);
+    if (const auto value = ParseWhole<int64_t>(v->as_string())) return value;
   }
   return Malformed(fmt::format("field `{}` must be a 64-bit integer", key));
 }

@@ -1,7 +1,7 @@
 // wait_for_changes: a live query for assistants that only call tools. Nothing is kept between two
 // calls. The cursor is a _seq, from which the server resumes.
-#include <charconv>
 
+#include "base/whole_number.h"
 #include "client/json.h"
 #include "mcp/table_changes.h"
 #include "mcp/tool.h"
@@ -29,9 +29,8 @@ void KeepKeysOnly(const std::vector<client::ReplyColumn>& columns, json::array* 
 Result<std::optional<int64_t>> CursorOf(const json::object& arguments) {
   const std::string_view text = client::StringMember(arguments, "cursor");
   if (text.empty()) return std::optional<int64_t>();
-  int64_t seq = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seq);
-  if (error != std::errc() || end != text.data() + text.size() || seq < 0) {
+  const int64_t seq = ParseWhole<int64_t>(text).value_or(-1);
+  if (seq < 0) {
     return InvalidOperation("'cursor' must be the cursor of an earlier result.");
   }
   return std::optional(seq);

@@ -1,9 +1,9 @@
 #include "net/known_heads.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/ascii_runs.h"
+#include "base/whole_number.h"
 
 namespace kalamdb::net {
 namespace {
@@ -15,9 +15,9 @@ constexpr size_t kMostDigits = 15;
 // False unless `text` is a few digits.
 bool ReadLength(std::string_view text, uint64_t* length) {
   if (text.size() > kMostDigits) return false;
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, *length);
-  return error == std::errc() && last == end;
+  const std::optional<uint64_t> number = ParseWhole<uint64_t>(text);
+  *length = number.value_or(0);
+  return number.has_value();
 }
 
 }  // namespace

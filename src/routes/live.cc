@@ -1,8 +1,8 @@
 // The ways into live queries: the WebSocket, server-sent events, and tickets for those.
-#include <charconv>
 
 #include "base/json_text.h"
 #include "base/percent.h"
+#include "base/whole_number.h"
 #include "routes/auth_answers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
@@ -29,9 +29,8 @@ std::string TokenOfEvents(const Exchange& x) {
 template <class Number>
 bool ReadOption(std::string_view text, std::optional<Number>* out) {
   if (text.empty()) return true;
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, out->emplace());
-  return text.front() != '-' && error == std::errc() && end == last;
+  *out = ParseWhole<Number>(text);
+  return text.front() != '-' && out->has_value();
 }
 
 // A client that reconnects automatically sends its last position in a header.

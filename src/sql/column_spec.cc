@@ -5,6 +5,7 @@
 #include <charconv>
 
 #include "base/characters.h"
+#include "base/whole_number.h"
 #include "sql/own_statements.h"
 #include "sql/type_name.h"
 #include "types/convert.h"
@@ -157,10 +158,7 @@ Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
   if (token.kind == TokenKind::kNumber) {
     text = sign + std::string(cursor->Text(token));
     cursor->Skip();
-    int64_t whole = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), whole);
-    if (error == std::errc() && end == text.data() + text.size())
-      return Value(Datum::BigInt(whole));
+    if (const auto whole = ParseWhole<int64_t>(text)) return Value(Datum::BigInt(*whole));
     double real = 0;
     if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kText ||
         column.type.kind == TypeKind::kNull) {

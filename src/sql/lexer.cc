@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <cstring>
@@ -10,6 +9,7 @@
 #include "base/ascii.h"
 #include "base/characters.h"
 #include "base/json_text.h"
+#include "base/whole_number.h"
 #include "sql/parser.h"
 
 namespace kalamdb::sql {
@@ -161,10 +161,7 @@ bool HexValue(std::string_view token, std::string* out) {
 }
 
 std::optional<Datum> NumberValue(const std::string& digits) {
-  const char* const end = digits.data() + digits.size();
-  int64_t whole = 0;
-  const auto read = std::from_chars(digits.data(), end, whole);
-  if (read.ec == std::errc() && read.ptr == end) return Datum::BigInt(whole);
+  if (const auto whole = ParseWhole<int64_t>(digits)) return Datum::BigInt(*whole);
   const double real = std::strtod(digits.c_str(), nullptr);
   if (std::isinf(real)) return std::nullopt;
   return Datum::Real(TypeKind::kDouble, real);

@@ -1,6 +1,6 @@
 // CREATE, ALTER and DROP SEQUENCE, and the options that an IDENTITY shares with them.
-#include <charconv>
 
+#include "base/whole_number.h"
 #include "sql/column_spec.h"
 #include "sql/own_statements.h"
 
@@ -10,9 +10,8 @@ namespace {
 Status ParseSigned(TokenCursor* cursor, std::optional<int64_t>* number) {
   std::string text = cursor->AcceptSymbol('-') ? "-" : "";
   text += cursor->Text(cursor->Peek());
-  const char* const last = text.data() + text.size();
-  const auto [end, error] = std::from_chars(text.data(), last, number->emplace());
-  if (error != std::errc() || end != last) return cursor->Expected("a whole number of 64 bits");
+  *number = ParseWhole<int64_t>(text);
+  if (!*number) return cursor->Expected("a whole number of 64 bits");
   cursor->Skip();
   return {};
 }

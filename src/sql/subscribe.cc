@@ -1,8 +1,7 @@
 // Live subscriptions: the query that one may be, and SUBSCRIBE TO.
 #include <fmt/format.h>
 
-#include <charconv>
-
+#include "base/whole_number.h"
 #include "sql/expr_children.h"
 #include "sql/own_statements.h"
 #include "sql/parser.h"
@@ -95,11 +94,8 @@ Result<std::string> ParseOptions(TokenCursor* cursor) {
           key));
     }
     const std::string_view written = cursor->Between(value_at, cursor->position());
-    int64_t value = 0;
-    const auto [end, error] =
-        std::from_chars(written.data(), written.data() + written.size(), value);
-    if (written.empty() || error != std::errc() || end != written.data() + written.size() ||
-        value < 0) {
+    const int64_t value = ParseWhole<int64_t>(written).value_or(-1);
+    if (value < 0) {
       return InvalidSql(fmt::format("Invalid {} value: {}", key, written));
     }
     json += fmt::format("{}\"{}\":{}", json.size() > 1 ? "," : "",

@@ -1,10 +1,9 @@
 #include "sql/table_options.h"
 #include "base/ascii.h"
+#include "base/whole_number.h"
 #include "sql/names.h"
 
 #include <fmt/format.h>
-
-#include <charconv>
 
 namespace kalamdb::sql {
 
@@ -12,12 +11,6 @@ namespace {
 
 constexpr uint64_t kMaxFlushRows = 999999;
 constexpr uint64_t kMaxFlushSeconds = 86399;
-
-template <typename T>
-bool ParseWhole(std::string_view text, T* out) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), *out);
-  return !text.empty() && error == std::errc() && end == text.data() + text.size();
-}
 
 // rows:N | interval:S | rows:N,interval:S
 Result<FlushPolicy> ParseFlushPolicy(std::string_view text) {
@@ -35,17 +28,17 @@ Result<FlushPolicy> ParseFlushPolicy(std::string_view text) {
     }
     const std::string key = FoldCase(Trim(part.substr(0, colon)));
     const std::string_view value = Trim(part.substr(colon + 1));
-    uint64_t number = 0;
+    const std::optional<uint64_t> number = ParseWhole<uint64_t>(value);
     if (key == "rows") {
-      if (!ParseWhole(value, &number)) return InvalidSql("Invalid row limit in FLUSH_POLICY");
-      if (number > kMaxFlushRows) return InvalidSql("Row limit must be less than 1,000,000");
-      policy.rows = static_cast<uint32_t>(number);
+      if (!number) return InvalidSql("Invalid row limit in FLUSH_POLICY");
+      if (*number > kMaxFlushRows) return InvalidSql("Row limit must be less than 1,000,000");
+      policy.rows = static_cast<uint32_t>(*number);
     } else if (key == "interval") {
-      if (!ParseWhole(value, &number)) return InvalidSql("Invalid interval in FLUSH_POLICY");
-      if (number > kMaxFlushSeconds) {
+      if (!number) return InvalidSql("Invalid interval in FLUSH_POLICY");
+      if (*number > kMaxFlushSeconds) {
         return InvalidSql("Interval must be less than 86400 seconds (24 hours)");
       }
-      policy.interval_seconds = static_cast<uint32_t>(number);
+      policy.interval_seconds = static_cast<uint32_t>(*number);
     } else {
       return InvalidSql(fmt::format("Unknown FLUSH_POLICY key '{}'", key));
     }
@@ -85,9 +78,8 @@ Status TakeOption(std::string_view key, const std::string& value, TableOptions* 
     if (!policy.ok()) return policy.status();
     options->flush_policy = *policy;
   } else if (IsWord(key, "TTL_SECONDS")) {
-    uint64_t seconds = 0;
-    if (!ParseWhole(value, &seconds)) return InvalidSql("Invalid TTL_SECONDS");
-    options->ttl_seconds = seconds;
+    options->ttl_seconds = ParseWhole<uint64_t>(value);
+    if (!options->ttl_seconds) return InvalidSql("Invalid TTL_SECONDS");
   } else if (IsWord(key, "ACCESS_LEVEL")) {
     options->access_level = ParseAccessLevel(value);
     if (!options->access_level) {
@@ -95,9 +87,8 @@ Status TakeOption(std::string_view key, const std::string& value, TableOptions* 
           "Invalid ACCESS_LEVEL '{}'. Supported: PUBLIC, PRIVATE, RESTRICTED, DBA", value));
     }
   } else if (IsWord(key, "DELETED_RETENTION_HOURS")) {
-    uint32_t hours = 0;
-    if (!ParseWhole(value, &hours)) return InvalidSql("Invalid DELETED_RETENTION_HOURS");
-    options->deleted_retention_hours = hours;
+    options->deleted_retention_hours = ParseWhole<uint32_t>(value);
+    if (!options->deleted_retention_hours) return InvalidSql("Invalid DELETED_RETENTION_HOURS");
   } else if (IsWord(key, "COMPRESSION")) {
     options->compression = FoldCase(value);
     const std::string& c = *options->compression;
@@ -113,9 +104,8 @@ Status TakeOption(std::string_view key, const std::string& value, TableOptions* 
           "Invalid EVICTION_STRATEGY '{}'. Supported: time_based, size_based, hybrid", value));
     }
   } else if (IsWord(key, "MAX_STREAM_SIZE_BYTES")) {
-    uint64_t bytes = 0;
-    if (!ParseWhole(value, &bytes)) return InvalidSql("Invalid MAX_STREAM_SIZE_BYTES");
-    options->max_stream_size_bytes = bytes;
+    options->max_stream_size_bytes = ParseWhole<uint64_t>(value);
+    if (!options->max_stream_size_bytes) return InvalidSql("Invalid MAX_STREAM_SIZE_BYTES");
   } else if (IsWord(key, "FILLFACTOR")) {
     options->fillfactor = true;
   } else {

@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "base/characters.h"
+#include "base/whole_number.h"
 
 namespace kalamdb::sql {
 
@@ -175,11 +174,8 @@ std::optional<std::string> TokenCursor::String() {
 std::optional<uint64_t> TokenCursor::Unsigned() {
   const Token& token = Peek();
   if (token.kind != TokenKind::kNumber) return std::nullopt;
-  const std::string_view digits = Text(token);
-  uint64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (error != std::errc() || end != digits.data() + digits.size()) return std::nullopt;
-  Skip();
+  const std::optional<uint64_t> value = ParseWhole<uint64_t>(Text(token));
+  if (value) Skip();
   return value;
 }
 

@@ -1,9 +1,8 @@
 #include "sql/type_name.h"
+#include "base/whole_number.h"
 #include "types/type_marks.h"
 
 #include <fmt/format.h>
-
-#include <charconv>
 
 namespace kalamdb::sql {
 
@@ -32,9 +31,8 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
         Reason::kUnsupportedSyntax);
   }
   for (const std::string& arg : args) {
-    int64_t value = 0;
-    const auto [end, error] = std::from_chars(arg.data(), arg.data() + arg.size(), value);
-    if (error != std::errc() || end != arg.data() + arg.size()) {
+    const std::optional<int64_t> value = ParseWhole<int64_t>(arg);
+    if (!value) {
       if (embedding) {
         return InvalidSql(
             fmt::format("EMBEDDING dimension must be a positive integer, got '{}'", arg));
@@ -42,7 +40,7 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
       return InvalidSql(fmt::format("Unsupported data type: {}({})", name, arg),
                         Reason::kUnsupportedSyntax);
     }
-    numbers.value[numbers.count++] = value;
+    numbers.value[numbers.count++] = *value;
   }
   if (embedding && numbers.value[0] < 0) {
     return InvalidSql(

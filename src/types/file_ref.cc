@@ -3,11 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/json_text.h"
+#include "base/whole_number.h"
 #include "types/json_member.h"
 
 namespace kalamdb {
@@ -62,10 +62,8 @@ std::optional<FileKey> ParseFileKey(std::string_view text) {
 }
 
 std::optional<int64_t> ParseFileId(std::string_view text) {
-  int64_t id = 0;
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, id);
-  return error == std::errc() && last == end && id > 0 ? std::optional(id) : std::nullopt;
+  const std::optional<int64_t> id = ParseWhole<int64_t>(text);
+  return id > 0 ? id : std::nullopt;
 }
 
 std::string FileExtension(std::string_view name) {

@@ -26,7 +26,7 @@ bool EqualsIgnoringCase(std::string_view text, std::string_view lower) {
 // The whole of a trimmed text as a number, by from_chars; a leading plus is fine, "nan(...)" is
 // not.
 template <typename Number>
-bool ParseWhole(std::string_view text, Number* out) {
+bool ParseTrimmed(std::string_view text, Number* out) {
   text = Trim(text);
   if (text.starts_with('+')) {
     text.remove_prefix(1);
@@ -136,9 +136,9 @@ bool AppendEmbeddingOf(std::string_view text, std::string* out) {
 
 }  // namespace
 
-bool ParseInt64(std::string_view text, int64_t* out) { return ParseWhole(text, out); }
-bool ParseDouble(std::string_view text, double* out) { return ParseWhole(text, out); }
-bool ParseFloat(std::string_view text, float* out) { return ParseWhole(text, out); }
+bool ParseInt64(std::string_view text, int64_t* out) { return ParseTrimmed(text, out); }
+bool ParseDouble(std::string_view text, double* out) { return ParseTrimmed(text, out); }
+bool ParseFloat(std::string_view text, float* out) { return ParseTrimmed(text, out); }
 
 // Any unambiguous prefix of a word is accepted.
 bool ParseBool(std::string_view text, bool* out) {

@@ -78,16 +78,26 @@ def settable_clock(server, monotonic_too=False):
     return set_clock
 
 
+# The newest ports that free_port() has given out, each held by a name that no other process can take meanwhile.
+port_claims = collections.deque(maxlen=64)
+
+
 def free_port():
     """Below those that the kernel gives to connections, which might take it before the server does."""
     while True:
-        port = random.randrange(10000, 32000)
+        port = random.SystemRandom().randrange(10000, 32000)
+        claim = socket.socket(socket.AF_UNIX)
         with socket.socket() as s:
             try:
+                claim.bind("\0kalamdb-test-port-%d" % port)
                 s.bind(("127.0.0.1", port))
-                return port
             except OSError:
+                claim.close()
                 continue
+        if len(port_claims) == port_claims.maxlen:
+            port_claims.popleft().close()
+        port_claims.append(claim)
+        return port
 
 
 class Address:

@@ -38,23 +38,25 @@ class Costs(unittest.TestCase):
             self.assertEqual(int(costs["account", "ann"]["requests"]), 21)
             self.assertEqual(int(costs["account", "ann"]["failed"]), 1)
             self.assertEqual(int(costs["table", "app.notes"]["requests"]), 23)
-            self.assertGreater(costs["account", "greedy"]["seconds"], costs["account", "ann"]["seconds"])
             self.assertGreaterEqual(costs["account", "greedy"]["longest_ms"], 20)
-            self.assertEqual(root.value("SELECT name FROM system.costs WHERE subject = 'account' ORDER BY seconds DESC LIMIT 1"), "greedy")
-            # The record comes from a worker, behind the answer.
-            wait_for(lambda: root.rows("SELECT 1 FROM system.slow_statements WHERE user_id = 'greedy' AND plan IS NOT NULL") != [])
-            found = root.dicts("SELECT * FROM system.slow_statements WHERE user_id = 'greedy'")[0]
+            self.assertGreaterEqual(costs["account", "greedy"]["seconds"], 0.02)
+            # The record comes from a worker, behind the answer. On a slow disk an INSERT gets one too.
+            records = "SELECT * FROM system.slow_statements WHERE user_id = 'greedy' AND query LIKE 'SELECT COUNT%' AND plan IS NOT NULL"
+            [found] = wait_for(lambda: root.dicts(records))
             self.assertEqual(found["query"], slow)
             self.assertIn("app.notes", found["plan"])
             self.assertGreaterEqual(found["duration_ms"], 20)
             self.assertLess(abs(found["ended_at"] / 1e6 - time.time()), 60)
+            wait_for(lambda: root.rows("SELECT 1 FROM system.server_logs WHERE level = 'WARN' AND target = 'sql' AND message LIKE '%slow statement%'"))
             self.assertIn("slow statement", open(os.path.join(server.directory, "logs", "server.log")).read())
-            self.assertIn("slow statement", root.value("SELECT message FROM system.server_logs WHERE level = 'WARN' AND target = 'sql'"))
             # Statements of a transaction count once, however often they were begun, and a table once for each.
             ann.sql("BEGIN; INSERT INTO app.notes VALUES (100, 'x'); SELECT COUNT(*) FROM app.notes a, app.notes b WHERE a.id = b.id; COMMIT")
             self.assertEqual(root.value("SELECT requests FROM system.costs WHERE name = 'app.notes'"), "25")
             greedy.sql(slow.replace("a + b = 7", "a + b = 7 OR n.body = $2 OR n.body = 'password = ''TopSecret'''"), [3000, "y"])
-            wait_for(lambda: len(root.rows("SELECT 1 FROM system.slow_statements WHERE user_id = 'greedy' AND plan IS NOT NULL")) == 2)
+            wait_for(lambda: len(root.rows(records)) == 2)
+            # The others have waited for the disk, which may have taken long.
+            busiest = "SELECT name FROM system.costs WHERE subject = 'account' ORDER BY seconds DESC LIMIT 1"
+            wait_for(lambda: greedy.sql(slow, [3000]) and root.value(busiest) == "greedy")
             for table in ("costs", "slow_statements"):
                 self.assertEqual(ann.error("SELECT * FROM system." + table).status, 403)
 

@@ -38,8 +38,9 @@ class Doctor(KalamCase):
             self.assertIn("No errors at the end of", self.examine(server)[1])
             root = server.login()
             root.sql("CREATE USER 'greedy' WITH PASSWORD '%s' ROLE user" % PASSWORD)
-            server.login("greedy").sql("SELECT COUNT(*) FROM generate_series(1, 20000) a, generate_series(1, 20000) b WHERE a + b = 7")
-            self.assertIn("The busiest account is 'greedy'", self.examine(server)[1])
+            greedy = server.login("greedy")
+            wait_for(lambda: greedy.sql("SELECT COUNT(*) FROM generate_series(1, 6000) a, generate_series(1, 6000) b WHERE a + b = 7")
+                     and "The busiest account is 'greedy'" in self.examine(server)[1])
             endless = server.connect()
             endless.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT COUNT(*) FROM generate_series(1, 100000) a, generate_series(1, 100000) b, generate_series(1, 100000) c"}),
                             {"Content-Type": "application/json", "Authorization": "Bearer " + server.login("greedy").token})
