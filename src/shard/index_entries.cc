@@ -135,8 +135,6 @@ void IndexEntries::Note(const catalog::TableInfo& table, const catalog::IndexInf
   const auto [known, is_new] = noted_.emplace(entry, is_there);
   changed_.emplace_back(entry, is_new ? std::nullopt : std::optional(known->second));
   known->second = is_there;
-  if (!is_there) return;
-  for (EntryWatcher* const watcher : watchers_) watcher->OnEntryAdded(entry);
 }
 
 void IndexEntries::Rollback(size_t mark) {
@@ -152,6 +150,11 @@ void IndexEntries::Rollback(size_t mark) {
 }
 
 void IndexEntries::Clear() {
+  for (EntryWatcher* const watcher : watchers_) {
+    for (const auto& [entry, is_there] : noted_) {
+      if (is_there) watcher->OnEntryAdded(entry);
+    }
+  }
   numbers_.Clear();
   kept_.clear();
   noted_.clear();

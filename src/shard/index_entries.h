@@ -38,8 +38,8 @@ struct IndexedRow {
   bool owner_is_erased = false;  // the postings then go with all of their owner's
 };
 
-// Is told of each entry that a command adds to an index that FOREIGN KEYs need, also if the command
-// fails afterwards.
+// Is told, at the end of a batch, of each entry that it has added to an index that FOREIGN KEYs
+// need.
 class EntryWatcher {
  public:
   virtual void OnEntryAdded(const std::string& entry) = 0;

@@ -273,6 +273,7 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
   } else {
     for (size_t i = begin; i < end; ++i) {
       Pending& p = (*taken)[i];
+      if (p.status.code() == ErrorCode::kPostponed) continue;
       CollectRows(&p);
       // Long rows are freed before live queries copy them.
       if (BytesOf(p.command) > kReturnedBytes) p.command.rows.clear();

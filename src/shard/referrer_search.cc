@@ -74,7 +74,6 @@ Result<ReferrerSearch::Found> ReferrerSearch::Find(const std::string& prefix) {
 void ReferrerSearch::Suspend() {
   if (!watches_) entries_->Watch(this);
   watches_ = true;
-  entry_added_ = false;  // by the command itself
 }
 
 void ReferrerSearch::OnEntryAdded(const std::string& entry) {

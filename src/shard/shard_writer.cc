@@ -464,7 +464,7 @@ Status ShardWriter::Finish() {
 }
 
 void ShardWriter::Clear(bool applied) {
-  if (applied) given_keys_.Stored();
+  if (applied && !record_.writes().empty()) given_keys_.Stored();
   for (Shard& shard : shards_) shard.written = false;
   ceiling_.Raise(record_.writes());
   record_.Clear();

@@ -37,7 +37,7 @@ class TestReferences(unittest.TestCase):
                       "INSERT INTO f.c SELECT i, 1 + i % 2 FROM generate_series(1, 40000) g(i);"
                       "INSERT INTO f.d SELECT i, 3 FROM generate_series(1, 20000) g(i)")
         self.root.sql("DELETE FROM f.c WHERE id < 40000; DELETE FROM f.d WHERE id % 1000 <> 0")
-        for refused in ("DELETE FROM f.p WHERE id = 1", "DELETE FROM f.p WHERE id < 3", "BEGIN; DELETE FROM f.p; COMMIT"):
+        for refused in ("DELETE FROM f.p WHERE id = 1", "DELETE FROM f.p WHERE id < 3", "BEGIN; DELETE FROM f.p WHERE id > 0; COMMIT"):
             self.assertIn("refer to it", self.root.error(refused).message)
         self.assertEqual(self.root.value("DELETE FROM f.p WHERE id = 2 RETURNING id"), 2)
         self.root.sql("DELETE FROM f.p WHERE id = 3")

@@ -73,6 +73,24 @@ TEST_F(ReferrerSearchTest, FindsEachRowThatTheCommandLeaves) {
   EXPECT_EQ(CodeOf(DeleteParent({0, 6000, kChildren - 1})), ErrorCode::kOk);
 }
 
+TEST_F(ReferrerSearchTest, ALargeCommandKeepsItsRows) {
+  Fill({});
+  Command command = DeleteParent();
+  command.rows.push_back({table_, "u", {Insert(*table_, 1, std::string(200'000, 'x'))}});
+  const CommandOutcome outcome = executor_->Execute(std::move(command));
+  EXPECT_EQ(outcome.deleted, 1U);
+  EXPECT_EQ(outcome.inserted, 1U);
+}
+
+TEST_F(ReferrerSearchTest, AReferrerThatIsRefusedDoesNotDisturbIt) {
+  Fill({});
+  const RowWrite child = Insert(*children_, -1, "p");
+  const auto [deletion, other] =
+      Meanwhile(DeleteParent(), CommandOf(children_, "u", {child, child}));
+  EXPECT_EQ(other.status.code(), ErrorCode::kAlreadyExists);
+  EXPECT_EQ(deletion.deleted, 1U);
+}
+
 TEST_F(ReferrerSearchTest, ANewReferrerSendsTheCommandBack) {
   Fill({});
   const auto [deletion, other] =

@@ -216,6 +216,9 @@ TEST_F(WriteRules, AnEventIsKeyedByItsSeqAndHasNoOrderEntry) {
 // The same key a second time, also after a restart: that of a row which somebody gave a key.
 TEST_F(WriteRules, AGeneratedKeyThatIsTakenSendsTheCommandBack) {
   const int64_t given = int64_t{400} << 50;
+  // A batch that writes nothing stores no mark either.
+  const RowWrite twice = Insert(*table_, given, "twice");
+  EXPECT_EQ(Execute(table_, "u", {twice, twice}).status.code(), ErrorCode::kAlreadyExists);
   Inserted(given, "given");
   RowWrite made = Insert(*table_, given, "made");
   made.op = WriteOp::kInsertGenerated;
