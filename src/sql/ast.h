@@ -76,6 +76,11 @@ inline constexpr std::string_view kFieldCall = ".", kReferenceCastCall = "::";
 enum class SubLink : uint8_t { kScalar, kExists, kAny, kAll, kArray };
 
 struct Expr {
+  Expr();
+  Expr(Expr&&) noexcept;
+  Expr& operator=(Expr&&) noexcept;
+  ~Expr();
+
   ExprKind kind = ExprKind::kLiteral;
   std::string name;
   std::string text;
@@ -148,6 +153,11 @@ struct GroupItem {
 enum class SetOp : uint8_t { kNone, kUnion, kIntersect, kExcept };
 
 struct Select {
+  Select();
+  Select(Select&&) noexcept;
+  Select& operator=(Select&&) noexcept;
+  ~Select();
+
   std::vector<CommonTable> with;
   bool recursive = false;
   // Either a set operation ...

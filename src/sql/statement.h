@@ -466,7 +466,7 @@ struct Unsupported {
   std::string what;  // "CREATE FUNCTION", "GRANT", ...
 };
 
-using StatementVariant = std::variant<
+using StatementAlternatives = std::variant<
     SelectPtr, Insert, Update, Delete, CreateNamespace, DropNamespace, AlterNamespace, UseNamespace,
     CreateTable, CreateIndex, AddCheck, DropIndex, CreatePolicy, AlterPolicy, DropPolicy,
     CreateView, DropView, CreateType, AlterType, DropType, DropTable, TruncateTable, AlterTable,
@@ -478,6 +478,15 @@ using StatementVariant = std::variant<
     DropStorage, CheckStorage, StorageTable, StorageAll, BackupDatabase, RestoreDatabase,
     ExportUserData, ShowExport, CreateTopic, AlterTopic, ChangeTopicSource, ClearTopic, Consume,
     Ack, ResetGroup, DropGroup, Unsupported>;
+
+// A class of its own, so that its special members are compiled once: they take seconds.
+struct StatementVariant : StatementAlternatives {
+  using StatementAlternatives::StatementAlternatives;
+  StatementVariant();
+  StatementVariant(StatementVariant&&) noexcept;
+  StatementVariant& operator=(StatementVariant&&) noexcept;
+  ~StatementVariant();
+};
 
 // One statement of a batch, its EXECUTE AS USER wrapper taken off.
 struct Statement {
