@@ -21,7 +21,7 @@ bool Catalog::Keeps(std::string_view key) const { return IsTableKey(key) || IsVi
 void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   if (IsViewKey(change.key)) {
     impl_->views_version.fetch_add(1, std::memory_order_release);
-    if (impl_->on_view_changed) impl_->on_view_changed();
+    impl_->unreported_view = true;
     return;
   }
   const TableId id = TableOfKey(change.key);
@@ -43,7 +43,16 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
     impl_->cache.Replace(current->emptied_id, nullptr);
   }
   impl_->cache.Replace(id, current);
-  if (old != nullptr && impl_->on_changed) impl_->on_changed(*old, current);
+  if (old != nullptr) impl_->unreported.emplace_back(std::move(old), std::move(current));
+}
+
+void Catalog::ReportChanges() {
+  for (const auto& [old, current] : std::exchange(impl_->unreported, {})) {
+    if (impl_->on_changed) impl_->on_changed(*old, current);
+  }
+  if (std::exchange(impl_->unreported_view, false) && impl_->on_view_changed) {
+    impl_->on_view_changed();
+  }
 }
 
 bool Catalog::NoteNewIndexes(const TableInfo& old, const TableInfo& current) {

@@ -116,7 +116,10 @@ class Catalog : public MetaListener {
   virtual Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const;
 
   [[nodiscard]] bool Keeps(std::string_view key) const override;
+  // Updates the cache, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
   void OnRecordChanged(const MetaRecordChange& change) override;
+  // Tells of those changes (set_on_table_changed, set_on_view_changed). On the commit thread.
+  void ReportChanges();
 
   // What an empty store begins with: the namespaces `default` and `dba` and the storage `local`. If
   // these exist, the change only updates the location of that storage.

@@ -40,6 +40,9 @@ struct Catalog::Impl {
   std::atomic<uint64_t> views_version{0};
   // Commit thread only: the table that the last reported table replaced; 0: none.
   TableId emptied = 0;
+  // Likewise: what ReportChanges has to tell. Tables are pairs of the old and the current one.
+  std::vector<std::pair<TablePtr, TablePtr>> unreported;
+  bool unreported_view = false;
 
   PreparedTables prepared{kMaxTableRecordBytes};
 

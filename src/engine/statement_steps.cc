@@ -35,6 +35,16 @@ void FixView(bool needs_snapshot, query::RunContext* context) {
   if (needs_snapshot || !context->must_be_short()) context->view = context->view.Fixed();
 }
 
+// A run without a snapshot may have read a row that was committed together with a change of its
+// table. Its result, even an error, then does not count.
+template <typename Plan>
+Status CheckReadAsPlanned(const Plan& plan, const query::RunContext& context,
+                          const storage::HotStore& store) {
+  if (context.view.snapshot() != nullptr) return {};
+  store.AwaitAnnouncement();
+  return plan.stale() ? Status(ErrorCode::kRetry, "the table was changed") : Status();
+}
+
 // The error for a RETURNING that fails after the commit. Every other error means "not written".
 Status WrittenWithoutAnswer(const Status& why) {
   return {ErrorCode::kOutcomeUnknown,
@@ -119,7 +129,9 @@ Status StatementSteps::Read(const CachedStatement& plan, query::RunContext conte
                             StatementRows& rows) const {
   FixView(plan.select->needs_snapshot(), &context);
   rows.set_encoded_columns(plan.encoded_columns.get());
-  return plan.select->Run(context, rows, rows.truncated());
+  Status status = plan.select->Run(context, rows, rows.truncated());
+  KDB_RETURN_IF_ERROR(CheckReadAsPlanned(plan, context, *committed_.sources.store));
+  return status;
 }
 
 Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
@@ -129,7 +141,12 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_before_submit |= in_transaction;
   FixView(plan.needs_snapshot(), &context);
-  return plan.Prepare(context);
+  Result<query::PreparedDml> prepared = plan.Prepare(context);
+  // The writer checks the table of rows that are submitted.
+  if (!prepared.ok() || prepared->rows.empty()) {
+    KDB_RETURN_IF_ERROR(CheckReadAsPlanned(plan, context, *committed_.sources.store));
+  }
+  return prepared;
 }
 
 shard::CommandOutcome StatementSteps::Stage(std::vector<shard::RowCommand> rows) const {

@@ -38,7 +38,16 @@ bool RecordApplier::TouchesCachedMetadata(const storage::WriteBatch& writes) {
 Status RecordApplier::Write(const CommitRecord& record, bool sync) {
   kept_.clear();
   if (record.changes_meta()) KDB_RETURN_IF_ERROR(CollectKept(record));
-  Status written = store_->Write(record.writes(), sync);
+  // A statement takes its snapshot and then asks whether its tables are stale. So the catalog must
+  // know of a change before a snapshot shows the rows that were committed with it.
+  const auto announce = [this]() noexcept {
+    for (const KeptRecord& kept : kept_) {
+      if (kept.keeper == catalog_) catalog_->OnRecordChanged({kept.key, kept.before, kept.after});
+    }
+  };
+  const bool of_catalog = std::ranges::count(kept_, catalog_, &KeptRecord::keeper) != 0;
+  Status written =
+      store_->Write(record.writes(), sync, of_catalog ? announce : std::function<void()>());
   committed_micros_ = clock_->MonotonicMicros();
   return written;
 }
@@ -58,8 +67,11 @@ Status RecordApplier::WriteAgreed(const CommitRecord& record, RecordLog* log) {
 Status RecordApplier::CollectKept(const CommitRecord& record) {
   Status failed;
   record.writes().ForEach([&](const storage::BatchedWrite& w) {
-    if (!failed.ok() || w.family != Family::kMeta || ListenerFor(w.key) == nullptr) return;
+    if (!failed.ok() || w.family != Family::kMeta) return;
+    catalog::MetaListener* const keeper = ListenerFor(w.key);
+    if (keeper == nullptr) return;
     KeptRecord& kept = kept_.emplace_back();
+    kept.keeper = keeper;
     kept.key = w.key;
     if (w.kind == WriteKind::kPut) kept.after = w.value;
     std::string before;
@@ -71,10 +83,9 @@ Status RecordApplier::CollectKept(const CommitRecord& record) {
 }
 
 void RecordApplier::NotifyListeners(const CommitRecord& record) {
+  if (catalog_ != nullptr && !kept_.empty()) catalog_->ReportChanges();
   for (const KeptRecord& kept : kept_) {
-    if (catalog::MetaListener* keeper = ListenerFor(kept.key)) {
-      keeper->OnRecordChanged({kept.key, kept.before, kept.after});
-    }
+    if (kept.keeper != catalog_) kept.keeper->OnRecordChanged({kept.key, kept.before, kept.after});
   }
   kept_.clear();
   // Rows may be of a table that the same commit has made or altered.

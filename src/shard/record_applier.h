@@ -33,7 +33,7 @@ class RecordApplier {
   [[nodiscard]] bool TouchesCachedMetadata(const storage::WriteBatch& writes);
 
   // Writes the record; `sync`: it is on the disk when this returns. Errors are those of
-  // HotStore::Write.
+  // HotStore::Write. The catalog has the changes of its records when this returns.
   Status Write(const CommitRecord& record, bool sync);
   // The same for a record that `log` has. The store is synced once for many of them.
   Status WriteAgreed(const CommitRecord& record, RecordLog* log);
@@ -43,6 +43,7 @@ class RecordApplier {
 
  private:
   struct KeptRecord {
+    catalog::MetaListener* keeper = nullptr;
     std::string key;
     std::optional<std::string> before, after;
   };

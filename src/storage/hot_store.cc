@@ -12,6 +12,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <thread>
 
 #include "base/process_memory.h"
 #include "storage/block.h"
@@ -178,6 +179,10 @@ struct HotStore::Impl {
   std::optional<Flusher> flusher;   // while the store is open
   DeadRanges dead_ranges;
   KeyCache keys;
+  // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
+  static constexpr uint64_t kAllAnnounced = UINT64_MAX;
+  std::atomic<uint64_t> unannounced{kAllAnnounced};
+  std::atomic<std::thread::id> announcer;
 
   explicit Impl(const StoreOptions& options) : keys(options.key_cache_bytes) {}
   ~Impl() {
@@ -190,14 +195,27 @@ struct HotStore::Impl {
   Status Build(const WriteBatch& batch, bool sync, rocksdb::WriteBatch* writes) const;
   // RocksDB is not safe against exceptions: one that leaves it ends the process, and the next start
   // reads the log.
-  rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch) noexcept {
+  // `announced`: after a success the caller has to call EndAnnouncement.
+  rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
+                        bool announced) noexcept {
+    if (announced) {
+      announcer = std::this_thread::get_id();
+      unannounced = db->GetLatestSequenceNumber() + 1;
+    }
     ledger->BeginWrite();
     rocksdb::Status s = db->Write(options, batch);
-    if (!s.ok()) ledger->GiveUpWrite();
+    if (s.ok()) return s;
+    if (announced) EndAnnouncement();  // readers must not wait for a recovery
+    ledger->GiveUpWrite();
     return s;
   }
+  void EndAnnouncement() {
+    unannounced = kAllAnnounced;
+    unannounced.notify_all();
+  }
   // Writes, and once more after an error that can be recovered from. Under `writing`.
-  Status WriteOrRecover(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch);
+  Status WriteOrRecover(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
+                        bool announced);
   // As Flusher::Recover. Under `writing`.
   bool Recover() noexcept;
   bool RecoverIfDue() { return Clock::now() >= next_recovery && Recover(); }
@@ -392,12 +410,20 @@ SnapshotPtr HotStore::GetSnapshot() const {
   impl->moment.batches = impl_->dead_ranges.batches_written();
   impl->snapshot = impl_->db->GetSnapshot();
   impl->moment.sequence = impl->snapshot->GetSequenceNumber();
+  AwaitAnnouncement();
   return SnapshotPtr(new Snapshot(std::move(impl)));
+}
+
+void HotStore::AwaitAnnouncement() const {
+  const uint64_t first = impl_->unannounced;
+  // Nobody waits for the disk here: a batch gets readable only after its sync.
+  if (first == Impl::kAllAnnounced || first > LastWrite()) return;
+  if (impl_->announcer.load() != std::this_thread::get_id()) impl_->unannounced.wait(first);
 }
 
 DeadRanges& HotStore::dead_ranges() const { return impl_->dead_ranges; }
 
-Status HotStore::Write(const WriteBatch& batch, bool sync) {
+Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<void()>& announce) {
   rocksdb::WriteOptions options;
   options.sync = sync && impl_->sync_writes;
   const auto stopped = [] {
@@ -426,18 +452,22 @@ Status HotStore::Write(const WriteBatch& batch, bool sync) {
     });
   });
   impl_->keys.BeginBatch(number, batch);
-  Status written = impl_->WriteOrRecover(options, &writes);
+  Status written = impl_->WriteOrRecover(options, &writes, static_cast<bool>(announce));
   if (!written.ok()) impl_->keys.Clear();
   impl_->dead_ranges.EndBatch();
+  if (announce && written.ok()) {
+    announce();
+    impl_->EndAnnouncement();
+  }
   return written;
 }
 
 Status HotStore::Impl::WriteOrRecover(const rocksdb::WriteOptions& options,
-                                      rocksdb::WriteBatch* batch) {
-  rocksdb::Status written = Write(options, batch);
+                                      rocksdb::WriteBatch* batch, bool announced) {
+  rocksdb::Status written = Write(options, batch, announced);
   if (written.ok()) return {};
   if (Recover()) {
-    written = Write(options, batch);
+    written = Write(options, batch, announced);
     if (written.ok()) return {};
     if (Recover()) return ToStatus(written, "write");
   }

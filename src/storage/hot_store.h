@@ -149,7 +149,13 @@ class HotStore {
   //   kOutcomeUnknown  nobody reads it now; a restart may bring it back, the next recovery will not
   //   kUnavailable     nothing was written: the store has stopped writing after an error
   // Both end once the disk takes writes again, unless the store is corrupt. Reads go on.
-  Status Write(const WriteBatch& batch, bool sync);
+  //
+  // `announce` updates what is kept in memory about the batch. It runs on this thread once the
+  // batch is readable, and other threads get a snapshot with the batch only afterwards. So it must
+  // be short, must not throw, and must take no lock that anybody holds while taking a snapshot.
+  Status Write(const WriteBatch& batch, bool sync, const std::function<void()>& announce = {});
+  // Returns when all batches that this thread can have read are announced. GetSnapshot calls it.
+  void AwaitAnnouncement() const;
   // Why the store refuses writes. While it accepts them, the result is empty and the call is cheap.
   [[nodiscard]] std::string WriteProblem() const;
   // Looks whether a store that has stopped writing can go on, as the next Write would. Blocks.

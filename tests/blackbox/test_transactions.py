@@ -418,6 +418,35 @@ class Tables(unittest.TestCase):
             return body["results"][0].get("rows")
         return run
 
+    def test_readers_see_its_rows_only_with_its_tables(self):
+        self.root.sql("CREATE TABLE d.b (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO d.b VALUES (1, 0);"
+                      "CREATE TABLE d.c (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO d.c VALUES (1, 0)")
+        done, wrong = threading.Event(), []
+
+        def read(sql):
+            client = self.root.clone()
+            while not done.is_set():
+                try:
+                    if (rows := client.rows(sql)) != [[0]]:
+                        wrong.append(rows)
+                except SqlError as e:
+                    wrong.append(e.message)
+        readers = [threading.Thread(target=read, args=(sql,))
+                   for sql in ("SELECT b.n - c.n FROM d.b JOIN d.c USING (id)", "SELECT n - n FROM d.b WHERE id = 1", "SELECT n - n FROM d.b")]
+        for reader in readers:
+            reader.start()
+        try:
+            for i in range(150):
+                run = self.open()
+                for sql in ("ALTER TABLE d.b ADD z INT", "UPDATE d.b SET z = %d WHERE id = 1" % i, "ALTER TABLE d.b DROP n", "ALTER TABLE d.b RENAME z TO n",
+                            "TRUNCATE d.c", "INSERT INTO d.c VALUES (1, %d)" % i, "COMMIT"):
+                    run(sql)
+        finally:
+            done.set()
+            for reader in readers:
+                reader.join()
+        self.assertEqual(wrong, [])
+
     def test_a_migration_is_one_commit(self):
         live = Live(self.server, self.root.token)
         subscription = live.subscribe("SELECT * FROM d.a")

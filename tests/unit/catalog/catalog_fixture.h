@@ -77,6 +77,7 @@ class CatalogFixture : public ::testing::Test {
       if (w.kind == storage::WriteKind::kPut) record.after = w.value;
       catalog_->OnRecordChanged(record);
     });
+    catalog_->ReportChanges();
   }
   TablePtr Create(std::string ns, std::string name, std::vector<Column> columns = IdAndText(),
                   TableKind kind = TableKind::kUser) {
