@@ -57,7 +57,8 @@ void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
 
 void SqlWriter::TypeTextBesideInstant(Fragment* a, Fragment* b) {
   if (b->text_value) std::swap(a, b);
-  if (a->text_value && IsKnownInstant(*b)) *a = Cast(*a, *b->type, false);
+  if (a->text_value && (IsKnownInstant(*b) || b->Is(TypeKind::kTime)))
+    *a = Cast(*a, *b->type, false);
 }
 
 Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr& e, Args args) {
@@ -93,7 +94,8 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   }
   for (size_t i = 0; additive && i < 2; ++i) {
     const Fragment& other = args[1 - i];
-    const bool shifted = op == "+" && other.type && IsDateTimeKind(other.type->kind);
+    const bool shifted =
+        op == "+" && other.type && (IsDateTimeKind(other.type->kind) || other.Is(TypeKind::kTime));
     if (args[i].text_value && (other.interval || shifted)) args[i] = AsInterval(args[i]);
   }
   if (args[0].interval || args[1].interval) return WriteIntervals(op, args);

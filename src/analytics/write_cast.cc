@@ -21,6 +21,19 @@ bool SpellsFraction(const sql::Expr& text, std::span<const Value> params) {
   return expr::PlacesOfValue(value.datum()) > 0 && ParseDouble(Trim(value.datum().text()), &number);
 }
 
+// The type of the elements in a bare text beside an array: a DECIMAL gets room for their digits.
+DataType ElementOfText(const sql::Expr& text, const DataType& beside) {
+  if (beside.kind != TypeKind::kDecimal) return beside;
+  if (text.kind != sql::ExprKind::kLiteral) return query::DecimalOfParameter(beside.scale);
+  uint8_t places = beside.scale;
+  for (std::string_view rest = text.value.datum().text(); !rest.empty();) {
+    const size_t end = std::min(rest.find_first_of("{},\""), rest.size() - 1);
+    places = std::max(places, DecimalPlaces(rest.substr(0, end)));
+    rest.remove_prefix(end + 1);
+  }
+  return expr::PromoteNumeric(beside, DataType::Decimal(std::max<uint8_t>(places, 1), places));
+}
+
 }  // namespace
 
 Fragment SpelledFragment(const std::string& spelling) {
@@ -144,7 +157,8 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
   for (size_t i = 0; i < args->size(); ++i) {
     Fragment& arg = (*args)[i];
     if (arg.text_value && kind == TypeKind::kList && target->element().kind != TypeKind::kNull) {
-      arg = CastToArray(*asts[i], std::move(arg), target->element(), 1, false);
+      arg = CastToArray(*asts[i], std::move(arg), ElementOfText(*asts[i], target->element()), 1,
+                        false);
     }
     const bool number_for_instant = IsInstant(kind) && arg.type && IsInteger(arg.type->kind);
     const bool text_for_value = arg.text_value && !IsTextual(kind) && kind != TypeKind::kList;

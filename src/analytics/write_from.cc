@@ -370,7 +370,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
   return joined;
 }
 
-// USING (a, b): each name once in front, from the side that has a value.
+// USING (a, b): each name once in front, from the side that has a value, in the type of both.
 Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names, sql::JoinKind kind,
                                           const FromItem& left, const FromItem& right,
                                           std::vector<ScopeColumn>* star) {
@@ -394,6 +394,17 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
                               merged.type);
       if (merged.type && l->type != r->type) merged.sql = WithType(merged.sql, *merged.type).sql;
       merged.scan = -1;
+    } else if (l->type && r->type && l->type->kind != r->type->kind &&
+               (IsNumeric(l->type->kind) ? IsNumeric(r->type->kind)
+                                         : IsInstant(l->type->kind) && IsInstant(r->type->kind))) {
+      Args both{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
+      KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common,
+                           CastToCommonType({&column, &column}, &both));
+      if (common && common != merged.type) {
+        merged.sql = Cast(Fragment::Of(merged.sql, merged.type), *common, false).sql;
+        merged.type = common;
+        merged.scan = -1;
+      }
     }
     star->push_back(std::move(merged));
   }

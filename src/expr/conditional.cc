@@ -167,7 +167,13 @@ Result<ExprPtr> MakeCase(std::vector<ExprPtr> args) {
 Result<ExprPtr> MakeConditional(std::string_view name, std::vector<ExprPtr> args) {
   if (name == "nullif") {
     // The result is the first operand as it is; only the comparison may need another form of it.
+    // As in PostgreSQL, an integer beside a fraction takes its type: 7 / nullif(n, 0.0) is no
+    // division of integers.
     ExprPtr a = args[0], b = args[1];
+    if (IsInteger(a->type().kind) && IsNumeric(b->type().kind) && !IsInteger(b->type().kind)) {
+      ExprPtr* both[] = {&a, &b};
+      KDB_RETURN_IF_ERROR(UnifyResults("NULLIF", both).status());
+    }
     if (IsUntyped(*a) && !IsBareNull(*b)) {
       KDB_ASSIGN_OR_RETURN(a, MakeCast(a, TypeOfText(*a, b->type())));
     }

@@ -496,3 +496,36 @@ true|true|true|2.35
 
 statement error overflow
 SELECT round(1.7e308::double, -308)
+
+# An integer takes the type of a fraction beside it.
+query
+SELECT 7 / nullif(5, 0.0), 7 / nullif(5, 0), 7 / nullif(5, 0::numeric(4, 1)) = 1.4, nullif(5, 5.0)
+----
+1.4|1|true|NULL
+
+query
+SELECT 7 / nullif(count(*), 0.0), 7 / nullif(count(*), 0) FROM generate_series(1, 5)
+----
+1.4|1
+
+query
+SELECT i / 4 FROM (SELECT 2 AS i) a JOIN (SELECT 2::double AS i) b USING (i)
+----
+0.5
+
+query
+SELECT i / 4 = 0.5 FROM (SELECT 2::numeric(10, 2) AS i) a RIGHT JOIN (SELECT 2 AS i) b USING (i)
+----
+true
+
+# A bare text is a TIME when it is subtracted from one, and an INTERVAL when it is added.
+query
+SELECT TIME '00:10' - '01:00' = INTERVAL '-50 minutes', TIME '00:10' + '1 hour' = TIME '01:10'
+----
+true|true
+
+# The elements of a bare text keep their digits beside an array of DECIMALs.
+query
+SELECT ARRAY[1.25::numeric(10, 2)] = '{1.251}', ARRAY[1.25::numeric(10, 2)] < '{1.251}', ARRAY[1.25::numeric(10, 2)] = '{1.250}'
+----
+false|true|true
