@@ -17,8 +17,6 @@ namespace {
 using Kind = Constraint::Kind;
 
 constexpr std::string_view kValidationJob = "validate_constraint";
-// With pauses of up to ten minutes. A job that gave up would leave a constraint that rows violate.
-constexpr int kValidationRetries = 2000;
 // By Kind. They are stored in the job's parameters, so a job reads kNewColumn as kNotNull.
 constexpr std::string_view kConstraintKinds[] = {"CHECK", "FOREIGN KEY", "NOT NULL", "NOT NULL"};
 
@@ -97,7 +95,7 @@ Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext&
                   constraint.name, table->qualified());
   const Status scanned = ScanRows(deps, *table, constraint, context.stop);
   if (scanned.ok()) return jobs::JobOutcome::Completed(fmt::format("No row violates {}", what));
-  if (!context.stop.Check().ok() || jobs::IsTransient(scanned.code())) return scanned;
+  if (!context.stop.Check().ok() || !IsFaultOfRows(scanned.code())) return scanned;
   Scope scope;
   scope.user = scope.actor = "system";
   scope.role = scope.actor_role = Role::kSystem;
@@ -144,7 +142,7 @@ jobs::JobType ValidationType(const Deps& deps) {
   jobs::JobType type;
   type.name = kValidationJob;
   type.prefix = "VC";
-  type.max_retries = kValidationRetries;
+  type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunValidation(deps, context); };
   return type;
 }

@@ -9,6 +9,13 @@
 
 namespace kalamdb::ddl {
 
+// For jobs that check or index these rows, with pauses of up to ten minutes. A job that gave up
+// would leave a constraint that rows violate, or an index that nobody reads.
+inline constexpr int kRetriesOfScans = 2000;
+
+// Whether such a job has failed because of a row's values. Only then is its rule or index dropped.
+inline bool IsFaultOfRows(ErrorCode code) { return !jobs::IsTransient(code) && !IsOurFault(code); }
+
 // The rows that a new rule of the table must be checked against. In a transaction these are the
 // rows that it sees, and COMMIT checks the rules again on the newest rows.
 inline storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo& table) {

@@ -55,11 +55,6 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
   return fmt::format("{}_{}", CutAtCharacter(stem, kLongestStem), spec.unique ? "key" : "idx");
 }
 
-bool IsFaultOfRows(ErrorCode code) {
-  return !jobs::IsTransient(code) && code != ErrorCode::kNotFound &&
-         code != ErrorCode::kCorruption && code != ErrorCode::kInternal;
-}
-
 // Checks what was given and finds a name for what was not. `others`: indexes made along with it.
 Result<std::string> NameFor(catalog::Catalog& catalog, sql::Dialect dialect, const std::string& ns,
                             const std::string& table, const sql::IndexSpec& spec,
@@ -214,7 +209,8 @@ Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context
     }
     // A job that was stopped begins again. If the rows are at fault, the index goes, because it
     // would refuse further rows.
-    if (context->stop.Check().ok() && IsFaultOfRows(rows.code())) {
+    if (context->stop.Check().ok() && rows.code() != ErrorCode::kNotFound &&
+        IsFaultOfRows(rows.code())) {
       KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
     }
     return rows.status();
@@ -500,6 +496,7 @@ jobs::JobType IndexType(const Deps& deps) {
   jobs::JobType type;
   type.name = kIndexJob;
   type.prefix = "IX";
+  type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunIndexJob(deps, &context); };
   return type;
 }

@@ -40,6 +40,10 @@ void AddDroppedIndexes(const catalog::TableInfo& table, std::vector<storage::Key
 }  // namespace
 
 Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
+  // A long write of the owner may still wait in the queue.
+  Command barrier;
+  barrier.is_barrier = true;
+  KDB_RETURN_IF_ERROR(executor_->Execute(std::move(barrier)).status);
   KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, OwnedTables());
   size_t rows = 0;
   for (const TableId id : tables) {

@@ -13,7 +13,7 @@
 
 namespace kalamdb::shard {
 
-// The caller ensures that nobody writes as that owner any more.
+// It erases all rows that were submitted before Erase is called, and perhaps not later ones.
 class OwnerEraser {
  public:
   OwnerEraser(storage::HotStore* store, catalog::Catalog* catalog, CommandExecutor* executor,

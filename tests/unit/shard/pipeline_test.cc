@@ -3,6 +3,7 @@
 
 #include "base/snowflake.h"
 #include "pipeline_fixture.h"
+#include "shard/owner_eraser.h"
 
 namespace kalamdb::shard {
 namespace {
@@ -307,6 +308,29 @@ TEST_F(PipelineTest, ABarrierWaitsForTheLargeCommandsToo) {
   executor_->Submit(std::move(barrier));
   held.Release();
   EXPECT_EQ(rows.get_future().get(), before + 2);
+}
+
+TEST_F(PipelineTest, AnErasureWaitsForTheLargeCommandsOfItsOwner) {
+  const std::string text(200'000, 'x');
+  HeldExecutor held(executor_.get());
+  Submitted first = Submit(table_, "u", {Insert(*table_, 1, text)});
+  Submitted second = Submit(table_, "u", {Insert(*table_, 2, text)});
+  // Lets the writer go on once the erasure has submitted its first command.
+  struct Releasing final : CommandExecutor {
+    Releasing(CommandExecutor* e, HeldExecutor* h) : below(e), held(h) {}
+    void Submit(Command command) override {
+      below->Submit(std::move(command));
+      held->Release();
+    }
+    void AddMetaListener(catalog::MetaListener*) override {}
+    CommandExecutor* below;
+    HeldExecutor* held;
+  } releasing(executor_.get(), &held);
+  const Result<size_t> erased =
+      OwnerEraser(store_.get(), catalog_.get(), &releasing, "u").Erase({});
+  held.Release();
+  ASSERT_TRUE(erased.ok());
+  EXPECT_EQ(*erased, 2U);
 }
 
 TEST_F(PipelineTest, ClosingFinishesWhatWasSubmitted) {
