@@ -142,7 +142,7 @@ void LoginBook::EndFamily(const User& user, TokenFamily token) {
     entry.revokes = true;
     const auto family = FindFamily(&entry.families, token.id);
     if (family != entry.families.end()) {
-      family->ended = true;
+      if (std::exchange(family->ended, true)) return;  // a repeated logout writes nothing
     } else {
       MakeRoom(&entry.families, clock_->WallMillis() / 1000);
       token.ended = true;

@@ -95,7 +95,7 @@ class LogoutRoute final : public AuthRoute {
     const bool secure = SecureCookies(*x);
     if (users.empty()) return x->Answer(LogoutAnswer(secure));
     // The answer waits for the disk, so that a crash does not bring the token back.
-    x->AnswerFrom(&deps.workers->known_passwords, users[0]->id, [&deps, users, secure] {
+    x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
       for (const auth::UserPtr& user : users) (void)deps.authenticator->SaveLogins(*user);
       return LogoutAnswer(secure);
     });
@@ -130,7 +130,7 @@ class LogoutEverywhereRoute final : public AuthRoute {
   void Handle(Exchange* x) const override {
     if (!WithinRate(*x)) return x->Answer(RateLimited());
     const ServerDeps& deps = x->context->deps;
-    x->AnswerFrom(&deps.workers->admin, x->network(),
+    x->AnswerFrom(&deps.workers->admin, x->network_queue(),
                   [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
                     const Status done = deps.authenticator->LogOutEverywhere(user);
                     return done.ok() ? LogoutAnswer(secure) : AuthError(AuthFailure::kBackend);

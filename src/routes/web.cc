@@ -64,10 +64,12 @@ class AssetRoute final : public WebRoute {
  private:
   // For the few clients that do not unpack: on a worker, for it takes a while.
   static void AnswerUnpacked(Exchange* x, Response response, std::string_view packed) {
-    x->AnswerFrom(&x->context->deps.workers->downloads, x->network(), [response, packed]() mutable {
-      const bool whole = InflateGzip(packed, kMostUnpacked, &response.body) == InflateOutcome::kOk;
-      return whole ? std::move(response) : Response::Empty(500);
-    });
+    x->AnswerFrom(&x->context->deps.workers->downloads, x->network_queue(),
+                  [response, packed]() mutable {
+                    const bool whole =
+                        InflateGzip(packed, kMostUnpacked, &response.body) == InflateOutcome::kOk;
+                    return whole ? std::move(response) : Response::Empty(500);
+                  });
   }
 };
 

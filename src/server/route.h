@@ -53,6 +53,8 @@ struct Exchange {
 
   // All addresses of one network count as one client.
   [[nodiscard]] std::string network() const { return client.Network().ToString(); }
+  // The queue of that network in a pool that also serves accounts. No account's name has a slash.
+  [[nodiscard]] std::string network_queue() const { return "/" + network(); }
   [[nodiscard]] bool encrypted() const;
   [[nodiscard]] double took_millis() const;
   // Checks an access token, and sets `identity` if it is good. Call it only from Route::Admit, and

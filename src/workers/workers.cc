@@ -31,6 +31,7 @@ constexpr size_t kQueuedOfAccount = 256;
 // Passwords that wait to be checked. At about 200 ms each, a later client would have given up.
 constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
+constexpr size_t kQueuedPasswordsOfAddressWhenBusy = 2;
 
 int Cores() { return static_cast<int>(std::max(1U, std::thread::hardware_concurrency())); }
 
@@ -67,6 +68,7 @@ PoolOptions PasswordPool(const char* name, Logger* log) {
   // enough.
   o.max_threads = std::max(1, Cores() / 4);
   o.max_queued = kQueuedPasswords;
+  o.max_queued_of_account_when_busy = kQueuedPasswordsOfAddressWhenBusy;
   o.max_queued_of_account = kQueuedPasswordsOfAddress;
   return o;
 }

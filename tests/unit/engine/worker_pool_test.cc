@@ -32,6 +32,28 @@ Admission Submit(WorkerPool& pool, std::function<void()> run, std::string accoun
   return pool.Submit(std::move(job));
 }
 
+TEST(WorkerPool, TwoAccountsCannotFillABusyQueue) {
+  std::latch begun(1), go(1);
+  PoolOptions options = Options(1, 8);
+  options.max_queued_of_account = 4;
+  options.max_queued_of_account_when_busy = 1;
+  WorkerPool pool(options);
+  const auto hold = [&] {
+    begun.count_down();
+    go.wait();
+  };
+  ASSERT_EQ(Submit(pool, hold), Admission::kTaken);
+  begun.wait();
+  int taken = 0;
+  for (const char* account : {"a", "b"}) {
+    for (int i = 0; i < 4; ++i)
+      taken += Submit(pool, std::this_thread::yield, account) == Admission::kTaken;
+  }
+  EXPECT_EQ(taken, 5);
+  EXPECT_EQ(Submit(pool, std::this_thread::yield, "c"), Admission::kTaken);
+  go.count_down();
+}
+
 TEST(WorkerPool, JobsRunBesideEachOtherUpToTheLimit) {
   std::latch both(2), done(3);
   WorkerPool pool(Options(2, 10));
