@@ -66,10 +66,15 @@ void LiveSession::OnOpen() {
 }
 
 void LiveSession::OnActivity() {
-  const int64_t now = deps().clock->WallMillis();
-  last_activity_millis_ = now;
-  // A connected client sends something every few seconds, so no timer is needed.
-  if (now / 1000 <= ends_seconds_) return;
+  last_activity_millis_ = deps().clock->WallMillis();
+  EndIfExpired(last_activity_millis_);
+}
+
+void LiveSession::OnSilence() { EndIfExpired(deps().clock->WallMillis()); }
+
+// Input or a heartbeat comes every few seconds, so the expiry needs no timer of its own.
+void LiveSession::EndIfExpired(int64_t now_millis) {
+  if (now_millis / 1000 <= ends_seconds_) return;
   std::lock_guard lock(hub_->mutex);
   EndForRights();
 }

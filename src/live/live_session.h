@@ -54,6 +54,7 @@ class LiveSession final : public Session {
   void Unsubscribe(std::string id) override;
   void OnTooLarge() override;
   void OnActivity() override;
+  void OnSilence() override;
   void OnAuthTimeout() override;
   void OnDrained() override;
   void OnClosed() override;
@@ -104,6 +105,9 @@ class LiveSession final : public Session {
   [[nodiscard]] Outbox* outbox() const { return frames_.outbox(); }
 
  private:
+  // Takes the hub's mutex.
+  void EndIfExpired(int64_t now_millis);
+
   enum class Phase : uint8_t { kAnonymous, kAskingIssuer, kAuthenticated, kClosing };
 
   // Messages that arrive while another thread works on an earlier one.

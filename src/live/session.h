@@ -37,6 +37,8 @@ class Session {
   // Bytes came from the client, whatever they are; before the calls above. For system.live's
   // last_ping_at.
   virtual void OnActivity() = 0;
+  // A heartbeat is due, and the client has been silent. The session ends if its token has expired.
+  virtual void OnSilence() = 0;
   // Whether an authentication attempt has begun: the clock of websocket.auth_timeout_secs stops.
   [[nodiscard]] virtual bool auth_started() const = 0;
   // That clock ran out: send auth_error, close 1008.

@@ -350,7 +350,9 @@ void PostgresConnection::FlushTurn() {
     if (!blocked()) channels_->OnDrained(/*was_blocked=*/false);
     if (std::optional<Status> outcome = channels_->TakeOutcome())
       session_->OnFinished(std::move(*outcome));
-    if (!channels_->end_reason().empty()) Refuse(postgres::kAdminShutdown, channels_->end_reason());
+    // A revoked session gets the rest of its result first; ChooseWait then ends it.
+    if (!channels_->end_reason().empty() && !(channel_ != nullptr && AccountChanged()))
+      Refuse(postgres::kAdminShutdown, channels_->end_reason());
   }
   Drive({});
 }
@@ -418,7 +420,12 @@ void PostgresConnection::OnNotification(const std::string& channel,
                                         std::shared_ptr<const std::string> message) {
   if (channels_ == nullptr) return;
   const std::string_view why = ReasonToDisconnect();
-  if (why.empty()) return channels_->Offer(channel, std::move(message));
+  // An error must not land in the middle of a result. The session ends after that.
+  const bool sends_result = channel_ != nullptr;
+  if (why.empty() || (sends_result && !AccountChanged())) {
+    return channels_->Offer(channel, std::move(message));
+  }
+  if (sends_result) return;
   Refuse(postgres::kAdminShutdown, why);
   if (FlushAnswers()) ChooseWait();
 }

@@ -166,18 +166,22 @@ LiveConnection::Phase WsConnection::QueueEnd(int code, std::string_view reason) 
 bool WsConnection::AllowAuthAttempt() { return loop_->context()->AllowLogin(client_); }
 
 void WsConnection::OnReadDeadline(DeadlineClass which) {
+  const auto wait_for_reader = [this] {
+    ArmRead(DeadlineClass::kSocketIdle);
+    if (session_) session_->OnSilence();
+  };
   switch (which) {
     case DeadlineClass::kSocketAuth:
       if (session_ && !session_->auth_started()) return session_->OnAuthTimeout();
       return ArmForActivity();
     case DeadlineClass::kSocketIdle:
       // A full socket has its own deadline, and what the client sent may be waiting unread.
-      if (blocked()) return ArmRead(DeadlineClass::kSocketIdle);
+      if (blocked()) return wait_for_reader();
       QueueFrame(ws::Opcode::kPing, {});
       return ArmRead(DeadlineClass::kSocketPong);
     case DeadlineClass::kSocketPong:
       // The client cannot answer the ping before it has read the data in front of it.
-      if (blocked()) return ArmRead(DeadlineClass::kSocketIdle);
+      if (blocked()) return wait_for_reader();
       return Close(1000, "Heartbeat timeout");
     default:
       return Stream::Close();

@@ -175,6 +175,7 @@ class FakeSession final : public live::Session {
   }
   void OnTooLarge() override { Say("too large"); }
   void OnActivity() override {}
+  void OnSilence() override {}
   [[nodiscard]] bool auth_started() const override { return auth_; }
   void OnAuthTimeout() override {
     Say("auth timeout");
