@@ -2,6 +2,8 @@
 
 #include "backup/restore.h"
 #include "base/secret_file.h"
+#include "catalog/counter_record.h"
+#include "catalog/meta_keys.h"
 #include "cold/segment_remover.h"
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
@@ -123,6 +125,10 @@ Status ServiceLayer::Open() {
       },
       runtime_.config.rate_limit.max_auth_requests_per_ip_per_sec, runtime_.log);
   authenticator->set_audit(audit.get());
+  KDB_ASSIGN_OR_RETURN(
+      const int64_t oldest_token,
+      catalog::ReadCounter(*data_.store, catalog::CounterKey(catalog::kOldestTokenCounter)));
+  authenticator->set_oldest_token(oldest_token);
   authenticator->issuers().set_stopping(&runtime_.stopping);
   return {};
 }
@@ -137,6 +143,10 @@ Status ServiceLayer::EnsureRecords() {
                            .action = "RESTORE_DATABASE",
                            .target = runtime_.data.root(),
                            .details = "The backup took effect"});
+    const int64_t next_second = runtime_.clock.WallMillis() / 1000 + 1;
+    change.batch.Put(storage::Family::kMeta, catalog::CounterKey(catalog::kOldestTokenCounter),
+                     catalog::EncodeCounter(next_second));
+    authenticator->set_oldest_token(next_second);
     KDB_RETURN_IF_ERROR(data_.executor->Execute(std::move(change)));
   }
   KDB_RETURN_IF_ERROR(system::EnsureDbaTables(data_.catalog.get(), data_.executor.get(),

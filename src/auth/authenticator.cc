@@ -55,6 +55,13 @@ std::string AskerClaim(std::string_view user, Role role, uint32_t oldest_access)
 
 }  // namespace
 
+int64_t Authenticator::Impl::OldestIssue() const {
+  // If the clock was wrong at the restore, no token at all would be valid.
+  const bool applies =
+      oldest_token_seconds != 0 && oldest_token_seconds <= now_seconds() + kLeewaySeconds;
+  return applies ? oldest_token_seconds : INT64_MIN;
+}
+
 AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) const {
   std::optional<Jwt> jwt = ReadJwt(token);
   if (!jwt) return AuthFailure::kMalformed;
@@ -71,6 +78,7 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
                  claims->issued_at);
   if (times == AuthFailure::kInvalid) LogRefusal(*jwt, kOfTheFuture);
   if (times != AuthFailure::kNone) return times;
+  if (claims->issued_at < OldestIssue()) return AuthFailure::kInvalid;
   return claims->subject.empty() ? AuthFailure::kEmptySubject : AuthFailure::kNone;
 }
 
@@ -156,7 +164,7 @@ Tokens Authenticator::Impl::Issue(const User& user, TokenFamily token) const {
   Claims claims;
   claims.issuer = std::string(kIssuer);
   claims.subject = user.id;
-  claims.issued_at = now_seconds();
+  claims.issued_at = std::max(now_seconds(), OldestIssue());
   claims.email = user.email;
   claims.role = std::string(RoleName(user.role));
   claims.generation = user.generation;
@@ -166,6 +174,9 @@ Tokens Authenticator::Impl::Issue(const User& user, TokenFamily token) const {
   tokens.refresh_expires_seconds = claims.issued_at + lifetime * kRefreshFactor;
   claims.token_type = "access";
   claims.expires = tokens.access_expires_seconds;
+  // Two logins in one second get different tokens, by which topics tell their consumers apart.
+  constexpr size_t kDigitsOfLogin = 12;
+  claims.login = token.id.substr(0, kDigitsOfLogin);
   tokens.access = SignHs256(claims, secret);
   claims.token_type = "refresh";
   claims.expires = tokens.refresh_expires_seconds;
@@ -221,7 +232,7 @@ std::string Authenticator::IssueTicket(TicketPurpose purpose, const Ticket& tick
   claims.asker = AskerClaim(asker.user, asker.role, asker.oldest_access.value_or(0));
   claims.issuer = std::string(kIssuer);
   claims.subject = ticket.user;
-  claims.issued_at = impl_->now_seconds();
+  claims.issued_at = std::max(impl_->now_seconds(), impl_->OldestIssue());
   claims.expires = expires_seconds;
   claims.generation = ticket.generation;
   claims.role = ticket.role;
@@ -337,6 +348,8 @@ TokenCheck Authenticator::CheckForeignToken(std::string_view token) {
       return Refuse(AuthFailure::kIssuerGone);
   }
 }
+
+void Authenticator::set_oldest_token(int64_t seconds) { impl_->oldest_token_seconds = seconds; }
 
 void Authenticator::set_audit(AuditLog* audit) { impl_->audit = audit; }
 

@@ -104,9 +104,11 @@ class Authenticator {
                 Logger* log = nullptr);
   ~Authenticator();
 
-  // Call both setters before the first request. The audit log records the accounts that are created
+  // Call the setters before the first request. The audit log records the accounts that are created
   // for tokens of other issuers.
   void set_audit(AuditLog* audit);
+  // Refuses this server's tokens that were issued before this Unix time; 0: none.
+  void set_oldest_token(int64_t seconds);
   // For a follower of a cluster, whose accounts may lag behind and which cannot make any. The
   // function shows a token to the leader, and may block.
   void set_leader_refuses(std::function<bool(std::string_view token)> leader_refuses);

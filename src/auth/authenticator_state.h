@@ -36,8 +36,11 @@ struct Authenticator::Impl {
   TokenCache tokens{kMaxTokens, kMaxTokenCacheBytes};
   AuditLog* audit = nullptr;                                       // null in some tests
   std::function<bool(std::string_view)> leader_refuses = nullptr;  // empty: this is no follower
+  int64_t oldest_token_seconds = 0;                                // see set_oldest_token
 
   [[nodiscard]] int64_t now_seconds() const { return clock->WallMicros() / 1'000'000; }
+  // The earliest time of issue that a token of ours may have now.
+  [[nodiscard]] int64_t OldestIssue() const;
 
   // --- tokens
   // Algorithm, issuer, signature, times and subject: all that the token itself can tell.

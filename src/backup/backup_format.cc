@@ -130,6 +130,16 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   if (!fs::exists(current, error)) return damaged(current);
   const auto files = ReadFileList(list);
   if (!files) return damaged(directory / kMark);
+  // Only the checksums show that a list is whole. A list without them is older, or was cut short.
+  if (!mark.server.empty() && (files->empty() || !files->begin()->second.checksum)) {
+    for (fs::recursive_directory_iterator it(copy, error), end; !error && it != end;
+         it.increment(error)) {
+      if (it->is_regular_file(error) && !files->contains(it->path().lexically_relative(copy))) {
+        return damaged(directory / kMark);
+      }
+    }
+    if (error) return FileError("read", copy, error);
+  }
   for (const auto& [name, listed] : *files) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (fs::file_size(copy / name, error) != listed.bytes) return damaged(copy / name);

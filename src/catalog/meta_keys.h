@@ -107,6 +107,8 @@ std::string OpenJobKey(std::string_view order);
 std::string FinishedJobKey(std::string_view order);
 std::string CounterKey(std::string_view name);
 inline constexpr std::string_view kTableIdCounter = "table_id";
+// The Unix time of the last restore. Tokens from before it may name accounts that it has replaced.
+inline constexpr std::string_view kOldestTokenCounter = "oldest_token";
 // The least number that a new file of a part without segments may have.
 inline constexpr std::string_view kSegmentNumberCounter = "segment_number";
 std::string RowCountKey(TableId id);

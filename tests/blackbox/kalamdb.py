@@ -252,6 +252,11 @@ class Client:
     def clone(self):
         return Client(self.server, self.user, self.token)
 
+    def log_in_again(self, password=PASSWORD):
+        """A restore ends all tokens."""
+        self.close()
+        self.token = self.server.login(self.user, password).token
+
     def close(self):
         """The next request opens another connection."""
         if self.connection is not None:

@@ -3,10 +3,14 @@ import base64
 import hashlib
 import hmac
 import json
+import socket
 import time
 import unittest
 
-from kalamdb import GENEROUS, Live, PASSWORD, Server
+import websocket
+
+from kalamdb import GENEROUS, Live, PASSWORD, Server, settable_clock
+from test_jobs import wait_for
 
 
 def b64(data):
@@ -66,6 +70,26 @@ class TestAccounts(unittest.TestCase):
                 connection.send(body)
                 self.assertEqual(connection.getresponse().status, 200 if change == changes[-1] else 401, (change, body))
         self.assertEqual(self.root.rows("SELECT id FROM held ORDER BY id"), [[-5], [5]])
+
+    def test_logins_in_one_second_get_different_tokens(self):
+        self.assertEqual(len({self.server.login().token for _ in range(5)}), 5)
+
+    def test_a_subscriber_that_does_not_read_ends_with_its_token(self):
+        server = Server(env={"KALAMDB_WEBSOCKET_CLIENT_TIMEOUT_SECS": "2", "KALAMDB_WEBSOCKET_HEARTBEAT_INTERVAL_SECS": "10"})
+        set_clock = settable_clock(server)
+        with server:
+            root = server.login()
+            root.sql("CREATE TABLE wide (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
+            reader = websocket.create_connection("ws://127.0.0.1:%d/v1/ws?compress=false" % server.port, timeout=30,
+                                                 header=["Authorization: Bearer " + forge(self.claims())],
+                                                 sockopt=[(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)])
+            self.addCleanup(reader.shutdown)
+            reader.send(json.dumps({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM default.wide"}}))
+            wait_for(lambda: root.rows("SELECT 1 FROM system.live"))
+            root.sql("INSERT INTO wide SELECT i, repeat(md5(i::text), 3000) FROM generate_series(1, 80) g(i)")
+            set_clock(3600)
+            # A socket that takes nothing is closed after 30 seconds in any case.
+            wait_for(lambda: not root.rows("SELECT 1 FROM system.live"), 25)
 
     def test_only_tokens_that_are_ours_valid_and_for_access_are_taken(self):
         now = int(time.time())

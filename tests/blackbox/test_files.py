@@ -495,6 +495,8 @@ class Restarts(FilesCase):
         ended(self.root, job_of(self.root.sql("RESTORE DATABASE FROM '%s/backup'" % self.server.directory)))
         self.server.stop()
         self.server.start()
+        for client in (self.root, self.ann, self.ben, self.service):
+            client.log_in_again()
         readable()
         wait_for(lambda: everywhere() == [1, 1, 1])
         for t in tables:

@@ -609,7 +609,7 @@ class Backups(unittest.TestCase):
         self.assertEqual(done["status"], "completed", done)
         server.stop()
         server.start()
-        root.connection = None
+        root.log_in_again()
 
     def test_a_restored_backup_has_every_row_of_its_moment(self):
         with Server() as server:

@@ -142,6 +142,29 @@ class TestBackups(MistakeTest):
                 mark.truncate(mark.read().index("checksums\n") + len(kept))
             self.assertEqual(self.restore()["status"], status)
 
+    def test_a_list_of_files_that_is_cut_short_is_noticed(self):
+        self.backup()
+        with open(self.elsewhere + "/BACKUP") as mark:
+            lines = mark.readlines()
+        for kept in range(lines.index("checksums\n") - 1, 2, -1):
+            with open(self.elsewhere + "/BACKUP", "w") as mark:
+                mark.writelines(lines[:kept])
+            self.assertIn("the backup is damaged", self.restore()["message"], kept)
+
+    def test_no_token_from_before_a_restore_opens_an_account(self):
+        self.backup()
+        create = "CREATE USER newcomer WITH PASSWORD '%s' ROLE user" % PASSWORD
+        self.root.sql(create)
+        former = self.server.login("newcomer")
+        self.restore()
+        for first in (True, False):
+            self.server.stop()
+            self.server.start()
+            if first:
+                self.server.login().sql(create)
+            self.assertEqual([client.error("SELECT 1").status for client in (former, self.root)], [401, 401])
+            self.server.login("newcomer").sql("SELECT 1")
+
     def test_a_store_with_a_damaged_file_makes_no_backup(self):
         self.root.sql("INSERT INTO t SELECT * FROM generate_series(2, 5000)")
         self.backup(self.server.directory + "/first")  # it writes the rows to a file

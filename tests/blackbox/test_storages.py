@@ -209,7 +209,7 @@ class Storages(unittest.TestCase):
             for _ in range(2):  # the second start finds everything in its storage
                 server.stop()
                 server.start()
-                root.connection = None
+                root.log_in_again()
                 for name in "abc":
                     self.assertEqual(root.rows("SELECT id FROM default.%s ORDER BY id" % name), [[1], [2], [3]])
                     self.assertEqual(root.rows("SELECT id FROM default.%s WHERE id = 2" % name), [[2]])

@@ -413,7 +413,7 @@ class Life:
             self.server.stop()
             self.server.start()
             for client in self.clients.values():
-                client.connection = None
+                client.log_in_again() if client.user == "root" else client.log_in_again("pw-of-the-account")
 
     def run(self, steps):
         for step in range(steps):
