@@ -72,13 +72,20 @@ void Catalog::NoteIndexReady(TableId id, uint32_t index) {
 Result<TablePtr> Catalog::FindTable(std::string_view ns, std::string_view name) {
   if (TablePtr table = impl_->cache.Find(ns, name)) return table;
   return impl_->Load([&](const storage::Snapshot& snapshot) -> Result<std::shared_ptr<TableInfo>> {
-    std::string id;
-    KDB_ASSIGN_OR_RETURN(const bool found,
-                         impl_->store->Get(Family::kMeta, TableNameKey(ns, name), &snapshot, &id));
-    if (!found) return Status(ErrorCode::kTableNotFound, fmt::format("{}.{}", ns, name));
-    if (id.size() != sizeof(TableId)) return Corruption("table name entry is damaged");
-    return impl_->ReadTable(LoadBigEndian32(id.data()), snapshot, &impl_->interner);
+    KDB_ASSIGN_OR_RETURN(const TableId id, TableIdAt(ns, name, snapshot));
+    if (id == 0) return Status(ErrorCode::kTableNotFound, fmt::format("{}.{}", ns, name));
+    return impl_->ReadTable(id, snapshot, &impl_->interner);
   });
+}
+
+Result<TableId> Catalog::TableIdAt(std::string_view ns, std::string_view name,
+                                   const storage::Snapshot& snapshot) const {
+  std::string id;
+  KDB_ASSIGN_OR_RETURN(const bool found,
+                       impl_->store->Get(Family::kMeta, TableNameKey(ns, name), &snapshot, &id));
+  if (!found) return TableId{0};
+  if (id.size() != sizeof(TableId)) return Corruption("table name entry is damaged");
+  return LoadBigEndian32(id.data());
 }
 
 Result<TablePtr> Catalog::FindTableById(TableId id) {

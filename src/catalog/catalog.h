@@ -77,6 +77,9 @@ class Catalog : public MetaListener {
   // "<ns>.<name>", or "#<id>".
   virtual Result<TablePtr> FindTable(std::string_view ns, std::string_view name);
   virtual Result<TablePtr> FindTableById(TableId id);
+  // The committed table that had this name at that moment; 0: none.
+  [[nodiscard]] Result<TableId> TableIdAt(std::string_view ns, std::string_view name,
+                                          const storage::Snapshot& snapshot) const;
   // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
   [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
   // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called

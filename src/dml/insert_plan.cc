@@ -31,7 +31,8 @@ class InsertPlan final : public DmlPlan {
     return returning_ == nullptr ? kNone : returning_->columns();
   }
   [[nodiscard]] bool needs_snapshot() const override {
-    return source_ != nullptr || (conflict_ != nullptr && !conflict_->indexes.empty());
+    return source_ != nullptr || table_->row_security ||
+           (conflict_ != nullptr && !conflict_->indexes.empty());
   }
   [[nodiscard]] bool analytical() const override {
     return source_ != nullptr && source_->analytical();

@@ -46,7 +46,7 @@ class RowSelectionPlan final : public DmlPlan {
   [[nodiscard]] const std::vector<ResultColumn>& columns() const override {
     return returning_ == nullptr ? no_columns_ : returning_->columns();
   }
-  [[nodiscard]] bool needs_snapshot() const override { return !keyed_; }
+  [[nodiscard]] bool needs_snapshot() const override { return !keyed_ || table_->row_security; }
   [[nodiscard]] bool analytical() const override {
     return selection_ != nullptr && selection_->analytical();
   }
@@ -400,7 +400,7 @@ class SelectionPlanner {
       KDB_RETURN_IF_ERROR(CheckIsCondition(e, "WHERE"));
       if (rules.requires_where && e.node() == expr::Node::kConstant && !e.constant().null() &&
           e.constant().datum().b) {
-        return missing;
+        return InvalidOperation(fmt::format("{}; WHERE 1 = 1 means all rows", missing.message()));
       }
       plan_->scan_.predicate = *predicate;
     }

@@ -57,8 +57,11 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   context.work = work;
   if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
   WorkMeter unlimited(nullptr);
+  // The snapshot of an emptied table is kept for long, and cannot be replaced by a newer one.
+  const storage::SnapshotPtr moment = request.purpose == PagePurpose::kEmptied ? nullptr : snapshot;
   const auto visit_seen = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
-    KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(q, row, work != nullptr ? work : &unlimited));
+    KDB_ASSIGN_OR_RETURN(const bool seen,
+                         MaySee(q, row, work != nullptr ? work : &unlimited, moment));
     return seen ? visit(key, row) : Result<bool>(true);
   };
   return query::Scan(sources, spec, context, visit_seen);

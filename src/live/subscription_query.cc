@@ -259,14 +259,15 @@ std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
   return shown;
 }
 
-Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work) {
+Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
+                    storage::SnapshotPtr snapshot) {
   if (query.guard == nullptr) return true;
   const Guard& guard = *query.guard;
   query::RunContext context;
   context.user = guard.user;
   context.role = guard.role;
   context.now_micros = guard.sources.clock->WallMicros();
-  context.view = storage::ReadView(guard.sources.store);
+  context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
   context.work = work;
   return query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
 }

@@ -43,7 +43,9 @@ class RowPlan final : public SelectPlan {
     if (scan_.table != nullptr) visit(*scan_.table);
   }
   [[nodiscard]] bool needs_snapshot() const override {
-    return scan_.table != nullptr && scan_.path.kind != AccessPath::Kind::kPoint;
+    // A policy may read other rows, which have to be of the same moment.
+    return scan_.table != nullptr &&
+           (scan_.path.kind != AccessPath::Kind::kPoint || scan_.table->row_security);
   }
   [[nodiscard]] size_t memory_bytes() const override;
   Status Explain(Explanation* out) const override;

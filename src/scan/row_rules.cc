@@ -164,6 +164,25 @@ bool RowRules::stale() const {
   });
 }
 
+Status RowRules::CheckSnapshot(const Sources& sources, const RunContext& context) const {
+  const storage::Snapshot* const snapshot = context.view.snapshot();
+  if (looked_up_.empty() || snapshot == nullptr) return {};
+  if (snapshot->moment().sequence >= fits_since_.load(std::memory_order_relaxed)) return {};
+  for (const LookedUpTable& other : looked_up_) {
+    const catalog::TableInfo& table = *other.table;
+    // Such rules are not shared with other transactions.
+    if (CatalogOf(sources, context)->IsStaged(table.id)) continue;
+    KDB_ASSIGN_OR_RETURN(const TableId then,
+                         CatalogOf(sources, context)->TableIdAt(table.ns, table.name, *snapshot));
+    if (then == table.id) continue;
+    constexpr std::string_view kWhy = "a table that a policy reads was emptied or replaced";
+    if (!context.view.of_transaction()) return {ErrorCode::kRetry, kWhy};
+    return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", kWhy)};
+  }
+  fits_since_.store(snapshot->moment().sequence, std::memory_order_relaxed);
+  return {};
+}
+
 Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
                                                      const catalog::TableInfo& table) {
   if (table.checks.empty() && table.policies.empty() && !table.schema->has_lengths()) {
@@ -220,7 +239,12 @@ RowGate::RowGate(const Sources& sources, const catalog::TableInfo& table, const 
       frame_(MakeFrame(sources, context, &arena_)),
       rules_(RowRules::Of(sources, table)) {
   frame_.context = &look_ups_;
-  if (rules_.ok() && *rules_ != nullptr) policies_ = &(*rules_)->Of(context.role);
+  if (!rules_.ok() || *rules_ == nullptr) return;
+  if (Status bad = (*rules_)->CheckSnapshot(sources, context); !bad.ok()) {
+    rules_ = std::move(bad);
+    return;
+  }
+  policies_ = &(*rules_)->Of(context.role);
 }
 
 Result<bool> RowGate::Passes(const ExprPtr& condition, const expr::ColumnSource& row) {

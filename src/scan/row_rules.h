@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -59,12 +60,18 @@ class RowRules final : public catalog::TableExtension {
 
   [[nodiscard]] const Policies& Of(Role role) const { return IsTrusted(role) ? services_ : users_; }
   [[nodiscard]] bool stale() const;
+  // Whether the run's snapshot has the tables that the look-ups read. A table that replaced
+  // another, as after TRUNCATE, is empty in older snapshots, and NOT EXISTS would let every row
+  // pass. kRetry, or kConflict in a transaction.
+  [[nodiscard]] Status CheckSnapshot(const Sources& sources, const RunContext& context) const;
 
   std::vector<size_t> with_lengths_;  // ordinals
   std::vector<Condition> checks_;
   Policies users_, services_;
   std::vector<LookedUpTable> looked_up_;
   std::vector<LookUpNames> look_up_names_;
+  // The sequence number of a snapshot that has passed CheckSnapshot; so do all newer ones.
+  mutable std::atomic<uint64_t> fits_since_{UINT64_MAX};
 };
 
 // The policies of one table for one run: the one place that applies them.

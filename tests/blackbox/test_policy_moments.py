@@ -1,0 +1,67 @@
+"""A policy judges a row by the looked-up rows of the same moment."""
+import threading
+import unittest
+
+from kalamdb import PASSWORD, Live, Server, SqlError
+
+
+class TestPolicyMoments(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(Server())
+        self.root = self.server.login()
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user;"
+                      "CREATE TABLE bans (id INT PRIMARY KEY, who TEXT, room INT) WITH (TYPE = 'SHARED'); CREATE INDEX ON bans (who);"
+                      "CREATE TABLE docs (id INT PRIMARY KEY, room INT) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO bans VALUES (1, 'ann', 0); INSERT INTO docs VALUES (1, 1), (2, 0);"
+                      "CREATE POLICY open ON docs USING (NOT EXISTS (SELECT 1 FROM bans WHERE who = CURRENT_USER AND bans.room = docs.room))" % PASSWORD)
+        self.ann = self.server.login("ann")
+
+    def commit(self, *statements):
+        transaction = self.root.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+        for sql in statements + ("COMMIT",):
+            status, body = self.root.post({"sql": sql, "transaction": transaction})
+            self.assertEqual(status, 200, body)
+
+    def test_a_transaction_does_not_take_a_refilled_table_for_empty(self):
+        for sql in ("SELECT id FROM docs", "UPDATE docs SET room = 5 WHERE id = 2"):
+            transaction = self.ann.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+            self.commit("TRUNCATE bans", "INSERT INTO bans VALUES (1, 'ann', 0)")
+            self.assertEqual(self.ann.rows("SELECT id FROM docs"), [[1]])
+            status, body = self.ann.post({"sql": sql, "transaction": transaction})
+            self.assertEqual(status, 400, body)
+            self.assertIn("emptied or replaced since the transaction began", body["error"]["message"])
+
+    def test_the_banned_row_never_shows_while_ban_and_row_move_together(self):
+        done, wrong = threading.Event(), []
+
+        def repeat(read, expected):
+            while not done.is_set():
+                try:
+                    if (found := read()) != expected:
+                        wrong.append(found)
+                except SqlError as e:
+                    wrong.append(e.message)
+
+        def subscribe():
+            live = Live(self.server, self.ann.token)
+            try:
+                return [row["id"] for row in live.subscribe("SELECT id FROM default.docs WHERE id = 2").rows]
+            finally:
+                live.close()
+        point, joined = self.ann.clone(), self.ann.clone()
+        readers = [threading.Thread(target=repeat, args=args) for args in (
+            (lambda: point.rows("SELECT id FROM docs WHERE id = 2"), []),
+            (lambda: joined.rows("SELECT a.id FROM docs a JOIN docs b USING (id)"), [[1]]), (subscribe, []))]
+        for reader in readers:
+            reader.start()
+        try:
+            for i in range(1, 600):
+                ban = ["UPDATE bans SET room = %d WHERE id = 1" % (i % 2)]
+                if i % 10 == 0:
+                    ban = ["TRUNCATE bans", "INSERT INTO bans VALUES (1, 'ann', 0)"]
+                self.commit(*ban, "UPDATE docs SET room = 1 - room WHERE id > 0")
+        finally:
+            done.set()
+            for reader in readers:
+                reader.join()
+        self.assertEqual(wrong, [])
