@@ -32,6 +32,14 @@ Result<bool> ReferrerSearch::Walk(const std::string& prefix, std::string* next,
     }
     if (!it.gave_up()) break;
     *next = std::max(*next, it.gave_up_at());
+    // A scan may have passed this gap before, as the one that finds the rows of a cascade.
+    const storage::Moment now{.sequence = store_->LastWrite()};
+    storage::DeadRanges::Range dead;
+    if (store_->dead_ranges().Find(storage::ScanKind::kSeqs, *next, end, /*last=*/false, now,
+                                   &dead) &&
+        dead.begin <= *next) {
+      *next = std::min(dead.end, end);
+    }
     if ((allowance_ -= kEntriesPerMove) <= 0) return false;
   }
   KDB_RETURN_IF_ERROR(it.status());
