@@ -186,6 +186,13 @@ Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Ex
   const auto known = [](const Fragment& arg) { return arg.type && !arg.Is(TypeKind::kList); };
   if (!known((*args)[0]) || !known((*args)[1])) {
     Unify(asts, args);
+    // DuckDB would round a constant array to the scale of the other one.
+    const std::optional<DataType> a = ElementType((*args)[0]), b = ElementType((*args)[1]);
+    if (a && b && a != b && IsNumeric(a->kind) && IsNumeric(b->kind)) {
+      const DataType common = expr::PromoteNumeric(*a, *b);
+      for (size_t i = 0; i < 2; ++i)
+        (*args)[i] = CastToArray(*asts[i], std::move((*args)[i]), common, 1, false);
+    }
     for (size_t i = 0; i < 2; ++i) {
       const Fragment& other = (*args)[1 - i];
       if (other.type || other.interval || !(*args)[i].text_value) continue;

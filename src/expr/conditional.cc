@@ -171,6 +171,9 @@ Result<ExprPtr> MakeConditional(std::string_view name, std::vector<ExprPtr> args
     // division of integers.
     ExprPtr a = args[0], b = args[1];
     if (IsInteger(a->type().kind) && IsNumeric(b->type().kind) && !IsInteger(b->type().kind)) {
+      if (b->type().kind == TypeKind::kFloat) {  // it has too few digits for an INT
+        KDB_ASSIGN_OR_RETURN(b, MakeCast(b, DataType::Of(TypeKind::kDouble)));
+      }
       ExprPtr* both[] = {&a, &b};
       KDB_RETURN_IF_ERROR(UnifyResults("NULLIF", both).status());
     }

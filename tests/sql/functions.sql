@@ -524,6 +524,16 @@ SELECT TIME '00:10' - '01:00' = INTERVAL '-50 minutes', TIME '00:10' + '1 hour' 
 ----
 true|true
 
+query
+SELECT nullif(16777217, 16777216::real) = 16777217
+----
+true
+
+query
+SELECT ARRAY[d] = '{1.251}', ARRAY[d] = ARRAY[1.251], ARRAY[d] = '{1.25}' FROM (SELECT (i / 4.0)::numeric(10, 2) d FROM generate_series(5, 5) g(i)) s
+----
+false|false|true
+
 # The elements of a bare text keep their digits beside an array of DECIMALs.
 query
 SELECT ARRAY[1.25::numeric(10, 2)] = '{1.251}', ARRAY[1.25::numeric(10, 2)] < '{1.251}', ARRAY[1.25::numeric(10, 2)] = '{1.250}'
