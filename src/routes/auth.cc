@@ -82,6 +82,7 @@ class RefreshRoute final : public AuthRoute {
 class LogoutRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
+    if (!WithinRate(*x)) return x->Answer(RateLimited());
     // Ends the refresh tokens as well, so that copies are useless. A browser may send two.
     const ServerDeps& deps = x->context->deps;
     std::string_view bearer;
@@ -96,13 +97,22 @@ class LogoutRoute final : public AuthRoute {
     if (users.empty()) return x->Answer(LogoutAnswer(secure));
     // The answer waits for the disk, so that a crash does not bring the token back.
     x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
-      for (const auth::UserPtr& user : users) (void)deps.authenticator->SaveLogins(*user);
-      return LogoutAnswer(secure);
+      bool stored = true;
+      for (const auth::UserPtr& user : users) stored &= deps.authenticator->SaveLogins(*user).ok();
+      return stored ? LogoutAnswer(secure) : NotStored(secure);
     });
   }
-  // A logout still succeeds when the disk is full or no thread is free; it is then written later.
   [[nodiscard]] Response RefuseWork(const Exchange& x, int) const override {
-    return LogoutAnswer(SecureCookies(x));
+    return NotStored(SecureCookies(x));
+  }
+
+ private:
+  // The tokens are refused from now on, but a restart would bring them back.
+  static Response NotStored(bool secure) {
+    Response response =
+        AuthError(503, "internal_error", "The logout could not be stored; try again");
+    response.headers += LogoutAnswer(secure).headers;
+    return response;
   }
 };
 

@@ -208,7 +208,7 @@ WorkerPool::Admission WorkerPool::Submit(Job job) {
   }
   Impl::Entry* entry = &*p.accounts.try_emplace(job.account).first;
   Impl::Account& a = entry->second;
-  const bool busy = p.queued >= p.options.max_queued / 2;
+  const bool busy = p.queued >= p.options.max_queued / 4 * 3;
   if (a.jobs.size() >= p.options.max_queued_of_account ||
       (busy && a.jobs.size() >= p.options.max_queued_of_account_when_busy) ||
       (!a.jobs.empty() && a.bytes + job.bytes > p.options.max_queued_bytes_of_account)) {

@@ -22,7 +22,7 @@ struct PoolOptions {
   int share = 1 << 20;          // jobs of one account that run at a time
   size_t max_queued = 4096;
   size_t max_queued_of_account = 4096;
-  // The same once the queue is half full, so that it takes many accounts to fill it.
+  // The same once three quarters of the queue are full, so that it takes many accounts to fill it.
   size_t max_queued_of_account_when_busy = 4096;
   // Limits on the memory that waiting jobs hold. A job is always accepted if no other is waiting.
   size_t max_queued_bytes = 64 << 20;

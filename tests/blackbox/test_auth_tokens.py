@@ -1,10 +1,12 @@
 """What ends a token, and what does not."""
 import json
+import resource
 import time
 import unittest
 
 from kalamdb import Live, Server
 from test_accounts import claims_of, forge
+from test_jobs import wait_for
 
 
 class TestTokens(unittest.TestCase):
@@ -128,6 +130,17 @@ class TestTokens(unittest.TestCase):
             s.start()
             self.assertEqual(root.post({"sql": "SELECT 1"})[0], 401)
             self.assertEqual(s.request("POST", "/v1/api/auth/refresh", headers={"Authorization": "Bearer " + token})[0], 401)
+
+    def test_a_logout_that_the_disk_refuses_says_so_and_can_be_repeated(self):
+        with Server() as s:
+            body = s.request("POST", "/v1/api/auth/login", {"user": "root", "password": "root-password-of-tests"})[2]
+            headers = {"Authorization": "Bearer " + json.loads(body)["refresh_token"]}
+            resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+            self.assertEqual(s.request("POST", "/v1/api/auth/logout", headers=headers)[0], 503)
+            resource.prlimit(s.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+            wait_for(lambda: s.request("POST", "/v1/api/auth/logout", headers=headers)[0] == 200)
+            s.kill()
+            self.assertEqual(s.start().request("POST", "/v1/api/auth/refresh", headers=headers)[0], 401)
 
     def test_an_answered_logout_survives_a_crash(self):
         with Server() as s:

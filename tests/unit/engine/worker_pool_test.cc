@@ -49,7 +49,7 @@ TEST(WorkerPool, TwoAccountsCannotFillABusyQueue) {
     for (int i = 0; i < 4; ++i)
       taken += Submit(pool, std::this_thread::yield, account) == Admission::kTaken;
   }
-  EXPECT_EQ(taken, 5);
+  EXPECT_EQ(taken, 6);
   EXPECT_EQ(Submit(pool, std::this_thread::yield, "c"), Admission::kTaken);
   go.count_down();
 }
