@@ -74,8 +74,7 @@ void EventPrinter::AddForPerson(const LiveEvent& event) {
   };
   switch (event.kind) {
     case Kind::kAck:
-      say("✓ SUBSCRIBED", fmt::format("{} total rows, batch {} ({}), {} columns", event.total_rows,
-                                      event.batch_number + 1,
+      say("✓ SUBSCRIBED", fmt::format("batch {} ({}), {} columns", event.batch_number + 1,
                                       event.has_more ? "loading..." : "ready", columns_.size()));
       break;
     case Kind::kBatch:

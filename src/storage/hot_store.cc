@@ -183,6 +183,8 @@ struct HotStore::Impl {
   static constexpr uint64_t kAllAnnounced = UINT64_MAX;
   std::atomic<uint64_t> unannounced{kAllAnnounced};
   std::atomic<std::thread::id> announcer;
+  std::mutex announcement_mutex;
+  std::condition_variable announcement_ended;
 
   explicit Impl(const StoreOptions& options) : keys(options.key_cache_bytes) {}
   ~Impl() {
@@ -210,8 +212,9 @@ struct HotStore::Impl {
     return s;
   }
   void EndAnnouncement() {
+    const std::lock_guard lock(announcement_mutex);
     unannounced = kAllAnnounced;
-    unannounced.notify_all();
+    announcement_ended.notify_all();
   }
   // Writes, and once more after an error that can be recovered from. Under `writing`.
   Status WriteOrRecover(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
@@ -418,7 +421,9 @@ void HotStore::AwaitAnnouncement() const {
   const uint64_t first = impl_->unannounced;
   // Nobody waits for the disk here: a batch gets readable only after its sync.
   if (first == Impl::kAllAnnounced || first > LastWrite()) return;
-  if (impl_->announcer.load() != std::this_thread::get_id()) impl_->unannounced.wait(first);
+  if (impl_->announcer.load() == std::this_thread::get_id()) return;
+  std::unique_lock lock(impl_->announcement_mutex);
+  impl_->announcement_ended.wait(lock, [&] { return impl_->unannounced != first; });
 }
 
 DeadRanges& HotStore::dead_ranges() const { return impl_->dead_ranges; }
