@@ -99,20 +99,16 @@ class LogoutRoute final : public AuthRoute {
     x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
       bool stored = true;
       for (const auth::UserPtr& user : users) stored &= deps.authenticator->SaveLogins(*user).ok();
-      return stored ? LogoutAnswer(secure) : NotStored(secure);
+      return stored ? LogoutAnswer(secure) : NotStored();
     });
   }
-  [[nodiscard]] Response RefuseWork(const Exchange& x, int) const override {
-    return NotStored(SecureCookies(x));
-  }
+  [[nodiscard]] Response RefuseWork(const Exchange&, int) const override { return NotStored(); }
 
  private:
-  // The tokens are refused from now on, but a restart would bring them back.
-  static Response NotStored(bool secure) {
-    Response response =
-        AuthError(503, "internal_error", "The logout could not be stored; try again");
-    response.headers += LogoutAnswer(secure).headers;
-    return response;
+  // The tokens are refused from now on, but a restart would bring them back. The cookies stay, so
+  // that a browser can try again.
+  static Response NotStored() {
+    return AuthError(503, "internal_error", "The logout could not be stored; try again");
   }
 };
 
