@@ -88,6 +88,11 @@ Result<TableId> Catalog::TableIdAt(std::string_view ns, std::string_view name,
   return LoadBigEndian32(id.data());
 }
 
+Result<TablePtr> Catalog::TableAt(TableId id, const storage::Snapshot& snapshot) const {
+  KDB_ASSIGN_OR_RETURN(TablePtr table, impl_->ReadTable(id, snapshot, nullptr));
+  return table;
+}
+
 Result<TablePtr> Catalog::FindTableById(TableId id) {
   if (TablePtr table = impl_->cache.Find(id)) return table;
   return impl_->Load([&](const storage::Snapshot& snapshot) {

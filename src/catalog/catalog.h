@@ -80,6 +80,8 @@ class Catalog : public MetaListener {
   // The committed table that had this name at that moment; 0: none.
   [[nodiscard]] Result<TableId> TableIdAt(std::string_view ns, std::string_view name,
                                           const storage::Snapshot& snapshot) const;
+  // The committed definition at that moment, without compiled expressions. Not cached.
+  [[nodiscard]] Result<TablePtr> TableAt(TableId id, const storage::Snapshot& snapshot) const;
   // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
   [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
   // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called

@@ -268,6 +268,7 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
   context.role = guard.role;
   context.now_micros = guard.sources.clock->WallMicros();
   context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
+  if (!guard.looked_up.empty()) context.view = context.view.Fixed();
   context.work = work;
   return query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
 }
@@ -286,8 +287,10 @@ Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::Sto
                                 Arena* arena) {
   if (query.filter == nullptr && query.guard == nullptr) return true;
   WorkMeter work(nullptr, kInlineFilterUnits, ErrorCode::kNeedsPool);
-  KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(query, row, &work));
-  return seen ? Passes(query, row, arena, &work) : seen;
+  Result<bool> seen = MaySee(query, row, &work);
+  // A looked-up table was replaced at this moment. The change is read from storage instead.
+  if (seen.code() == ErrorCode::kRetry) return Status(ErrorCode::kNeedsPool, "");
+  return seen.ok() && *seen ? Passes(query, row, arena, &work) : std::move(seen);
 }
 
 std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role role) {

@@ -70,8 +70,8 @@ inline constexpr uint64_t kFilterUnits = 2 << 20;
 // What it may cost on an I/O thread, where changes are handed to everybody: some 50 microseconds.
 // Subscriptions that need more read their changes from storage, on a worker.
 inline constexpr uint64_t kInlineFilterUnits = 32 << 10;
-// Whether the policies let the subscriber see a row. Their look-ups read `snapshot`; null: the
-// newest rows.
+// Whether the policies let the subscriber see a row. Their look-ups read `snapshot`; null: a
+// new one.
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
                     storage::SnapshotPtr snapshot = nullptr);
 // Whether a row that the subscriber may see passes its filter. kLimit when the filter takes

@@ -164,20 +164,32 @@ bool RowRules::stale() const {
   });
 }
 
-Status RowRules::CheckSnapshot(const Sources& sources, const RunContext& context) const {
+Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo& table,
+                               const RunContext& context) const {
   const storage::Snapshot* const snapshot = context.view.snapshot();
-  if (looked_up_.empty() || snapshot == nullptr) return {};
+  if (snapshot == nullptr) return {};
   if (snapshot->moment().sequence >= fits_since_.load(std::memory_order_relaxed)) return {};
+  const auto too_old = [&](std::string_view why) -> Status {
+    if (!context.view.of_transaction()) return {ErrorCode::kRetry, why};
+    return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", why)};
+  };
+  // What a transaction has changed itself is in no snapshot, and it shares such rules with nobody.
+  const catalog::Catalog& catalog = *CatalogOf(sources, context);
   for (const LookedUpTable& other : looked_up_) {
-    const catalog::TableInfo& table = *other.table;
-    // Such rules are not shared with other transactions.
-    if (CatalogOf(sources, context)->IsStaged(table.id)) continue;
+    if (catalog.IsStaged(other.table->id)) continue;
     KDB_ASSIGN_OR_RETURN(const TableId then,
-                         CatalogOf(sources, context)->TableIdAt(table.ns, table.name, *snapshot));
-    if (then == table.id) continue;
-    constexpr std::string_view kWhy = "a table that a policy reads was emptied or replaced";
-    if (!context.view.of_transaction()) return {ErrorCode::kRetry, kWhy};
-    return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", kWhy)};
+                         catalog.TableIdAt(other.table->ns, other.table->name, *snapshot));
+    if (then != other.table->id)
+      return too_old("a table that a policy reads was emptied or replaced");
+  }
+  // A live query judges the changes from before a new version by the former one.
+  if (table.stale.load(std::memory_order_acquire) && !context.view.of_transaction()) return {};
+  if (!catalog.IsStaged(table.id)) {
+    const Result<catalog::TablePtr> then = catalog.TableAt(table.id, *snapshot);
+    // A table that the snapshot lacks has no rows there.
+    if (then.code() == ErrorCode::kTableNotFound) return {};
+    KDB_RETURN_IF_ERROR(then.status());
+    if ((*then)->policies != table.policies) return too_old("the policies of a table were changed");
   }
   fits_since_.store(snapshot->moment().sequence, std::memory_order_relaxed);
   return {};
@@ -240,7 +252,7 @@ RowGate::RowGate(const Sources& sources, const catalog::TableInfo& table, const 
       rules_(RowRules::Of(sources, table)) {
   frame_.context = &look_ups_;
   if (!rules_.ok() || *rules_ == nullptr) return;
-  if (Status bad = (*rules_)->CheckSnapshot(sources, context); !bad.ok()) {
+  if (Status bad = (*rules_)->CheckSnapshot(sources, table, context); !bad.ok()) {
     rules_ = std::move(bad);
     return;
   }

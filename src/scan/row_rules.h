@@ -60,10 +60,11 @@ class RowRules final : public catalog::TableExtension {
 
   [[nodiscard]] const Policies& Of(Role role) const { return IsTrusted(role) ? services_ : users_; }
   [[nodiscard]] bool stale() const;
-  // Whether the run's snapshot has the tables that the look-ups read. A table that replaced
-  // another, as after TRUNCATE, is empty in older snapshots, and NOT EXISTS would let every row
-  // pass. kRetry, or kConflict in a transaction.
-  [[nodiscard]] Status CheckSnapshot(const Sources& sources, const RunContext& context) const;
+  // Whether the run's snapshot is new enough for these policies: it has them, and the tables that
+  // their look-ups read. Older rows may lack what a policy relies on; a table that replaced
+  // another, as after TRUNCATE, is even empty there. kRetry, or kConflict in a transaction.
+  [[nodiscard]] Status CheckSnapshot(const Sources& sources, const catalog::TableInfo& table,
+                                     const RunContext& context) const;
 
   std::vector<size_t> with_lengths_;  // ordinals
   std::vector<Condition> checks_;

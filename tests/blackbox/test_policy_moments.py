@@ -31,6 +31,37 @@ class TestPolicyMoments(unittest.TestCase):
             self.assertEqual(status, 400, body)
             self.assertIn("emptied or replaced since the transaction began", body["error"]["message"])
 
+    def test_a_transaction_does_not_judge_old_rows_by_new_policies(self):
+        transaction = self.ann.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+        self.root.sql("CREATE INDEX ON docs (room)")
+        self.assertEqual(self.ann.post({"sql": "SELECT id FROM docs", "transaction": transaction})[1]["results"][0]["rows"], [[1]])
+        self.root.sql("ALTER TABLE docs ADD hidden BOOLEAN DEFAULT false; UPDATE docs SET hidden = true WHERE id = 2;"
+                      "ALTER POLICY open ON docs USING (NOT hidden)")
+        status, body = self.ann.post({"sql": "SELECT id FROM docs", "transaction": transaction})
+        self.assertEqual(status, 400, body)
+        self.assertIn("policies of a table were changed", body["error"]["message"])
+
+    def test_a_subscriber_gets_no_row_while_its_ban_moves_between_two_tables(self):
+        self.root.sql("CREATE TABLE more (id INT PRIMARY KEY, who TEXT) WITH (TYPE = 'SHARED'); ALTER POLICY open ON docs USING (id = 1 OR "
+                      "NOT EXISTS (SELECT 1 FROM bans WHERE who = CURRENT_USER) AND NOT EXISTS (SELECT 1 FROM more WHERE who = CURRENT_USER));"
+                      "INSERT INTO docs SELECT i, 0 FROM generate_series(3, 400) g(i)")
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        subscription = live.subscribe("SELECT id FROM default.docs")
+
+        def write(client):
+            for _ in range(150):
+                client.sql("UPDATE docs SET room = room + 1 WHERE id > 1")
+        writer = threading.Thread(target=write, args=(self.root.clone(),))
+        writer.start()
+        while writer.is_alive():
+            for tables in (("bans", "more"), ("more", "bans")):
+                self.root.sql("BEGIN; DELETE FROM %s WHERE id = 1; INSERT INTO %s (id, who) VALUES (1, 'ann'); COMMIT" % tables)
+        self.root.sql("UPDATE docs SET room = 7 WHERE id = 1")
+        while (message := subscription.next())["type"] != "change":
+            pass
+        self.assertEqual([row["id"] for row in message.get("rows") or message["old_values"]], [1])
+
     def test_the_banned_row_never_shows_while_ban_and_row_move_together(self):
         done, wrong = threading.Event(), []
 
