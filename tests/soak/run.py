@@ -110,7 +110,8 @@ class Site:
         return self.last_trouble >= since
 
     def client(self, user="root", server=None):
-        return Client(server or self.server, user, self.tokens[user])
+        # Another server has a restored backup, and refuses the tokens from before.
+        return Client(self.server, user, self.tokens[user]) if server in (None, self.server) else server.login(user)
 
     def prepare(self):
         root = self.root = self.server.login()
