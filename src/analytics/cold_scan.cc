@@ -11,7 +11,7 @@
 #include "base/ascii.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
-#include "scan/index_range.h"
+#include "scan/probed_keys.h"
 #include "scan/row_rules.h"
 #include "scan/visibility.h"
 #include "types/convert.h"
@@ -243,10 +243,8 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   // DuckDB knows nothing of policies.
   if (query::PoliciesApply(*table, context)) return as_it_is;
   if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
-  if ((*scans)[n].spec.path.kind == query::AccessPath::Kind::kIndex) {
-    KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
-    if (few) return as_it_is;
-  }
+  KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
+  if (few) return as_it_is;
   ColdTable cold(sources, context, *table, &statement->files);
   KDB_ASSIGN_OR_RETURN(const bool found, cold.Find(LeastSeq((*scans)[n].spec, sources, context)));
   if (!found) return as_it_is;

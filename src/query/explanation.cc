@@ -37,11 +37,23 @@ std::string IndexText(const catalog::TableInfo& table, const AccessPath& path) {
   std::vector<std::string> parts = catalog::IndexParts(table, index);
   parts.push_back(schema.column(*schema.primary_key()).name);  // behind all others
   for (size_t i = 0; i < path.keys.size(); ++i) {
-    text += fmt::format("{}{} = {}", i == 0 ? ": " : " AND ", parts[i],
-                        ExprText(*path.keys[i], &schema));
+    text += fmt::format(
+        "{}{} = {}", i == 0 ? ": " : " AND ", parts[i],
+        path.keys[i] == nullptr ? "each listed value" : ExprText(*path.keys[i], &schema));
   }
   const std::string range = RangeText(parts[path.keys.size()], path, schema);
   if (!range.empty()) text += (path.keys.empty() ? ": " : " AND ") + range;
+  return text;
+}
+
+std::string ProbesText(const catalog::TableInfo& table, const ScanSpec& scan) {
+  std::string text;
+  for (const ProbeSet& probes : ChooseProbes(table, scan.predicate)) {
+    for (const Probe& probe : probes) {
+      if (!text.empty()) text += &probe == &probes.front() ? "; or instead " : "; ";
+      text += probe.of_index() ? IndexText(table, probe.path) : "key look-ups";
+    }
+  }
   return text;
 }
 
@@ -109,13 +121,18 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
           : fmt::format("Best rows first, by index {}", table.indexes[scan.ranking->index].name);
   // The index is then read instead of all rows.
   const bool only_ranked = scan.ranking != nullptr && scan.path.kind == Path::kOwner;
+  const bool probes = scan.path.has_probes && scan.ranking == nullptr;
   Line(depth_, fmt::format("Scan {} ({}), {}", table.qualified(), TableKindName(table.kind),
-                           only_ranked ? best : PathText(table, scan)));
+                           only_ranked ? best
+                           : probes    ? ProbesText(table, scan)
+                                       : PathText(table, scan)));
+  if (probes) Line(depth_ + 1, "If many rows match: " + PathText(table, scan));
   if (scan.ranking != nullptr && !only_ranked) Line(depth_ + 1, best);
   if (scan.predicate != nullptr && !scan.path.exact) {
     Line(depth_ + 1, "Filter while scanning: " + ExprText(*scan.predicate, table.schema.get()));
   }
-  return scan.ranking != nullptr || scan.path.kind == Path::kWords ? Status() : Rows(table, scan);
+  if (probes || scan.ranking != nullptr || scan.path.kind == Path::kWords) return {};
+  return Rows(table, scan);
 }
 
 Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,

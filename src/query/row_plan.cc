@@ -1,7 +1,7 @@
 // Running a row engine plan.
 #include "query/row_plan.h"
 
-#include "scan/index_range.h"
+#include "scan/probed_keys.h"
 #include "scan/visibility.h"
 
 #include <new>
@@ -189,8 +189,8 @@ Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& 
   if (!cold) return false;
   // DuckDB takes values for rows that it then drops, and EngineFallback would take them again.
   if (ChangesSequences()) return false;
-  if (scan_.path.kind != AccessPath::Kind::kIndex) return true;
-  if (IsPage() && sort_exprs_.empty() && OrderOfTies().empty()) return false;
+  const bool by_index = scan_.path.kind == AccessPath::Kind::kIndex;
+  if (by_index && IsPage() && sort_exprs_.empty() && OrderOfTies().empty()) return false;
   KDB_ASSIGN_OR_RETURN(const bool few_entries, LeadsToFew(sources_, scan_, context));
   return !few_entries;
 }

@@ -16,6 +16,9 @@ using expr::Node;
 
 // More keys than this are a scan with a predicate.
 constexpr size_t kMaxKeys = 32 << 10;
+// The search for probes compares the indexes at most so often.
+constexpr size_t kMaxProbeSearches = 32;
+constexpr size_t kMaxProbeSets = 3;
 
 // The operand of a cast that loses nothing; null: `e` is something else.
 const Expr* UnderCast(const Expr& e) {
@@ -59,6 +62,19 @@ ExprPtr AsKey(const DataType& column, const ExprPtr& e) {
   Result<ExprPtr> cast = expr::MakeCast(e, *wider);
   return cast.ok() ? cast.Take() : nullptr;
 }
+
+bool IsCallOf(const Expr& e, std::string_view name) {
+  return e.node() == Node::kCall && e.name() == name;
+}
+
+// Whether `e` is `x = ANY (array)`, with one array for all rows.
+bool IsInArray(const Expr& e) { return IsCallOf(e, "= any") && e.args()[1]->same_for_all_rows(); }
+
+// The only values that a condition allows for one column or index expression.
+struct List {
+  std::optional<size_t> subject;  // as Bounds::ordinal
+  std::vector<ExprPtr> values;
+};
 
 struct Comparison {
   std::string_view op;  // with the column on the left
@@ -162,10 +178,17 @@ class PathChooser {
     }
     const Bounds* const seq = Find(schema_.seq_ordinal());
     const Bounds* const range = key != nullptr && key->bounded() ? key : seq;
-    if (range == nullptr || !range->bounded()) return path;
-    path.kind = range == key ? AccessPath::Kind::kKeyRange : AccessPath::Kind::kSeqRange;
-    range->SetRange(&path);
+    if (range != nullptr && range->bounded()) {
+      path.kind = range == key ? AccessPath::Kind::kKeyRange : AccessPath::Kind::kSeqRange;
+      range->SetRange(&path);
+    }
+    path.has_probes = path.kind != AccessPath::Kind::kSeqRange && !FindProbeSets(1).empty();
     return path;
+  }
+
+  std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate) {
+    if (predicate != nullptr) Read(predicate);
+    return FindProbeSets(kMaxProbeSets);
   }
 
   bool HasAllOf(const ExprPtr& predicate, const catalog::IndexInfo& index) {
@@ -175,8 +198,9 @@ class PathChooser {
 
  private:
   void Read(const ExprPtr& predicate) {
+    const size_t first = conjuncts_.size();
     expr::SplitConjuncts(predicate, &conjuncts_);
-    for (const ExprPtr& conjunct : conjuncts_) AddConjunct(*conjunct);
+    for (size_t i = first; i < conjuncts_.size(); ++i) AddConjunct(*conjuncts_[i]);
   }
 
   // The column or expression that `e` is, perhaps under casts that lose nothing.
@@ -220,14 +244,12 @@ class PathChooser {
     }
     if (e.node() != Node::kCall || e.args().size() < 2) return;
     if (e.name() == "in" || e.name() == "or") {
-      std::vector<ExprPtr> keys;
-      if (keys_.empty() && AddKeys(e, &keys)) keys_ = std::move(keys);
+      List keys{pk_};
+      if (pk_ && keys_.empty() && AddToList(e, &keys)) keys_ = std::move(keys.values);
       return;
     }
     const std::optional<size_t> subject = Subject(*e.args()[0]);
-    if (subject && subject == pk_ && e.name() == "= any" && e.args()[1]->same_for_all_rows()) {
-      key_array_ = true;
-    }
+    if (subject && subject == pk_ && IsInArray(e)) key_array_ = true;
     if (!subject || e.name() != "between" || e.args().size() != 3) return;
     const ExprPtr lower = AsKey(TypeOf(*subject), e.args()[1]);
     const ExprPtr upper = AsKey(TypeOf(*subject), e.args()[2]);
@@ -236,23 +258,96 @@ class PathChooser {
     Of(*subject).Upper(upper, true);
   }
 
-  // Whether `e` allows listed primary keys only (=, IN, and these joined by OR); appends them.
-  bool AddKeys(const Expr& e, std::vector<ExprPtr>* keys) const {
-    if (e.node() != Node::kCall || !pk_) return false;
-    if (e.name() == "or") {
-      return std::ranges::all_of(e.args(), [&](const ExprPtr& a) { return AddKeys(*a, keys); });
+  // Whether `e` allows listed values only (=, IN, and these joined by OR), and for the list's
+  // subject if it has one; appends them.
+  bool AddToList(const Expr& e, List* list) const {
+    if (IsCallOf(e, "or")) {
+      return std::ranges::all_of(e.args(), [&](const ExprPtr& a) { return AddToList(*a, list); });
     }
+    const auto is_about = [list](std::optional<size_t> subject) {
+      if (!list->subject) list->subject = subject;
+      return subject && subject == list->subject;
+    };
     const auto add = [&](const ExprPtr& value) {
-      ExprPtr key = AsKey(TypeOf(*pk_), value);
-      if (keys->size() == kMaxKeys || key == nullptr) return false;
-      keys->push_back(std::move(key));
+      ExprPtr key = AsKey(TypeOf(*list->subject), value);
+      if (list->values.size() == kMaxKeys || key == nullptr) return false;
+      list->values.push_back(std::move(key));
       return true;
     };
-    if (e.name() == "in") {
-      return Subject(*e.args()[0]) == pk_ && std::all_of(e.args().begin() + 1, e.args().end(), add);
+    if (IsCallOf(e, "in")) {
+      return is_about(Subject(*e.args()[0])) &&
+             std::all_of(e.args().begin() + 1, e.args().end(), add);
     }
     const std::optional<Comparison> c = AsComparison(e);
-    return c && c->op == "=" && c->column == pk_ && add(c->value);
+    return c && c->op == "=" && is_about(c->column) && add(c->value);
+  }
+
+  std::vector<ProbeSet> FindProbeSets(size_t most) {
+    std::vector<ProbeSet> sets;
+    if (with_deleted_ || !pk_ || table_.indexes.empty()) return sets;
+    for (size_t i = 0; i < conjuncts_.size() && sets.size() < most; ++i) {
+      if (ProbeSet probes; ProbeConjunct(*conjuncts_[i], &probes))
+        sets.push_back(std::move(probes));
+    }
+    return sets;
+  }
+
+  // These three append to `probes`, or return false and leave it unchanged.
+  bool ProbeConjunct(const Expr& e, ProbeSet* probes) {
+    const bool in_array = IsInArray(e);
+    if (!in_array && !IsCallOf(e, "in") && !IsCallOf(e, "or")) return false;
+    if (++searches_ > kMaxProbeSearches) return false;
+    List list;
+    if (in_array) list.subject = Subject(*e.args()[0]);
+    if (in_array ? list.subject.has_value() : AddToList(e, &list)) {
+      return ProbeList(std::move(list), probes);
+    }
+    const size_t known = probes->size();
+    const auto probe = [&](const ExprPtr& branch) { return ProbeBranch(branch, probes); };
+    if (IsCallOf(e, "or") && std::ranges::all_of(e.args(), probe)) return true;
+    probes->resize(known);
+    return false;
+  }
+
+  bool ProbeList(List list, ProbeSet* probes) {
+    const size_t subject = *list.subject;
+    AccessPath path{.kind = AccessPath::Kind::kKeys};
+    if (subject != pk_) {
+      // Stands for each value. No other key is the same object.
+      const ExprPtr each = expr::MakeColumn(subject, TypeOf(subject));
+      const Bounds before = std::exchange(Of(subject), Bounds{subject, each, each, each});
+      const bool found = FindIndex(Find(*pk_), &path);
+      Of(subject) = before;
+      if (!found || std::ranges::count(path.keys, each) == 0) return false;
+      std::ranges::replace(path.keys, each, ExprPtr());
+    }
+    probes->push_back({std::move(path), std::move(list.values)});
+    return true;
+  }
+
+  // One side of an OR, together with the conjuncts around that.
+  bool ProbeBranch(const ExprPtr& branch, ProbeSet* probes) {
+    if (++searches_ > kMaxProbeSearches) return false;
+    const size_t around = conjuncts_.size();
+    std::vector<Bounds> bounds = bounds_;
+    Read(branch);
+    const Bounds* const key = Find(*pk_);
+    AccessPath path;
+    bool found = true;
+    if (key != nullptr && key->equal != nullptr) {
+      probes->push_back({{.kind = AccessPath::Kind::kKeys}, {key->equal}});
+    } else if (FindIndex(key, &path)) {
+      probes->push_back({std::move(path), {nullptr}});
+    } else {
+      found = false;
+      for (size_t i = around; i < conjuncts_.size() && !found; ++i) {
+        found = ProbeConjunct(*conjuncts_[i], probes);
+      }
+    }
+    bounds_ = std::move(bounds);
+    conjuncts_.resize(around);
+    fingerprints_.resize(std::min(around, fingerprints_.size()));
+    return found;
   }
 
   // Whether every row that the predicate takes is in the index.
@@ -262,15 +357,16 @@ class PathChooser {
     expr::SplitConjuncts(index.condition.expr, &wanted);
     return std::all_of(wanted.begin(), wanted.end(), [this](const ExprPtr& condition) {
       // A comparison with a value is never true for NULL.
-      if (condition->node() == Node::kCall && condition->name() == "is not null") {
+      if (IsCallOf(*condition, "is not null")) {
         const std::optional<size_t> subject = Subject(*condition->args()[0]);
         const Bounds* const bounds = subject ? Find(*subject) : nullptr;
         if (bounds != nullptr && bounds->bounded()) return true;
       }
-      const std::string fingerprint = expr::FingerprintOf(*condition);
-      return std::any_of(conjuncts_.begin(), conjuncts_.end(), [&](const ExprPtr& conjunct) {
-        return expr::FingerprintOf(*conjunct) == fingerprint;
-      });
+      while (fingerprints_.size() < conjuncts_.size()) {
+        fingerprints_.push_back(expr::FingerprintOf(*conjuncts_[fingerprints_.size()]));
+      }
+      return std::ranges::find(fingerprints_, expr::FingerprintOf(*condition)) !=
+             fingerprints_.end();
     });
   }
 
@@ -360,10 +456,12 @@ class PathChooser {
   };
   std::vector<Term> terms_;  // of all indexes, in their order
   std::vector<ExprPtr> conjuncts_;
+  mutable std::vector<std::string> fingerprints_;  // of the conjuncts, made when they are needed
   std::vector<Bounds> bounds_;
   std::vector<ExprPtr> keys_;  // the only ones that a conjunct allows
   bool key_array_ = false;     // a conjunct compares the key with the elements of an array
   size_t equalities_ = 0;      // conjuncts that give a column its value
+  size_t searches_ = 0;        // for probes
 };
 
 }  // namespace
@@ -371,6 +469,10 @@ class PathChooser {
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const ExprPtr& predicate,
                             bool with_deleted) {
   return predicate == nullptr ? AccessPath() : PathChooser(table, with_deleted).Choose(predicate);
+}
+
+std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const ExprPtr& predicate) {
+  return PathChooser(table, false).ProbeSetsOf(predicate);
 }
 
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,

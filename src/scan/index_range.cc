@@ -90,16 +90,6 @@ Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
   return false;
 }
 
-Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context) {
-  constexpr size_t kFew = 4000;
-  Arena arena;
-  expr::EvalFrame frame = MakeFrame(sources, context, &arena);
-  KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
-                       IndexRange(*scan.table, scan.path, context, frame));
-  if (!range) return true;
-  return HasFewerKeys(sources, *range, context.view, kFew);
-}
-
 Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
                           const storage::ReadView& view, size_t than) {
   storage::Iterator it = sources.store->NewIterator(

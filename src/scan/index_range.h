@@ -27,9 +27,6 @@ bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path);
 Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
                       const storage::ReadView& view);
 
-// Whether the path leads to so few rows that it is best to look up each one, hot or cold.
-Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context);
-
 // Works on any range of rows, and counts no further than necessary.
 Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
                           const storage::ReadView& view, size_t than);

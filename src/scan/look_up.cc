@@ -271,7 +271,8 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     KDB_ASSIGN_OR_RETURN(scan.predicate, Both(std::move(scan.predicate), std::move(equal)));
   }
   scan.path = ChooseAccessPath(*scan.table, scan.predicate, false);
-  if (scan.path.kind == AccessPath::Kind::kOwner || scan.path.kind == AccessPath::Kind::kSeqRange) {
+  if ((scan.path.kind == AccessPath::Kind::kOwner && !scan.path.has_probes) ||
+      scan.path.kind == AccessPath::Kind::kSeqRange) {
     unindexed_.push_back(scan.table->qualified());
   }
   tables_.push_back({scan.table, UserColumn(*scan.table->schema, scan.predicate)});

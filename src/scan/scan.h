@@ -37,6 +37,8 @@ struct AccessPath {
   bool lower_inclusive = true, upper_inclusive = true;
   bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
   size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
+  // kOwner, kKeyRange: probes of indexes may find the rows sooner than the walk, in the same order.
+  bool has_probes = false;
 
   // Whether the statement names the primary keys of its rows.
   [[nodiscard]] bool NamesKeys() const {
@@ -46,6 +48,20 @@ struct AccessPath {
 // `with_deleted`: the scan is to see deleted rows.
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
                             bool with_deleted);
+
+// Searches of one index, or of the primary key, for each value of a list.
+struct Probe {
+  // kKeys without keys, or kIndex. The values take the place of its null keys in turn.
+  AccessPath path;
+  // One null: the path has all its keys. Empty: the elements of an array, which folding reveals.
+  std::vector<expr::ExprPtr> values;
+
+  [[nodiscard]] bool of_index() const { return path.kind == AccessPath::Kind::kIndex; }
+};
+// Probes that together reach every live row that a predicate accepts.
+using ProbeSet = std::vector<Probe>;
+// One set for each of the first few conditions that have one. Any of the sets is enough.
+std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::ExprPtr& predicate);
 
 // Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,

@@ -200,7 +200,35 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
+  if (spec_->path.has_probes && !range.by_seq) {
+    context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
+    probed_ = std::make_unique<ProbedKeys>(*spec_->table, predicate_, context_, frame_);
+  }
   walk_.emplace(context_.view, std::move(range), frame_.work);
+  return {};
+}
+
+Status ScanCursor::AdvanceProbes() {
+  // A row costs about kRowsPerStep times as much by its key as in a walk. So neither way spends
+  // much more than the one that wins.
+  constexpr size_t kFirstSteps = 256, kRowsPerStep = 8;
+  const bool first = walked_ == 0;
+  if (walked_++ % kRowsPerStep != 0) return {};
+  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
+                       probed_->Advance(first ? kFirstSteps : 1));
+  if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
+  if (progress != ProbedKeys::Progress::kComplete) return {};
+  keys_ = probed_->Take();
+  if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
+  if (!first) {
+    const std::string last = prefix_ + std::string(walk_->key());
+    const auto is_passed = [&](const std::string& key) {
+      return spec_->reverse ? key >= last : key <= last;
+    };
+    next_key_ = static_cast<size_t>(std::ranges::partition_point(keys_, is_passed) - keys_.begin());
+  }
+  walk_.reset();
+  by_key_ = true;
   return {};
 }
 
@@ -292,6 +320,10 @@ Status ScanCursor::ReadTogether(const std::string& first) {
 
 Result<bool> ScanCursor::NextInOrder() {
   while (true) {
+    if (probed_ != nullptr) {
+      KDB_RETURN_IF_ERROR(AdvanceProbes());
+      if (by_key_) return NextKey();
+    }
     KDB_ASSIGN_OR_RETURN(const bool found, walk_->Next());
     if (!found) return false;
     KDB_ASSIGN_OR_RETURN(const bool seen, Accept(walk_->row()));

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "scan/probed_keys.h"
 #include "scan/ranking.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
@@ -51,6 +52,9 @@ class ScanCursor {
   // Reads the rows of the next keys, `first` among them.
   Status ReadTogether(const std::string& first);
   Result<bool> NextInOrder();
+  // Gives the probes their share of the work. When they have all keys, those that the walk has not
+  // passed replace it.
+  Status AdvanceProbes();
   // Whether the encoded row is seen by this scan.
   Result<bool> Accept(std::string_view encoded);
 
@@ -79,6 +83,9 @@ class ScanCursor {
 
   std::optional<storage::ViewWalk> walk_;  // all other paths
   std::string_view key_;
+
+  std::unique_ptr<ProbedKeys> probed_;  // null: the walk is alone
+  size_t walked_ = 0;                   // rows, beside the probes
 
   struct Ranked {
     std::unique_ptr<RankedKeys> keys;

@@ -98,6 +98,10 @@ Result<bool> RowWalk::CrossGap() {
 }
 
 Result<bool> RowWalk::Load() {
+  if (range_.keys_only) {
+    key_ = it_.value();
+    return true;
+  }
   if (range_.through_seqs()) {
     row_key_.assign(range_.prefix).append(it_.value());
     KDB_ASSIGN_OR_RETURN(const bool found, rows_.Get(row_key_, &row_));

@@ -23,6 +23,7 @@ struct RowRange {
   [[nodiscard]] bool through_seqs() const { return by_seq || by_index; }
   bool reverse = false;
   bool with_tombstones = false;
+  bool keys_only = false;  // with `by_index`: no stored row is read, and each appears as empty
 };
 // All rows of an owner or of a table, in the order of their keys.
 RowRange RowsWithPrefix(const std::string& prefix);

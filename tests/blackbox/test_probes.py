@@ -1,0 +1,120 @@
+"""Lists and alternatives over indexed columns: indexes find the rows, and the answers are those of a table without indexes."""
+import random
+import unittest
+
+from kalamdb import GENEROUS, Server, SqlError
+from test_history import flush
+
+ROWS = 9000
+COLUMNS = "id BIGINT PRIMARY KEY, room INT, kind INT, mail TEXT, sender TEXT, price DECIMAL(8, 2)"
+INDEXES = ["CREATE INDEX by_room ON {t} (room)", "CREATE INDEX by_kind ON {t} (kind, room)", "CREATE UNIQUE INDEX by_mail ON {t} (mail)",
+           "CREATE INDEX by_sender ON {t} (LOWER(sender))", "CREATE INDEX by_price ON {t} (price) WHERE room % 2 = 0"]
+FILL = ("INSERT INTO {t} SELECT i, NULLIF(i * 7 %% 101, 0), i %% 3, 'm' || i, 'S' || i * 13 %% 997, i %% 50 / 2.0 "
+        "FROM generate_series(1, %d) g(i)" % ROWS)
+# Dividing by zero shows that a statement has looked at the row with the id 1, which no list below names.
+NOT_THE_FIRST = "100 / (id - 1) >= 0"
+
+
+def condition(chance):
+    """Some match a few rows, some a few hundred, which the probes find while the walk is under way, and some most rows."""
+    def some(make):
+        return ", ".join(make() for _ in range(chance.choice([1, 2, 4, 5, 7, 40])))
+
+    def room():
+        return chance.choice([str(chance.randrange(110))] * 15 + ["NULL"])
+
+    def key():
+        return str(chance.randrange(ROWS))
+
+    def part():
+        return chance.choice([
+            "room IN (%s)" % some(room), "room = ANY ('{%s}')" % some(room), "room = %s" % room(), "room < 4", "id = " + key(),
+            "id IN (%s)" % some(key), "mail IN (%s)" % some(lambda: "'m%s'" % key()), "LOWER(sender) IN (%s)" % some(lambda: "'s%s'" % room()),
+            "kind IN (0, 2)", "(kind IN (0, 1) AND room = %s)" % room(), "(kind IN (1, 2) AND room > 98)", "room IS NULL",
+            "(price IN (1, 2.5, 7) AND room % 2 = 0)", "price IN (3, 3.5)", "room NOT IN (%s)" % some(room), "room IN (3, kind)"])
+
+    either = " OR ".join(part() for _ in range(chance.choice([1, 1, 2, 2, 3])))
+    return "(%s)%s" % (either, chance.choice(["", "", "", " AND id > " + key(), " AND id <= " + key(), " AND room % 2 = 0", " AND " + part()]))
+
+
+class Probes(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.server = Server(extra=GENEROUS).start()
+        cls.root = cls.server.login()
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.server.__exit__()
+
+    def table(self, name, indexes=INDEXES, kind="SHARED"):
+        table = name + ".t"
+        self.root.sql("CREATE NAMESPACE %s; CREATE TABLE %s (%s) WITH (TYPE = '%s')" % (name, table, COLUMNS, kind))
+        for statement in [*indexes, FILL]:
+            self.root.sql(statement.replace("{t}", table))
+        return table
+
+    def begin(self):
+        return self.root.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+
+    def rows(self, sql, transaction=None):
+        status, body = self.root.post({"sql": sql, **({"transaction": transaction} if transaction else {})})
+        if status != 200:
+            raise SqlError(status, body["error"])
+        return body["results"][0].get("rows")
+
+    def test_other_rows_are_not_read(self):
+        for kind in ("SHARED", "USER"):
+            table = self.table("few_" + kind.lower(), kind=kind)
+            self.root.error("SELECT id FROM %s WHERE %s AND (room = 1 OR sender = 'S0')" % (table, NOT_THE_FIRST))
+            for cold in (False, True):
+                if cold:
+                    flush(self.root, table)
+                for where, params, count in [
+                        ("room IN (1, 2)", None, 178), ("room = ANY ($1)", ["{1,2}"], 178), ("room = $1 OR room = $2", [1, 1], 89),
+                        ("mail IN ('m5', 'm7', 'none')", None, 2), ("mail = $1 OR id = 9 OR LOWER(sender) IN ('s0', 's1')", ["m5"], 20),
+                        ("kind IN (0, 2) AND id > 0 AND (room = 1 OR mail = 'm3')", None, 60), ("price IN (1, 2) AND room % 2 = 0", None, 177)]:
+                    sql = "SELECT id FROM %s WHERE %s AND (%s)" % (table, NOT_THE_FIRST, where)
+                    self.assertEqual(len(self.root.rows(sql, params)), count, (sql, cold))
+            self.assertEqual(self.root.sql("DELETE FROM %s WHERE %s AND room IN (1, 2)" % (table, NOT_THE_FIRST))[0]["row_count"], 178)
+
+    def test_the_first_rows_of_a_common_value_come_from_the_walk(self):
+        table = self.table("common")
+        self.assertEqual(self.rows("SELECT id FROM %s WHERE kind IN (0, 2) ORDER BY id DESC LIMIT 3" % table), [["9000"], ["8999"], ["8997"]])
+        plan = self.rows("EXPLAIN SELECT id FROM %s WHERE kind IN (0, 2) OR id = 4" % table)[0][1]
+        self.assertIn("index by_kind: kind = each listed value; key look-ups", plan)
+        self.assertIn("If many rows match: whole table", plan)
+
+    def test_an_index_that_is_newer_than_a_transaction_is_not_probed(self):
+        table = self.table("late", indexes=[])
+        transaction = self.begin()
+        query = "SELECT COUNT(*) FROM %s WHERE room IN (1, 2)" % table
+        before = self.rows(query, transaction)
+        self.root.sql(INDEXES[0].replace("{t}", table))
+        self.assertEqual(self.rows(query, transaction), before)
+        self.rows("ROLLBACK", transaction)
+
+    def test_answers_are_those_without_indexes(self):
+        chance = random.Random(64)
+        tables = self.table("indexed"), self.table("plain", indexes=[])
+
+        def compare(rounds, transaction=None):
+            for n in range(rounds):
+                where = condition(chance)
+                sql = chance.choice([
+                    "SELECT id, room FROM {t} WHERE {w} ORDER BY id", "SELECT id, mail FROM {t} WHERE {w} ORDER BY id DESC",
+                    "SELECT id FROM {t} WHERE {w} ORDER BY id DESC LIMIT 150 OFFSET 7", "SELECT COUNT(*), SUM(id) FROM {t} WHERE {w}",
+                    "SELECT kind, SUM(id) FROM {t} WHERE {w} GROUP BY kind ORDER BY kind"])
+                if n % 10 == 0:
+                    sql = chance.choice(["UPDATE {t} SET room = (room + 5) % 101 WHERE {w} AND id % 4 = 0", "DELETE FROM {t} WHERE {w} AND id % 50 = 3"])
+                indexed, plain = (self.rows(sql.replace("{t}", table).replace("{w}", where), transaction) for table in tables)
+                self.assertEqual(indexed, plain, (sql, where))
+
+        compare(200)
+        for table in tables:
+            flush(self.root, table)
+        compare(80)
+        transaction = self.begin()
+        compare(80, transaction)
+        self.rows("COMMIT", transaction)
+        self.assertEqual(*(self.rows("SELECT id, room FROM %s ORDER BY id" % table) for table in tables))
