@@ -8,7 +8,7 @@
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/interval_arithmetic.h"
-#include "binder/interval_text.h"
+#include "types/interval_text.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -168,9 +168,8 @@ Status ReadIntervals(duckdb_data_chunk input, duckdb_vector output) {
       continue;
     }
     duckdb_string_t text = texts.values[i];
-    KDB_ASSIGN_OR_RETURN(
-        const query::Interval read,
-        query::ParseInterval({api.string_t_data(&text), api.string_t_length(text)}));
+    KDB_ASSIGN_OR_RETURN(const Interval read,
+                         ParseInterval({api.string_t_data(&text), api.string_t_length(text)}));
     out[i] = {read.months, read.days, read.micros};
   }
   return Status::Ok();

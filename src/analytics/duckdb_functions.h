@@ -21,7 +21,7 @@ inline constexpr std::string_view kAddFunction = "kdb_add";
 inline constexpr std::string_view kSubtractFunction = "kdb_subtract";
 inline constexpr std::string_view kMultiplyFunction = "kdb_multiply";
 inline constexpr std::string_view kDivideFunction = "kdb_divide";
-// kdb_interval(text): the INTERVAL that query::ParseInterval reads.
+// kdb_interval(text): the INTERVAL that ParseInterval reads.
 inline constexpr std::string_view kIntervalFunction = "kdb_interval";
 // INTERVAL * DOUBLE, INTERVAL / DOUBLE, TIMESTAMP + INTERVAL, TIMESTAMP - INTERVAL, and the last
 // two for a DATE. A DATE is not cast to a timestamp first, which could be out of range even when

@@ -7,10 +7,10 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
-#include "binder/interval_text.h"
 #include "binder/written_number.h"
 #include "expr/placeholder.h"
 #include "types/convert.h"
+#include "types/interval_text.h"
 #include "types/type_marks.h"
 
 namespace kalamdb::analytics {
@@ -162,7 +162,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     }
     case sql::ExprKind::kInterval:
       if (!e.args.empty()) return WriteIntervalCast(*e.args[0], scope);
-      KDB_RETURN_IF_ERROR(query::ParseInterval(e.text).status());
+      KDB_RETURN_IF_ERROR(ParseInterval(e.text).status());
       return AsInterval(Fragment::Of(QuoteText(e.text), Text()));
     case sql::ExprKind::kExtract: {
       KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(*e.args.at(0), scope));

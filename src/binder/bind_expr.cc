@@ -11,6 +11,7 @@
 #include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "types/convert.h"
+#include "types/interval_text.h"
 
 namespace kalamdb::query {
 

@@ -54,8 +54,5 @@ inline constexpr std::string_view kWholeRowHint =
     " A table is no value: name its columns, as in json_build_object('id', t.id).";
 // "No field named x. Valid fields are t.a, t.b."
 Status UnknownColumn(std::string_view written, const BindScope& scope);
-// Microseconds of an INTERVAL literal without months and years; false when it has some or is
-// malformed.
-bool ParseFixedInterval(std::string_view text, int64_t* micros);
 
 }  // namespace kalamdb::query

@@ -1,14 +1,15 @@
-#include "binder/interval_text.h"
+#include "types/interval_text.h"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <optional>
 
 #include "base/ascii.h"
 #include "base/characters.h"
-#include "binder/expr_binder.h"
 #include "types/convert.h"
 
-namespace kalamdb::query {
+namespace kalamdb {
 namespace {
 
 constexpr int64_t kSecond = 1'000'000;
@@ -224,4 +225,4 @@ bool ParseFixedInterval(std::string_view text, int64_t* micros) {
   return total <= kBound && total >= -kBound;
 }
 
-}  // namespace kalamdb::query
+}  // namespace kalamdb
