@@ -24,8 +24,8 @@ namespace kalamdb::analytics {
 namespace {
 
 // kdb_call_...('name', args): one function for each type of result, the name is a constant. Behind
-// a colon stand the positions of arguments that are JSON, behind a second one those that are
-// constants: 'to_json:0', 'similar to::1'.
+// a colon stand the positions of arguments that are JSON or arrays of it, behind a second one those
+// that are constants: 'to_json:0', 'similar to::1'.
 struct CallFunction {
   TypeKind result;
   const char* function;
@@ -130,6 +130,12 @@ Result<VectorType> ArgumentType(const DuckDbApi& api, duckdb_logical_type type) 
   return DescribeType(api, type);
 }
 
+// The row engine has neither arrays nor rows, and reads them as JSON.
+bool IsNested(const VectorType& type) {
+  return type.id == DUCKDB_TYPE_STRUCT || type.id == DUCKDB_TYPE_MAP ||
+         ReadType(type).kind == TypeKind::kList;
+}
+
 // One call in a statement. What it computes is built when the first values come: they bring their
 // types. Shared by the threads of the run.
 class EvaluatedCalls {
@@ -174,8 +180,8 @@ class EvaluatedCalls {
     std::vector<DataType> ours;
     for (size_t i = evaluated_.cast == nullptr ? 1 : 0; i < types.size(); ++i) {
       DataType type = ReadType(types[i]);
-      if (type.kind == TypeKind::kList || (type.kind == TypeKind::kText && is_json(i))) {
-        type = DataType::Of(TypeKind::kJson);  // an array is read as one
+      if (IsNested(types[i]) || (type.kind == TypeKind::kText && is_json(i))) {
+        type = DataType::Of(TypeKind::kJson);
       }
       if (ours.size() < marks_.size() && marks_[ours.size()] != '0') {
         const DataType marked = MarkedType(static_cast<TypeMark>(marks_[ours.size()] - '0'));
@@ -276,7 +282,7 @@ class ArgumentRow final : public expr::ColumnSource {
  public:
   ArgumentRow(const DuckDbApi& api, duckdb_data_chunk chunk, Arena* arena,
               const EvaluatedCalls* calls = nullptr)
-      : arena_(arena), calls_(calls) {
+      : arena_(arena) {
     const idx_t n = api.data_chunk_get_column_count(chunk);
     types_.reserve(n);  // readers point at them
     for (idx_t i = 0; i < n; ++i) {
@@ -288,7 +294,11 @@ class ArgumentRow final : public expr::ColumnSource {
         return;
       }
       types_.push_back(described.Take());
-      readers_.emplace_back(api, types_.back(), vector, ElementForm::kJson);
+      const bool json = calls != nullptr && calls->is_json(i);
+      readers_.emplace_back(api, types_.back(), vector,
+                            json ? ElementForm::kOfJson : ElementForm::kJson);
+      as_json_.push_back(IsNested(types_.back()) ||
+                         (json && ReadType(types_.back()).kind == TypeKind::kText));
     }
   }
   void set_row(idx_t row) { row_ = row; }
@@ -301,10 +311,7 @@ class ArgumentRow final : public expr::ColumnSource {
       if (error_.ok()) error_ = value.status();
       return Datum::Null();
     }
-    if (value->kind == TypeKind::kList ||
-        (calls_ != nullptr && value->kind == TypeKind::kText && calls_->is_json(ordinal))) {
-      value->kind = TypeKind::kJson;
-    }
+    if (as_json_[ordinal]) value->kind = TypeKind::kJson;
     return *value;
   }
 
@@ -312,7 +319,7 @@ class ArgumentRow final : public expr::ColumnSource {
   std::vector<VectorType> types_;
   std::vector<VectorReader> readers_;
   Arena* arena_;
-  const EvaluatedCalls* calls_;
+  std::vector<bool> as_json_;
   idx_t row_ = 0;
   mutable Status error_;
 };

@@ -418,7 +418,9 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
       out->push_back('{');
       for (size_t i = 0; i < children_.size(); ++i) {
         if (i > 0) out->push_back(',');
-        AppendJsonString(out, type_->names[i]);
+        // PostgreSQL's names for the fields of ROW(...).
+        AppendJsonString(out,
+                         type_->names[i].empty() ? fmt::format("f{}", i + 1) : type_->names[i]);
         out->push_back(':');
         KDB_RETURN_IF_ERROR(children_[i].AppendJson(row, depth + 1, arena, out));
       }
@@ -431,7 +433,10 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
                                   value.kind == TypeKind::kTime || value.kind == TypeKind::kBytes ||
                                   (IsFloating(value.kind) && !std::isfinite(value.d));
       const bool exact_number = value.kind == TypeKind::kBigInt || value.kind == TypeKind::kDecimal;
-      if (form_ == ElementForm::kJson && exact_number) {
+      if (form_ == ElementForm::kOfJson) {
+        KDB_ASSIGN_OR_RETURN(value, CastDatum(value, DataType::Of(TypeKind::kJson), arena));
+        out->append(value.text());
+      } else if (form_ == ElementForm::kJson && exact_number) {
         AppendText(out, value);
       } else if (form_ != ElementForm::kCell && has_other_cell) {
         std::string text;

@@ -49,9 +49,10 @@ std::string ReadWireType(const VectorType& type);
 
 // How the JSON of an array spells dates, times, bytes, NaN and infinities.
 enum class ElementForm : uint8_t {
-  kCell,  // as cells of the HTTP API: numbers, arrays of numbers, and null
-  kText,  // as strings that can be cast back to the values
-  kJson   // like kText, and BIGINT and DECIMAL are numbers: for functions of JSON
+  kCell,   // as cells of the HTTP API: numbers, arrays of numbers, and null
+  kText,   // as strings that can be cast back to the values
+  kJson,   // like kText, and BIGINT and DECIMAL are numbers: for functions of JSON
+  kOfJson  // like kJson, for an array of JSON: DuckDB holds its elements as texts
 };
 
 // Reads one flat vector. Valid as long as the chunk and `type`.

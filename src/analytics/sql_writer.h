@@ -369,6 +369,8 @@ bool JoinsWholePartition(const sql::Expr& call, const Scope& scope);
 bool IsZeroLiteral(const sql::Expr& e);
 // The type of an array that is made of these arrays and elements.
 DataType ListType(const std::vector<Fragment>& args);
+// Whether it is JSON, or an array of JSON.
+bool HoldsJson(const Fragment& value);
 // Nothing: it is no array, or the type of its elements is not known.
 std::optional<DataType> ElementType(const Fragment& array);
 // DuckDB's CASE and COALESCE cannot give an array of fixed length, which an EMBEDDING is there. So

@@ -67,11 +67,8 @@ std::string Guarded(std::string_view filter, const Fragment& value, const sql::E
 void SqlWriter::WriteJsonArguments(Args* args) {
   const DataType text = DataType::Of(TypeKind::kText);
   const auto as_json = [&](const Fragment& arg) {
-    if (arg.type && arg.type->kind != TypeKind::kList) {
-      const std::vector<size_t> json(arg.type->kind == TypeKind::kJson ? 1 : 0, 0);
-      return EvaluatedCall("to_json", {arg.sql}, text, json);
-    }
-    return fmt::format("CAST(to_json({}) AS VARCHAR)", arg.sql);
+    return EvaluatedCall("to_json", {arg.sql}, text,
+                         std::vector<size_t>(HoldsJson(arg) ? 1 : 0, 0));
   };
   Fragment& value = args->back();
   value = Fragment::Of(fmt::format("coalesce({}, 'null')", as_json(value)), text);

@@ -103,6 +103,10 @@ std::optional<DataType> ElementType(const Fragment& array) {
   return array.type->element();
 }
 
+bool HoldsJson(const Fragment& value) {
+  return value.Is(TypeKind::kJson) || ElementType(value) == DataType::Of(TypeKind::kJson);
+}
+
 bool IsZoned(const Fragment& value) {
   return value.type && MarkOf(*value.type) == TypeMark::kZoned;
 }
@@ -252,6 +256,9 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
   }
   TypeTextBesideArray(function, asts, &args);
+  if (e.name == "array_to_string" && args[0].Is(TypeKind::kText)) {
+    args[0] = CastToArray(*asts[0], std::move(args[0]), DataType::Of(TypeKind::kText), 1, false);
+  }
   if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
@@ -270,11 +277,6 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
       e.name == "substring" && args.size() == 2 && args[1].type && IsTextual(args[1].type->kind);
   const bool of_bytes = e.name.starts_with("substr") && args[0].Is(TypeKind::kBytes);
   if (by_pattern || of_bytes) return WriteEvaluated(e.name, asts, args);
-  if ((e.name == "to_json" || e.name == "to_jsonb") &&
-      (!args[0].type || args[0].Is(TypeKind::kList))) {
-    return Fragment::Of(fmt::format("CAST(to_json({}) AS VARCHAR)", args[0].sql),
-                        DataType::Of(TypeKind::kJson));
-  }
   if ((e.name == "md5" || e.name == "sha256") && args[0].Is(TypeKind::kBytes)) {
     const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
     return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", function.result.type());
@@ -401,13 +403,19 @@ DataType SqlWriter::TypeSeries(Args* all) {
       args, [](const Fragment& arg) { return arg.type && IsNumeric(arg.type->kind); });
   const bool of_instants =
       args.size() == 3 && (has_instants || (!has_numbers && args[2].text_value));
+  // As in PostgreSQL, dates count as instants unless a plain timestamp stands beside them.
+  const auto is_date = [](const Fragment& arg) { return arg.Is(TypeKind::kDate); };
+  const bool of_dates = of_instants && std::ranges::any_of(args, is_date) &&
+                        std::all_of(args.begin(), args.begin() + 2, [&](const Fragment& arg) {
+                          return is_date(arg) || arg.text_value;
+                        });
   if (of_instants && args[2].text_value) args[2] = AsInterval(std::move(args[2]));
   for (Fragment& arg : args) {
     // The end of a series of dates may have a time of day.
     if (arg.text_value) arg = Cast(arg, of_instants ? instant : number, false);
   }
   if (!of_instants) return number;
-  return std::ranges::any_of(args, IsZoned) ? MarkedType(TypeMark::kZoned) : instant;
+  return of_dates || std::ranges::any_of(args, IsZoned) ? MarkedType(TypeMark::kZoned) : instant;
 }
 
 // The arguments are evaluated once, so the check sees the values that the series gets.
@@ -524,7 +532,7 @@ Result<Fragment> SqlWriter::WriteEvaluated(std::string_view name,
         texts.back() = fmt::format("CAST(NULL AS {})", DuckDbTypeName(wanted));
       }
     }
-    if (args[i].Is(TypeKind::kJson)) json.push_back(i);
+    if (HoldsJson(args[i])) json.push_back(i);
     if (IsConstant(*asts[i])) constants.push_back(i);
   }
   std::string sql = EvaluatedCall(WithMarks(name, asts, args), texts, type, json, constants);

@@ -186,6 +186,12 @@ Status SqlWriter::AlignPair(std::string_view op, const std::vector<const sql::Ex
   const auto known = [](const Fragment& arg) { return arg.type && !arg.Is(TypeKind::kList); };
   if (!known((*args)[0]) || !known((*args)[1])) {
     Unify(asts, args);
+    // A column of an array type is a text, whose escapes DuckDB's own cast would lose.
+    for (size_t i = 0; i < 2; ++i) {
+      const std::optional<DataType> element = ElementType((*args)[1 - i]);
+      if (!element || !(*args)[i].column || !(*args)[i].Is(TypeKind::kText)) continue;
+      (*args)[i] = CastToArray(*asts[i], std::move((*args)[i]), *element, 1, false);
+    }
     // DuckDB would round a constant array to the scale of the other one.
     const std::optional<DataType> a = ElementType((*args)[0]), b = ElementType((*args)[1]);
     if (a && b && a != b && IsNumeric(a->kind) && IsNumeric(b->kind)) {

@@ -88,9 +88,13 @@ class AssignedLiterals {
       for (const sql::TableRefPtr& from : select->from) AddColumns(*from, table, &columns);
       std::erase_if(columns, [&](const Output& column) { return column.name != e->path.back(); });
       for (const Output& column : columns) Follow(column);
-      mixed_ = mixed_ || columns.empty();
+      if (columns.empty()) mixed_ = meets_long_number_ = true;
     } else if (e->kind != sql::ExprKind::kLiteral) {
       mixed_ = true;
+      meets_long_number_ = meets_long_number_ || e->kind == sql::ExprKind::kColumn;
+    } else if (const Datum d = e->value.datum();
+               !d.null && IsInteger(d.kind) && DigitsOf(fmt::to_string(d.i)).whole > DBL_DIG) {
+      mixed_ = meets_long_number_ = true;
     }
   }
 
@@ -105,7 +109,7 @@ class AssignedLiterals {
   void Cast() {
     const size_t column_whole = column_.precision - column_.scale;
     size_t whole = mixed_ ? column_whole : 0, places = 0;
-    bool loses = false;
+    bool loses = meets_long_number_;
     for (const sql::Expr* const literal : found_) {
       const Digits digits = DigitsOf(literal->text);
       whole = std::max(whole, digits.whole);
@@ -240,6 +244,8 @@ class AssignedLiterals {
   const DataType column_;
   std::vector<sql::Expr*> found_;
   bool mixed_ = false;  // the literals meet other values, which may be as large as the column
+  // They meet a long integer or a column of a table, which a DOUBLE beside it would round.
+  bool meets_long_number_ = false;
   std::set<std::pair<const sql::Select*, size_t>> followed_;
   std::map<std::string, const sql::CommonTable*> common_tables_;
   size_t steps_ = 0;

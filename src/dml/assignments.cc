@@ -31,7 +31,7 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
     const Column& column = schema.column(ordinal);
     if (values[i].null && !column.nullable) return NotNullViolation(column, 1);
     Datum& slot = slots[static_cast<size_t>(schema.slot(ordinal))];
-    if (SameValue(slot, values[i])) continue;
+    if (Identical(slot, values[i])) continue;
     changed = true;
     slot = values[i];
   }

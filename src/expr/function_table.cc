@@ -90,7 +90,6 @@ constexpr FunctionInfo kFunctions[] = {
      TypeKind::kList, ArrayArgument::kFirst},
     {"array_sort", kScalar, 1, 1, false, "(CASE WHEN kdb_few($1, 100) THEN list_sort($1) END)",
      TypeKind::kList, ArrayArgument::kFirst},
-    // DuckDB's own reads a text like [a, b] as an array, and refuses other texts.
     {"array_to_string", kScalar, 2, 2, false,
      "(CASE WHEN $1 IS NOT NULL AND kdb_few($1, 32) THEN coalesce(array_to_string($1, $2), "
      "left($2, "

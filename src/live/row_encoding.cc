@@ -86,7 +86,7 @@ void WriteReplacedValues(Writer writer, const SubscriptionQuery& query,
   for (uint16_t c : query.columns) {
     if (schema.column(c).is_system() || (key && c == *key)) continue;
     const Datum before = old_row.Column(c);
-    if (!SameValue(before, new_row.Column(c))) map.Cell(schema.column(c).name, before);
+    if (!Identical(before, new_row.Column(c))) map.Cell(schema.column(c).name, before);
   }
   map.End();
 }

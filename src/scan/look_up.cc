@@ -57,7 +57,7 @@ class LookUpExpr final : public expr::Expr {
     }
     LookUpContext::Answer& last = LastOf(run);
     const auto same = [](const Value& a, const Value& b) {
-      return SameValue(a.datum(), b.datum());
+      return Identical(a.datum(), b.datum());
     };
     if (last.look_up == this &&
         std::equal(values.begin(), values.end(), last.values.begin(), last.values.end(), same)) {

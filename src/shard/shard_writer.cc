@@ -310,7 +310,7 @@ Result<bool> ShardWriter::ChangesPolicyColumn(const catalog::TableInfo& table, c
   KDB_RETURN_IF_ERROR(after.Set(w.row));
   for (const uint32_t id : table.policy_columns) {
     const std::optional<size_t> ordinal = table.schema->FindById(id);
-    if (ordinal && !SameValue(before.Column(*ordinal), after.Column(*ordinal))) return true;
+    if (ordinal && !Identical(before.Column(*ordinal), after.Column(*ordinal))) return true;
   }
   return false;
 }

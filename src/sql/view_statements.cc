@@ -2,10 +2,53 @@
 // and DROP VIEW [IF EXISTS] [ns.]name [CASCADE].
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "sql/own_statements.h"
 #include "sql/query_parser.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::sql {
+namespace {
+
+// Finds queries that name or order their outputs by position although a * stands before other
+// outputs. A view's * follows its tables, so a new column would move those outputs.
+class ShiftingPositions final : public TreeWalk {
+ public:
+  bool found = false;
+
+ private:
+  static bool Shifts(const Select& s) {
+    if (s.set_op != SetOp::kNone) return Shifts(*s.left);
+    const auto star = std::ranges::find(s.items, ExprKind::kStar,
+                                        [](const SelectItem& item) { return item.expr->kind; });
+    if (star == s.items.end()) return false;
+    const bool of_several =
+        (*star).expr->path.empty() &&
+        (s.from.size() > 1 || (!s.from.empty() && s.from[0]->kind == TableRef::Kind::kJoin));
+    return of_several || star + 1 != s.items.end();
+  }
+  // The first output stays the first.
+  static bool IsLaterPosition(const ExprPtr& e) {
+    if (e == nullptr || e->kind != ExprKind::kLiteral) return false;
+    const Datum d = e->value.datum();
+    return !d.null && IsInteger(d.kind) && d.i > 1;
+  }
+  void EnterSelect(Select* s) override {
+    const bool by_position = std::ranges::any_of(s->order_by, IsLaterPosition, &OrderItem::expr) ||
+                             std::ranges::any_of(s->group_by, IsLaterPosition, &GroupItem::expr) ||
+                             std::ranges::any_of(s->distinct_on, IsLaterPosition);
+    found = found || (by_position && Shifts(*s));
+    for (const CommonTable& table : s->with) {
+      found = found || (!table.column_aliases.empty() && Shifts(*table.query));
+    }
+  }
+  void LeaveTable(TableRef* t) override {
+    found = found || (!t->column_aliases.empty() && t->subquery != nullptr && Shifts(*t->subquery));
+  }
+};
+
+}  // namespace
 
 Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, TokenCursor cursor,
                                          bool replace) {
@@ -36,6 +79,13 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
     if (!create.columns.empty() && item.expr->kind == ExprKind::kStar) {
       return InvalidSql("A view with names for its columns selects them one by one, not by *");
     }
+  }
+  ShiftingPositions positions;
+  positions.Walk(&query->body);
+  if (positions.found) {
+    return InvalidSql(
+        "A query in a view that names, orders or groups its columns by position selects them one "
+        "by one, not by *");
   }
   create.query = cursor.StoredRest();
   return StatementVariant(std::move(create));

@@ -160,4 +160,10 @@ bool SameValue(const Datum& a, const Datum& b) {
   return IsComparable(a.kind, b.kind) && CompareDatums(a, b) == 0;
 }
 
+bool Identical(const Datum& a, const Datum& b) {
+  if (!SameValue(a, b)) return false;
+  const bool zeros = !a.null && IsFloating(a.kind) && IsFloating(b.kind) && a.d == 0;
+  return !zeros || std::signbit(a.d) == std::signbit(b.d);
+}
+
 }  // namespace kalamdb

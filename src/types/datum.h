@@ -178,8 +178,10 @@ inline int CompareDatums(const Datum& a, const Datum& b) {
 }
 // kNull, the kind of a bare NULL, is comparable with everything: the answer is NULL.
 bool IsComparable(TypeKind a, TypeKind b);
-// Whether both are NULL or have the same value. UPDATE uses this to detect that nothing changed.
+// Whether both are NULL or compare equal.
 bool SameValue(const Datum& a, const Datum& b);
+// Whether one can stand for the other: like SameValue, but 0 and -0 differ.
+bool Identical(const Datum& a, const Datum& b);
 // The nearest double of a number of any kind.
 double ToDouble(const Datum& d);
 

@@ -563,3 +563,47 @@ query
 SELECT DISTINCT factorial(2) IN (SELECT 1.5::decimal(10,1) FROM v), (50331648::real)::text, (100000000::real)::text, 24691357.98::decimal(10,2)::real::float8 FROM v
 ----
 false|5.0331648e+07|1e+08|24691358.0
+
+# Arrays and rows inside JSON.
+query
+SELECT json_build_object('items', array_agg(json_build_object('id', id) ORDER BY id)), to_jsonb(array_agg(j ORDER BY id)) -> 0 ->> 'a' FROM v WHERE id < 3
+----
+{"items":[{"id":1},{"id":2}]}|1
+
+query
+SELECT to_json(ARRAY(SELECT j FROM v WHERE id < 4 ORDER BY id)), json_agg(ARRAY[j]), to_json(ARRAY[t]) FROM v WHERE id = 2 GROUP BY t
+----
+[{"a":1},[1],null]|[[[1]]]|["12"]
+
+query
+SELECT to_jsonb(ARRAY['NaN'::float8, 1.5]), to_json(ROW(1, 'a')), json_build_object('r', ROW(1, 'a')), json_agg((id, t)) FROM v WHERE id = 2
+----
+["NaN",1.5]|{"f1":1,"f2":"a"}|{"r":{"f1":1,"f2":"a"}}|[{"f1":2,"f2":"12"}]
+
+# A series of dates is one of instants.
+query
+SELECT to_char(d AT TIME ZONE 'Asia/Tokyo', 'DD HH24') FROM generate_series(date '2024-01-01', date '2024-01-01', '1 day') d
+----
+01 09
+
+statement ok
+CREATE TABLE kept (id INT PRIMARY KEY, tags TEXT[], b BIGINT, big DECIMAL(30,2), f DOUBLE); INSERT INTO kept VALUES (1, ARRAY[E'a\nb'], 900719925474099313, 0, '-0')
+
+query
+SELECT array_to_string(tags, ',') = E'a\nb', tags = ARRAY['anb'], tags = ARRAY[E'a\nb'] FROM kept
+----
+true|false|true
+
+statement error tags::text[]
+UPDATE kept SET tags = tags || ARRAY['z'] WHERE id = 1
+
+# A literal with a fraction does not round the whole numbers beside it.
+query
+UPDATE kept SET b = CASE WHEN id = 1 THEN b ELSE 0.0 END, big = coalesce(b, 0.5), f = 0 WHERE id = 1 RETURNING b, big, f::text
+----
+900719925474099313|900719925474099313.00|0
+
+query
+UPDATE kept SET big = n.x FROM (VALUES (1, 900719925474099315), (2, 2.5)) n (k, x) WHERE k = id RETURNING big
+----
+900719925474099315.00

@@ -229,3 +229,22 @@ CREATE TABLE base (id INT PRIMARY KEY); CREATE VIEW twice AS WITH base AS (SELEC
 
 statement message View {ns}.twice dropped
 DROP TABLE base CASCADE
+
+# A new column must not change what a position in a view means.
+statement ok
+CREATE TABLE moving (id INT PRIMARY KEY, a INT)
+
+statement error by position
+CREATE VIEW shifted AS WITH q (id, a, total) AS (SELECT *, a * 2 FROM moving) SELECT id, total FROM q
+
+statement error by position
+CREATE VIEW shifted AS SELECT total FROM (SELECT *, a * 2 FROM moving) q (id, a, total)
+
+statement error by position
+CREATE VIEW shifted AS SELECT *, -id AS rank FROM moving ORDER BY 3 LIMIT 1
+
+statement error by position
+CREATE VIEW shifted AS SELECT x FROM (SELECT * FROM moving m JOIN moving n USING (id)) q (id, a, x)
+
+statement ok
+CREATE VIEW steady AS SELECT -id AS rank, * FROM moving ORDER BY 3; CREATE VIEW first AS SELECT *, -id AS rank FROM moving ORDER BY 1, rank
