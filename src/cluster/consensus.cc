@@ -386,13 +386,8 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   // Too late. The library would look at a candidate's state that is not there.
   if (received->message.type == RAFT_REQUEST_VOTE_RESULT && role() != Role::kCandidate) return {};
   if (received->message.type == RAFT_APPEND_ENTRIES_RESULT) {
-    // A refusal that has been overtaken: that log is known to go on further. The library expects
-    // messages in their order.
     const raft_append_entries_result& result = received->message.append_entries_result;
-    if (result.term <= term() && result.rejected > 0 &&
-        std::min(result.last_log_index, result.rejected - 1) < match(received->message.server_id)) {
-      return {};
-    }
+    if (IsOvertaken(received->message.server_id, result, now)) return {};
     LetConfirmationEndProbe(*raft_, received->message.server_id, result);
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
@@ -408,6 +403,26 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   event.type = RAFT_RECEIVE;
   event.receive.message = &received->message;
   return received->message.type == RAFT_REQUEST_VOTE ? StepAsVoter(&event, now) : Step(&event, now);
+}
+
+// The library expects messages in their order, and never lowers a match. But a follower that keeps
+// refusing what it has acknowledged has come back with an older disk.
+bool Consensus::IsOvertaken(uint64_t from, const raft_append_entries_result& result, int64_t now) {
+  if (result.term > term()) return false;
+  if (result.rejected == 0) {
+    if (result.last_log_index >= match(from)) refusing_since_.erase(from);
+    return false;
+  }
+  const uint64_t has = std::min<uint64_t>(result.last_log_index, result.rejected - 1);
+  if (has >= match(from)) return false;
+  if (result.term < term()) return true;
+  const int64_t since = refusing_since_.try_emplace(from, now).first->second;
+  if (now < since + raft_->election_timeout) return true;
+  raft_progress* const progress = ProgressOf(*raft_, from);
+  progress->state = PROGRESS__PROBE;
+  progress->match_index = has;
+  progress->next_index = has + 1;
+  return true;
 }
 
 // A candidate asks the voters of its own log, and this node may not have heard of its promotion.

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <memory>
 #include <set>
 #include <span>
@@ -17,6 +18,7 @@
 #include "cluster/replica_log.h"
 
 struct raft;
+struct raft_append_entries_result;
 struct raft_event;
 struct raft_message;
 struct raft_update;
@@ -111,6 +113,8 @@ class Consensus {
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
   Status ReceiveOne(ReceivedMessage* received, int64_t now);
+  // Whether it refuses entries that the follower is known to have. The library must not see it.
+  bool IsOvertaken(uint64_t from, const raft_append_entries_result& result, int64_t now);
   Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
@@ -132,6 +136,7 @@ class Consensus {
   uint64_t led_in_ = 0;              // the latest term whose leader was heard
   uint64_t reported_commit_ = 0;     // committed, as the host knows
   std::set<uint64_t> open_changes_;  // entries that change members and are not yet committed
+  std::map<uint64_t, int64_t> refusing_since_;  // by follower, see IsOvertaken
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;
   uint64_t recent_first_ = 1;

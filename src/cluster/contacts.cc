@@ -5,6 +5,15 @@
 #include <algorithm>
 
 namespace kalamdb::cluster {
+namespace {
+
+Status Clash(const Peer& peer, const Peer& known) {
+  return {ErrorCode::kInvalidInput,
+          fmt::format("node {} at {} cannot be of the cluster: node {} is at {}", peer.id,
+                      peer.address, known.id, known.address)};
+}
+
+}  // namespace
 
 bool Contacts::IsMember(const Peer& peer) const {
   return std::ranges::any_of(members_, [&peer](const Member& member) {
@@ -27,19 +36,19 @@ bool Contacts::WasHeardRecently(uint64_t id, int64_t now) const {
   return contact != nullptr && contact->heard >= 0 && now < contact->heard + kGoneMillis;
 }
 
-Status Contacts::CheckIdentity(const Peer& peer, int64_t now) const {
-  const auto refuse = [&peer](uint64_t id, const std::string& address) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("node {} at {} cannot be of the cluster: node {} is at {}", peer.id,
-                              peer.address, id, address));
-  };
-  if (peer.id == self_.id) return refuse(self_.id, self_.address);
+Status Contacts::CheckId(const Peer& peer, int64_t now) const {
+  if (peer.id == self_.id) return Clash(peer, self_);
   if (WasHeardRecently(peer.id, now) && Find(peer.id)->address != peer.address) {
-    return refuse(peer.id, Find(peer.id)->address);
+    return Clash(peer, {peer.id, Find(peer.id)->address});
   }
+  return {};
+}
+
+Status Contacts::CheckIdentity(const Peer& peer, int64_t now) const {
+  KDB_RETURN_IF_ERROR(CheckId(peer, now));
   for (const Member& member : members_) {
     if (member.id != peer.id && member.address == peer.address) {
-      return refuse(member.id, member.address);
+      return Clash(peer, {member.id, member.address});
     }
   }
   return {};

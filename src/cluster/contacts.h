@@ -56,6 +56,8 @@ class Contacts {
   void AddJoining(const Peer& peer) { joining_[peer.id] = peer.address; }
   [[nodiscard]] Joining TakeJoining() { return std::exchange(joining_, {}); }
   [[nodiscard]] bool WasHeardRecently(uint64_t id, int64_t now) const;
+  // Fails if another node of the cluster has this id.
+  [[nodiscard]] Status CheckId(const Peer& peer, int64_t now) const;
   // Fails if another node of the cluster has this id or this address.
   [[nodiscard]] Status CheckIdentity(const Peer& peer, int64_t now) const;
   // The latest time at which a majority is known to have taken this node for the leader.

@@ -40,6 +40,19 @@ uint64_t DrawHistory() {
   return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
 }
 
+// Whether node `id` began this log, and no other node has ever joined it.
+Result<bool> WasAlwaysAlone(const StoredLog& log, uint64_t id) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Member> members, DecodeMembers(log.state().base.members));
+  // A node that has just copied the leader's log may find only the leader there.
+  bool alone =
+      log.state().base.members_index == kFirstIndex && members.size() == 1 && members[0].id == id;
+  if (!alone) return false;
+  KDB_RETURN_IF_ERROR(log.Scan(log.state().base.index + 1, [&alone](const EntryView& entry) {
+    return alone = entry.kind != EntryKind::kMembers;
+  }));
+  return alone;
+}
+
 Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* clock, Logger* log) {
   KDB_ASSIGN_OR_RETURN(std::unique_ptr<StoredLog> stored,
                        StoredLog::Open(options.data.Path(part::kLog), log));
@@ -50,6 +63,11 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* cloc
     KDB_ASSIGN_OR_RETURN(base.members, EncodeMembers({{options.id, options.address, true}}));
     KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id, DrawHistory()));
     log->Info("cluster", "node {} is the first of cluster '{}'", options.id, options.cluster_id);
+  } else {
+    // This may be an old copy of the directory, and others may have joined since. The node leads at
+    // once, and would give their terms and indexes to other entries.
+    KDB_ASSIGN_OR_RETURN(const bool alone, WasAlwaysAlone(*stored, options.id));
+    if (alone) KDB_RETURN_IF_ERROR(stored->SetHistory(DrawHistory()));
   }
   KDB_RETURN_IF_ERROR(MarkAsMember(options.data));
   return Node::Start(options, std::move(stored), clock, log);

@@ -144,7 +144,10 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   const Peer sender{envelope.from, envelope.address};
   if (sender.id == options_.id) return {ErrorCode::kInvalidInput, "no messages of another node"};
   const std::lock_guard lock(mutex_);
-  KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(sender, Now()));
+  // A newer leader knows better than this node's log who is at its address.
+  const bool leads = envelope.leader == sender.id && envelope.term >= published_.term;
+  KDB_RETURN_IF_ERROR(leads ? contacts_.CheckId(sender, Now())
+                            : contacts_.CheckIdentity(sender, Now()));
   if (arrived_.size() >= kMostArrivals) return {ErrorCode::kUnavailable, "this node is behind"};
   if (published_.leads && !contacts_.IsMember(sender)) contacts_.AddJoining(sender);
   Contacts::Contact& contact = contacts_[sender.id];

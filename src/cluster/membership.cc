@@ -16,6 +16,8 @@ bool Membership::AsksToJoin(const Consensus& replica, int64_t now) {
   constexpr int64_t kAskMillis = 1'000;
   if (now < asks_again_) return false;
   asks_again_ = now + kAskMillis;
+  // A node that was removed while it was away still finds itself in its log.
+  if (replica.leader() == 0) return true;
   return std::ranges::none_of(replica.members(), [this](const Member& member) {
     return member.id == options_.id && member.address == options_.address;
   });

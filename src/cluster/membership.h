@@ -22,7 +22,7 @@ class Membership {
   explicit Membership(const NodeOptions* options) : options_(*options) {}
 
   // On a follower: whether it is time to tell the others where this node is, because the cluster
-  // does not know it at its address.
+  // may not know it at its address.
   [[nodiscard]] bool AsksToJoin(const Consensus& replica, int64_t now);
 
   // --- on the leader

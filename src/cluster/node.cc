@@ -215,15 +215,21 @@ void Node::Publish() {
 }
 
 PeerLink* Node::LinkTo(uint64_t id) {
-  std::string address;
+  PeerLinks::Addresses addresses;
   for (const Peer& peer : options_.peers) {
-    if (peer.id == id) address = peer.address;
+    if (peer.id == id) addresses.other = peer.address;
   }
-  // The node may have moved since the configuration was written.
+  // The log knows of moves since the configuration was written. But when a majority has moved at
+  // once, only the configuration can tell where to.
+  bool is_taken = false;
   for (const Member& member : replica_->members()) {
-    if (member.id == id) address = member.address;
+    if (member.id == id) addresses.usual = member.address;
+    is_taken = is_taken || member.address == addresses.other;
   }
-  return links_.To(id, address);
+  if (addresses.usual.empty()) std::swap(addresses.usual, addresses.other);
+  if (is_taken) addresses.other.clear();
+  addresses.search = replica_->leader() == 0;
+  return links_.To(id, addresses, Now());
 }
 
 std::unique_ptr<PeerLink> Node::OpenLink(uint64_t id, client::Endpoint endpoint) {

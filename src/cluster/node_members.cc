@@ -1,5 +1,6 @@
 // The part of a node that changes who belongs to the cluster, who votes and who leads.
 #include <algorithm>
+#include <set>
 
 #include "cluster/node.h"
 
@@ -37,8 +38,13 @@ Status Node::ChangeMembers(const std::vector<Member>& members, int64_t now) {
 
 void Node::AskToJoin(int64_t now) {
   if (!membership_.AsksToJoin(*replica_, now)) return;
-  for (const Peer& peer : options_.peers) {
-    if (PeerLink* const link = LinkTo(peer.id); link != nullptr) link->Send({});
+  // The leader may have joined after this node's configuration was written.
+  std::set<uint64_t> others;
+  for (const Peer& peer : options_.peers) others.insert(peer.id);
+  for (const Member& member : replica_->members()) others.insert(member.id);
+  others.erase(options_.id);
+  for (const uint64_t id : others) {
+    if (PeerLink* const link = LinkTo(id); link != nullptr) link->Send({});
   }
 }
 

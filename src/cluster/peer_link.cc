@@ -85,6 +85,11 @@ size_t PeerLink::Room() {
   return reachable_ ? kWindowBytes - std::min(kWindowBytes, waiting_bytes_ + sent_bytes_) : 0;
 }
 
+bool PeerLink::IsUnreached() {
+  const std::lock_guard lock(mutex_);
+  return !reachable_;
+}
+
 bool PeerLink::IsHeldUp(milliseconds time) {
   const std::lock_guard lock(mutex_);
   return large_failures_ < kMostLargeFailures && sent_bytes_ >= kLargeBytes &&

@@ -44,6 +44,8 @@ class PeerLink {
   void Send(std::string message);
   // The bytes that may be sent before the node has answered; 0 while it is not reached.
   [[nodiscard]] size_t Room();
+  // Whether the last request failed.
+  [[nodiscard]] bool IsUnreached();
   // Whether a large request has held up all other messages for this long. False while large
   // requests keep failing, so that a leader whose entries do not arrive loses the lead.
   [[nodiscard]] bool IsHeldUp(std::chrono::milliseconds time);

@@ -2,15 +2,25 @@
 
 namespace kalamdb::cluster {
 
-PeerLink* PeerLinks::To(uint64_t id, const std::string& address) {
-  if (const auto known = routes_.find(id);
-      known != routes_.end() && known->second.address == address) {
-    return known->second.link.get();
+PeerLink* PeerLinks::To(uint64_t id, const Addresses& addresses, int64_t now) {
+  constexpr int64_t kTryMillis = 1'000;
+  std::string address = addresses.usual;
+  if (const auto known = routes_.find(id); known != routes_.end()) {
+    const Route& route = known->second;
+    const auto fails = [&] {
+      return now >= route.opened_at + kTryMillis && route.link->IsUnreached();
+    };
+    if (route.address == addresses.usual) {
+      if (!addresses.search || addresses.other.empty() || !fails()) return route.link.get();
+      address = addresses.other;
+    } else if (route.address == addresses.other && !fails()) {
+      return route.link.get();
+    }
   }
   const Result<client::Endpoint> endpoint = client::ParseServerUrl(address);
   if (address.empty() || !endpoint.ok()) return nullptr;
   Close(id);
-  return routes_.emplace(id, Route{address, *endpoint, open_(id, *endpoint)})
+  return routes_.emplace(id, Route{address, *endpoint, open_(id, *endpoint), nullptr, 0, now})
       .first->second.link.get();
 }
 

@@ -22,8 +22,13 @@ class PeerLinks {
 
   explicit PeerLinks(Open open) : open_(std::move(open)) {}
 
-  // Opens a link if there is none to this address. Null: `address` is no URL.
-  PeerLink* To(uint64_t id, const std::string& address);
+  struct Addresses {
+    std::string usual;
+    std::string other;    // may be empty. A link that reaches the node there stays
+    bool search = false;  // `other` may be tried while `usual` fails
+  };
+  // Opens a link if there is none to one of the addresses. Null: the address is no URL.
+  PeerLink* To(uint64_t id, const Addresses& addresses, int64_t now);
   // Null: no link is open.
   [[nodiscard]] PeerLink* Find(uint64_t id) const;
   // Sends a heartbeat over a second link to each node whose first link a large request has held up
@@ -43,6 +48,7 @@ class PeerLinks {
     std::unique_ptr<PeerLink> link;
     std::unique_ptr<PeerLink> bypass;  // null until a heartbeat has to overtake
     int64_t bypassed_at = 0;
+    int64_t opened_at = 0;
   };
 
   const Open open_;

@@ -118,11 +118,21 @@ Status StoredLog::Begin(const LogBase& base, uint64_t term, uint64_t vote, uint6
   state.vote = vote;
   state.base = base;
   state.last = base.index;
+  return WriteWithHistory(state);
+}
+
+Status StoredLog::WriteWithHistory(const ReplicaState& state) {
   std::string value;
-  AppendVarint(&value, history);
+  AppendVarint(&value, state.history);
   storage::WriteBatch batch;
   batch.Put(Family::kMeta, kHistoryKey, value);
   return WriteState(state, &batch);
+}
+
+Status StoredLog::SetHistory(uint64_t history) {
+  ReplicaState state = state_;
+  state.history = history;
+  return WriteWithHistory(state);
 }
 
 Status StoredLog::SetVote(uint64_t term, uint64_t vote) {

@@ -25,6 +25,7 @@ class StoredLog final : public ReplicaLog {
 
   // The first use. `term` and `vote` as in SetVote.
   Status Begin(const LogBase& base, uint64_t term, uint64_t vote, uint64_t history);
+  Status SetHistory(uint64_t history);
   // A copy in a directory that is made for it. Thread-safe.
   Status Checkpoint(const std::string& directory) { return store_->Checkpoint(directory); }
 
@@ -54,6 +55,7 @@ class StoredLog final : public ReplicaLog {
   void MarkIfDue(uint64_t index);
   // Writes `state` together with `batch`, synced.
   Status WriteState(const ReplicaState& state, storage::WriteBatch* batch);
+  Status WriteWithHistory(const ReplicaState& state);
 
   const std::unique_ptr<storage::HotStore> store_;
   ReplicaState state_;

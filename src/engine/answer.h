@@ -26,6 +26,7 @@ struct Failure {
   size_t number = 1;      // from 1
   std::string_view text;  // of that statement
   std::string_view request;
+  bool after_commit = false;  // an earlier statement of the request may have taken effect
 };
 
 // Facts about the request as a whole.

@@ -201,7 +201,7 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
   const Ending ending = MakeEnding(status.code());
   // The slowest of all are killed, or run out of time.
   if (running) ReportIfSlow(ending.took_millis);
-  answer->Fail({status, running, number, text, request.sql}, ending);
+  answer->Fail({status, running, number, text, request.sql, has_committed}, ending);
 }
 
 void Call::FailTransaction() {

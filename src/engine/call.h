@@ -38,7 +38,8 @@ struct Call {
     return request.arrived_micros != 0 ? request.arrived_micros : queued_micros;
   }
   StatementKind kind = StatementKind::kOther;  // of its only statement, once that is known
-  uint32_t current = 0;  // the statement, from 0, that an exception is reported for
+  uint32_t current = 0;        // the statement, from 0, that an exception is reported for
+  bool has_committed = false;  // see Failure::after_commit
   Session session;
   // The call's entry among the running statements while a worker runs it; null: not listed.
   std::unique_ptr<system::RunningStatements::Listed> listed;

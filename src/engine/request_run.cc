@@ -171,8 +171,12 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   const Status status = call_.request.describes ? DescribeAndAnswer(steps, statement)
                                                 : RunAndAnswer(steps, statement);
   session.impersonated = nullptr;
-  if (!status.ok()) call_.FailAt(i, status);
-  return status.ok();
+  if (!status.ok()) {
+    call_.FailAt(i, status);
+    return false;
+  }
+  call_.has_committed |= !session.transaction && TraitsOf(statement).kind != StatementKind::kSelect;
+  return true;
 }
 
 Status RequestRun::RunAndAnswer(const StatementSteps& steps, const sql::Statement& statement) {

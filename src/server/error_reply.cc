@@ -124,6 +124,12 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role) {
   ErrorReply reply;
   reply.http_status = c.http_status;
   reply.code = c.code;
+  // These two invite a retry, which would repeat the statements that are committed.
+  if (failure.after_commit && (c.http_status == 429 || c.http_status == 503)) {
+    const ErrorClass failed = ClassOf(ErrorCode::kExecution);
+    reply.http_status = failed.http_status;
+    reply.code = failed.code;
+  }
   if (const std::string_view instead = WithheldAs(status, role); !instead.empty()) {
     reply.message = instead;
     return reply;  // without a place: that would tell which name is unknown
