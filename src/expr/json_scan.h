@@ -1,5 +1,5 @@
 // Reading JSON text in place: finding a member, without building a tree and without touching its
-// numbers. Private to src/expr.
+// numbers.
 #pragma once
 
 #include <cstdint>

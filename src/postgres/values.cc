@@ -2,18 +2,16 @@
 
 #include <fmt/format.h>
 
-#include <boost/json.hpp>
-
 #include "base/bytes.h"
 #include "base/int128.h"
 #include "base/json_text.h"
 #include "engine/describe.h"
+#include "expr/json_scan.h"
 #include "postgres/messages.h"
 #include "sql/lexer.h"
 #include "types/array_text.h"
 #include "types/convert.h"
 #include "types/json_syntax.h"
-#include "types/json_tree.h"
 #include "types/type_marks.h"
 
 namespace kalamdb::postgres {
@@ -91,78 +89,77 @@ Result<std::string> NumericText(std::string_view bytes) {
 }
 
 // A member of a list, whose JSON is what other clients get.
-Datum ListElement(const boost::json::value& v, const DataType& type, std::string* text,
-                  Arena* arena) {
-  if (v.is_null()) return Datum::Null(type.kind);
-  if (v.is_int64() && KindIn(type.kind, kInt64Kinds)) return Datum::Int(type.kind, v.get_int64());
-  if (v.is_array() && type.kind == TypeKind::kBytes) {
-    text->clear();
-    for (const boost::json::value& byte : v.get_array())
-      *text += static_cast<char>(byte.as_int64());
+Datum ListElement(std::string_view json, const DataType& type, std::string* text, Arena* arena) {
+  if (json == "null") return Datum::Null(type.kind);
+  int64_t number = 0;
+  if (KindIn(type.kind, kInt64Kinds) && ParseInt64(json, &number))
+    return Datum::Int(type.kind, number);
+  text->clear();
+  if (json.starts_with('[') && type.kind == TypeKind::kBytes) {
+    expr::JsonForEach(json, [&](std::string_view, std::string_view byte) {
+      if (ParseInt64(byte, &number)) *text += static_cast<char>(number);
+      return true;
+    });
     return Datum::Bytes(type.kind, *text);
   }
-  if (v.is_string()) {
-    text->assign(v.get_string().data(), v.get_string().size());
-  } else {
-    *text = boost::json::serialize(v);
+  if (json.starts_with('"')) {
+    expr::AppendJsonUnescaped(text, json);
+    json = *text;
   }
-  const Result<Datum> cast = CastDatum(Datum::Text(*text), type, arena);
-  return cast.ok() ? *cast : Datum::Text(*text);
+  const Result<Datum> cast = CastDatum(Datum::Text(json), type, arena);
+  return cast.ok() ? *cast : Datum::Text(json);
 }
 
-// A list cell, taken apart.
-class ListMembers {
- public:
-  ListMembers(const Datum& list, const DataType& type) : element_(type.element()) {
-    if (element_.kind == TypeKind::kNull) element_ = DataType::Of(TypeKind::kText);
-    Result<boost::json::value> parsed = ParseJsonTree(list.text(), kMaxJsonDepth);
-    if (parsed.ok() && parsed->is_array()) members_ = std::move(parsed->get_array());
-  }
-  [[nodiscard]] const DataType& element() const { return element_; }
-  [[nodiscard]] size_t size() const { return members_.size(); }
-  [[nodiscard]] bool IsList(size_t i) const { return members_[i].is_array(); }
-  // Valid until the next call.
-  Datum At(size_t i) { return ListElement(members_[i], element_, &text_, &arena_); }
+// The JSON of a list cell. It is read in place: a tree would take twenty times its size.
+std::string_view JsonOfList(const Datum& list) {
+  std::string_view json;
+  return ParseJson(list.text(), &json) && json.starts_with('[') ? json : "[]";
+}
 
- private:
-  DataType element_;
-  boost::json::array members_;
-  std::string text_;
-  Arena arena_;
-};
+DataType ElementOf(const DataType& list) {
+  return list.element().kind == TypeKind::kNull ? DataType::Of(TypeKind::kText) : list.element();
+}
 
-Status AppendBinaryList(std::string* out, const Datum& list, const DataType& type) {
-  ListMembers members(list, type);
-  AppendInt32(out, members.size() == 0 ? 0 : 1);
+Status AppendBinaryList(std::string* out, std::string_view list, const DataType& type) {
+  const DataType element = ElementOf(type);
+  const int64_t size = expr::JsonCount(list);
+  AppendInt32(out, size == 0 ? 0 : 1);
   AppendInt32(out, 1);  // there may be NULLs
-  AppendInt32(out, WireTypeOf(members.element()).oid);
-  if (members.size() == 0) return {};
-  AppendInt32(out, static_cast<int64_t>(members.size()));
+  AppendInt32(out, WireTypeOf(element).oid);
+  if (size == 0) return {};
+  AppendInt32(out, size);
   AppendInt32(out, 1);
-  for (size_t i = 0; i < members.size(); ++i) {
-    KDB_RETURN_IF_ERROR(AppendCell(out, members.At(i), members.element(), true));
-  }
-  return {};
+  Status appended;
+  std::string text;
+  Arena arena;
+  expr::JsonForEach(list, [&](std::string_view, std::string_view member) {
+    if (arena.bytes() > 0) arena.Reset();
+    appended = AppendCell(out, ListElement(member, element, &text, &arena), element, true);
+    return appended.ok();
+  });
+  return appended;
 }
 
-void AppendListText(std::string* out, const Datum& list, const DataType& type) {
-  ListMembers members(list, type);
+void AppendListText(std::string* out, std::string_view list, const DataType& type) {
+  const DataType element = ElementOf(type);
+  std::string text, cell;
+  Arena arena;
   out->push_back('{');
-  for (size_t i = 0; i < members.size(); ++i) {
-    if (i != 0) out->push_back(',');
-    const Datum d = members.At(i);
-    if (type.element().kind == TypeKind::kNull && members.IsList(i)) {
-      AppendListText(out, d, type);
-      continue;
-    }
-    if (d.null) {
+  const size_t first = out->size();
+  expr::JsonForEach(list, [&](std::string_view, std::string_view member) {
+    if (out->size() != first) out->push_back(',');
+    if (type.element().kind == TypeKind::kNull && member.starts_with('[')) {
+      AppendListText(out, member, type);
+    } else if (const Datum d = ListElement(member, element, &text, &arena); d.null) {
       out->append("NULL");
-      continue;
+    } else {
+      cell.clear();
+      AppendCellText(&cell, d, element);
+      AppendArrayElement(out, cell);
     }
-    std::string cell;
-    AppendCellText(&cell, d, members.element());
-    AppendArrayElement(out, cell);
-  }
+    if (arena.bytes() > 0) arena.Reset();
+    return true;
+  });
   out->push_back('}');
 }
 
@@ -201,7 +198,7 @@ void AppendBinaryScalar(std::string* out, const Datum& d, const DataType& type) 
 }
 
 Status AppendBinary(std::string* out, const Datum& d, const DataType& type) {
-  if (d.kind == TypeKind::kList) return AppendBinaryList(out, d, type);
+  if (d.kind == TypeKind::kList) return AppendBinaryList(out, JsonOfList(d), type);
   AppendBinaryScalar(out, d, type);
   return {};
 }
@@ -326,7 +323,7 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
   if (cell.kind == TypeKind::kBoolean) {
     out->push_back(cell.b ? 't' : 'f');
   } else if (cell.kind == TypeKind::kList) {
-    AppendListText(out, cell, type);
+    AppendListText(out, JsonOfList(cell), type);
   } else if (cell.kind == TypeKind::kDateTime || MarkOf(type) == TypeMark::kZoned) {
     AppendText(out, cell);
     const bool before_christ = out->ends_with(" BC");
