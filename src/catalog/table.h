@@ -235,7 +235,7 @@ struct TableInfo {
   // Set for good by the table's first policy. Users and services then see only the rows that a
   // policy allows, so dropping the last policy hides all rows.
   bool row_security = false;
-  int64_t policies_millis = 0;           // when the policies were changed last
+  int64_t policies_millis = 0;  // when the policies were changed last; rises with each change
   std::vector<uint32_t> policy_columns;  // ids of the columns that the policies read
   mutable ExtensionSlot row_rules;       // scan/row_rules.h
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared

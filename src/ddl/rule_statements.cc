@@ -117,7 +117,8 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
         fmt::join(unindexed, ", "));
   }
   if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
-  if (kind.of_policy) wanted.policies_millis = deps.clock->WallMillis() + 1;
+  if (kind.of_policy)
+    wanted.policies_millis = std::max(deps.clock->WallMillis(), old->policies_millis) + 1;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));

@@ -21,12 +21,12 @@ struct ChangedRow {
   const shard::RowChange& change;
   const query::StoredRow* old_row;  // null for an insert
   const query::StoredRow* new_row;  // null for a delete
+  bool late;                        // ChangeSink::IsLate
 };
 
 // A version on which the filter fails was never shown, so its removal is not reported.
-Result<bool> Matched(const SubscriptionQuery& query, const query::StoredRow& old_row,
-                     Arena* arena) {
-  const Result<bool> matched = PassesFilterInline(query, old_row, arena);
+Result<bool> Matched(const SubscriptionQuery& query, const ChangedRow& row, Arena* arena) {
+  const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.late, arena);
   if (matched.code() == ErrorCode::kNeedsPool) return matched;
   return matched.ok() && *matched;
 }
@@ -34,14 +34,15 @@ Result<bool> Matched(const SubscriptionQuery& query, const query::StoredRow& old
 // Fails when the filter cannot tell whether the new row matches.
 Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Arena* arena) {
   if (row.new_row == nullptr) {
-    KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, *row.old_row, arena));
+    KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, row, arena));
     return matched ? Event::kDelete : Event::kNone;
   }
-  KDB_ASSIGN_OR_RETURN(const bool matches, PassesFilterInline(query, *row.new_row, arena));
+  KDB_ASSIGN_OR_RETURN(const bool matches,
+                       PassesFilterInline(query, *row.new_row, row.late, arena));
   if (row.old_row == nullptr) return matches ? Event::kInsert : Event::kNone;
   // For a subscriber who could not see the old row, this one is an insert.
   if (matches && query.guard == nullptr) return Event::kUpdate;
-  KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, *row.old_row, arena));
+  KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, row, arena));
   if (matches) return matched ? Event::kUpdate : Event::kInsert;
   return matched ? Event::kLeft : Event::kNone;
 }
@@ -235,6 +236,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
                         std::vector<FilterFailure>* failures) {
   Status unreadable;
   SendMemory& memory = sink.memory();
+  const bool late = sink.IsLate();
   // By shape: the last change on which its filter failed, and why.
   std::unordered_map<const Shape*, std::pair<int64_t, Status>> failing;
   Arena arena;
@@ -252,7 +254,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     if (has_old) unreadable = old_row.Set(change.old_row);
     if (unreadable.ok() && has_new) unreadable = new_row.Set(change.new_row);
     if (!unreadable.ok()) break;
-    const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr};
+    const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr, late};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
     const auto offer = [&](const std::vector<Shape*>& shapes) {

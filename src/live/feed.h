@@ -31,6 +31,8 @@ class ChangeSink {
   virtual void LeaveForLater(RowSubscription& subscription, int64_t offered) = 0;
   // Asked between two changes: the rest waits for another call.
   [[nodiscard]] virtual bool SliceOver() const = 0;
+  // Whether the changes were committed long ago. Then only cheap filters are evaluated here.
+  [[nodiscard]] virtual bool IsLate() const = 0;
   // Counts the bodies. While it is full, large changes are left for later.
   [[nodiscard]] virtual SendMemory& memory() const = 0;
 };

@@ -14,6 +14,8 @@ constexpr int64_t kSliceMicros = 200;
 constexpr uint64_t kBytesBeforeFlush = 8 << 20;
 // A burst for clients that read well takes no more than this part of the SendMemory.
 constexpr uint64_t kBurstShare = 4;
+// A change that is delivered so long after its commit is late.
+constexpr int64_t kLateMicros = 100'000;
 // What a message costs beside its body.
 constexpr size_t kBytesPerMessage = 64;
 // A filter that fails may do so with every change.
@@ -131,6 +133,8 @@ bool LoopHub::SliceOver() const {
   return unflushed_bytes_ >= flush_at_bytes_ ||
          deps().clock->MonotonicMicros() >= slice_end_micros_;
 }
+
+bool LoopHub::IsLate() const { return slice_end_micros_ > current_commit_micros() + kLateMicros; }
 
 void LoopHub::Distribute() {
   const FeedKey key{current_->table->id, current_->owner};

@@ -54,6 +54,7 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   void LeaveToWorker(RowSubscription& subscription, int64_t offered) override;
   void LeaveForLater(RowSubscription& subscription, int64_t offered) override;
   [[nodiscard]] bool SliceOver() const override;
+  [[nodiscard]] bool IsLate() const override;
   [[nodiscard]] SendMemory& memory() const override { return *deps().send_memory; }
 
   // A subscription waits for a worker. Others that need one are woken together with it.

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "live/row_encoding.h"
+#include "live/sight.h"
 #include "scan/scan.h"
 #include "shard/shard_map.h"
 #include "storage/keys.h"
@@ -57,11 +58,9 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   context.work = work;
   if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
   WorkMeter unlimited(nullptr);
-  // The snapshot of an emptied table is kept for long, and cannot be replaced by a newer one.
-  const storage::SnapshotPtr moment = request.purpose == PagePurpose::kEmptied ? nullptr : snapshot;
   const auto visit_seen = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
     KDB_ASSIGN_OR_RETURN(const bool seen,
-                         MaySee(q, row, work != nullptr ? work : &unlimited, moment));
+                         MaySee(q, row, work != nullptr ? work : &unlimited, snapshot));
     return seen ? visit(key, row) : Result<bool>(true);
   };
   return query::Scan(sources, spec, context, visit_seen);
@@ -88,6 +87,12 @@ Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
   request.boundary = std::numeric_limits<int64_t>::max();
   Page page;
   KDB_ASSIGN_OR_RETURN(page.horizon, UnreportedHorizon(sources, request, snapshot));
+  if (q.guard != nullptr) {
+    // Otherwise the policies could show keys that were hidden while their rows existed.
+    KDB_ASSIGN_OR_RETURN(page.too_many_deletes,
+                         SightChangedSince(*q.guard, known_until, *snapshot));
+    if (page.too_many_deletes) return page;
+  }
   Arena arena;
   uint32_t looked_at = 0;
   const auto visit = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {

@@ -87,6 +87,10 @@ Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, in
 
 Result<bool> SightChangedSince(const Guard& guard, int64_t seq, const storage::Snapshot& snapshot) {
   for (const query::LookedUpTable& table : guard.looked_up) {
+    const catalog::TableInfo& info = *table.table;
+    KDB_ASSIGN_OR_RETURN(const TableId then,
+                         guard.sources.catalog->TableIdAt(info.ns, info.name, snapshot));
+    if (then != info.id) return true;  // emptied, and the guard has not followed yet
     KDB_ASSIGN_OR_RETURN(const bool changed, ChangedSince(table, guard, seq, snapshot));
     if (changed) return true;
   }

@@ -270,7 +270,14 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
   context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
   if (!guard.looked_up.empty()) context.view = context.view.Fixed();
   context.work = work;
-  return query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
+  Result<bool> seen =
+      query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
+  if (seen.code() != ErrorCode::kRetry) return seen;
+  // Policies that were replaced cannot judge by later rows. The Rebinder will ask the subscriber to
+  // reload, so the row may be left out.
+  const Result<catalog::TablePtr> current = guard.sources.catalog->FindTableById(query.table->id);
+  if (current.ok() && (*current)->policies_millis != query.table->policies_millis) return false;
+  return seen;
 }
 
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
@@ -284,13 +291,15 @@ Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::Stored
 }
 
 Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
-                                Arena* arena) {
+                                bool late, Arena* arena) {
   if (query.filter == nullptr && query.guard == nullptr) return true;
   WorkMeter work(nullptr, kInlineFilterUnits, ErrorCode::kNeedsPool);
   Result<bool> seen = MaySee(query, row, &work);
   // A looked-up table was replaced at this moment. The change is read from storage instead.
   if (seen.code() == ErrorCode::kRetry) return Status(ErrorCode::kNeedsPool, "");
-  return seen.ok() && *seen ? Passes(query, row, arena, &work) : std::move(seen);
+  if (!seen.ok() || !*seen) return seen;
+  WorkMeter little(nullptr, kLateFilterUnits, ErrorCode::kNeedsPool);
+  return Passes(query, row, arena, late ? &little : &work);
 }
 
 std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role role) {

@@ -168,7 +168,10 @@ Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo&
                                const RunContext& context) const {
   const storage::Snapshot* const snapshot = context.view.snapshot();
   if (snapshot == nullptr) return {};
-  if (snapshot->moment().sequence >= fits_since_.load(std::memory_order_relaxed)) return {};
+  // A table becomes stale before any snapshot shows its next version.
+  const bool newest = !table.stale.load(std::memory_order_acquire);
+  if (newest && snapshot->moment().sequence >= fits_since_.load(std::memory_order_relaxed))
+    return {};
   const auto too_old = [&](std::string_view why) -> Status {
     if (!context.view.of_transaction()) return {ErrorCode::kRetry, why};
     return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", why)};
@@ -182,14 +185,13 @@ Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo&
     if (then != other.table->id)
       return too_old("a table that a policy reads was emptied or replaced");
   }
-  // A live query judges the changes from before a new version by the former one.
-  if (table.stale.load(std::memory_order_acquire) && !context.view.of_transaction()) return {};
   if (!catalog.IsStaged(table.id)) {
     const Result<catalog::TablePtr> then = catalog.TableAt(table.id, *snapshot);
     // A table that the snapshot lacks has no rows there.
     if (then.code() == ErrorCode::kTableNotFound) return {};
     KDB_RETURN_IF_ERROR(then.status());
-    if ((*then)->policies != table.policies) return too_old("the policies of a table were changed");
+    if ((*then)->policies_millis != table.policies_millis)
+      return too_old("the policies of a table were changed");
   }
   fits_since_.store(snapshot->moment().sequence, std::memory_order_relaxed);
   return {};

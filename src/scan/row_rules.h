@@ -60,8 +60,8 @@ class RowRules final : public catalog::TableExtension {
 
   [[nodiscard]] const Policies& Of(Role role) const { return IsTrusted(role) ? services_ : users_; }
   [[nodiscard]] bool stale() const;
-  // Whether the run's snapshot is new enough for these policies: it has them, and the tables that
-  // their look-ups read. Older rows may lack what a policy relies on; a table that replaced
+  // Whether the run's snapshot fits these policies: it has the same version of them, and the tables
+  // that their look-ups read. Older rows may lack what a policy relies on; a table that replaced
   // another, as after TRUNCATE, is even empty there. kRetry, or kConflict in a transaction.
   [[nodiscard]] Status CheckSnapshot(const Sources& sources, const catalog::TableInfo& table,
                                      const RunContext& context) const;
@@ -71,7 +71,8 @@ class RowRules final : public catalog::TableExtension {
   Policies users_, services_;
   std::vector<LookedUpTable> looked_up_;
   std::vector<LookUpNames> look_up_names_;
-  // The sequence number of a snapshot that has passed CheckSnapshot; so do all newer ones.
+  // The sequence number of a snapshot that has passed CheckSnapshot; so do all newer ones, until
+  // the table is stale.
   mutable std::atomic<uint64_t> fits_since_{UINT64_MAX};
 };
 

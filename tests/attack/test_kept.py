@@ -1,4 +1,5 @@
 """What an ordinary account makes the server keep: definitions of tables, subscriptions, tickets. Others go on working."""
+import contextlib
 import time
 import unittest
 
@@ -62,6 +63,20 @@ class TestKept(AttackTest):
                 self.root.sql("INSERT INTO bag.news (id, v) VALUES ($1, $2)", [i, "x" * 50000])
                 time.sleep(0.5)  # the filters of the row before run meanwhile
         others.check(self)
+
+    def test_many_filters_that_are_each_within_their_bound_delay_no_other_subscriber(self):
+        self.root.sql("CREATE TABLE bag.watched (id INT PRIMARY KEY, t TEXT, n INT) WITH (TYPE = 'USER')")
+        self.mallory.sql("INSERT INTO bag.watched SELECT i, repeat('a', 200), 0 FROM generate_series(1, 1900) g(i)")
+        hostile, other = (self.enterContext(contextlib.closing(Live(self.server, client.token))) for client in (self.mallory, self.root))
+        for i in range(50):
+            hostile.subscribe("SELECT id FROM bag.watched WHERE " + " OR ".join("upper(t) LIKE '%%b%d_%d%%'" % (i, k) for k in range(20)), {"last_rows": 0})
+        subscription = other.subscribe("SELECT id FROM bag.watched")
+        for _ in range(5):
+            self.mallory.sql("UPDATE bag.watched SET n = n + 1 WHERE id > 0")
+        begun = time.monotonic()
+        self.root.sql("INSERT INTO bag.watched VALUES (1, '', 0)")
+        subscription.next(60)
+        self.assertLess(time.monotonic() - begun, 3)
 
     def test_tickets_of_one_account(self):
         def ask(client):

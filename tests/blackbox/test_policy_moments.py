@@ -41,6 +41,44 @@ class TestPolicyMoments(unittest.TestCase):
         self.assertEqual(status, 400, body)
         self.assertIn("policies of a table were changed", body["error"]["message"])
 
+    def test_a_policy_that_is_made_again_with_its_text_is_another_one(self):
+        self.root.sql("DROP POLICY open ON docs; CREATE POLICY open ON docs USING (room = 1)")
+        transaction = self.ann.post({"sql": "BEGIN; SELECT id FROM docs", "transaction": "begin"})[1]["transaction"]
+        self.root.sql("DROP POLICY open ON docs; ALTER TABLE docs RENAME room TO was; ALTER TABLE docs ADD room INT DEFAULT 1;"
+                      "UPDATE docs SET room = was WHERE id > 0; CREATE POLICY open ON docs USING (room = 1)")
+        status, body = self.ann.post({"sql": "SELECT id FROM docs", "transaction": transaction})
+        self.assertEqual(status, 400, body)
+
+    def changes_before_a_marker(self, act):
+        """What a subscriber of docs is told while `act` runs."""
+        self.root.sql("CREATE TABLE marker (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'PUBLIC')")
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        docs, marker = (live.subscribe("SELECT * FROM default." + table) for table in ("docs", "marker"))
+        act()
+        self.root.sql("INSERT INTO marker VALUES (1)")
+        marker.next()
+        told = [docs.next()]  # at least the request to reload
+        while not docs.queue.empty():
+            told.append(docs.next())
+        return told
+
+    def test_a_replaced_policy_does_not_judge_by_later_rows(self):
+        self.root.sql("CREATE TABLE successor (id INT PRIMARY KEY, who TEXT); INSERT INTO successor VALUES (1, 'ann');"
+                      "DELETE FROM docs WHERE id = 1; INSERT INTO docs SELECT i, 0 FROM generate_series(3, 30000) g(i)")
+        told = self.changes_before_a_marker(lambda: self.root.sql(
+            "DELETE FROM docs WHERE id > 0;"
+            "ALTER POLICY open ON docs USING (NOT EXISTS (SELECT 1 FROM successor WHERE who = CURRENT_USER)); DELETE FROM bans WHERE id = 1"))
+        self.assertEqual({message.get("code") for message in told}, {"RESUME_TOO_OLD"})
+
+    def test_emptying_rows_and_bans_together_names_no_hidden_row(self):
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        docs = live.subscribe("SELECT * FROM default.docs")
+        self.root.sql("TRUNCATE docs, bans; INSERT INTO docs VALUES (3, 0)")
+        while not (message := docs.next()).get("rows"):
+            self.assertNotIn(2, [row["id"] for row in message.get("old_values", [])])
+
     def test_a_subscriber_gets_no_row_while_its_ban_moves_between_two_tables(self):
         self.root.sql("CREATE TABLE more (id INT PRIMARY KEY, who TEXT) WITH (TYPE = 'SHARED'); ALTER POLICY open ON docs USING (id = 1 OR "
                       "NOT EXISTS (SELECT 1 FROM bans WHERE who = CURRENT_USER) AND NOT EXISTS (SELECT 1 FROM more WHERE who = CURRENT_USER));"

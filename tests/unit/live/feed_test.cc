@@ -35,6 +35,7 @@ class Collector final : public ChangeSink {
     told.push_back(subscription.id + " left");
   }
   [[nodiscard]] bool SliceOver() const override { return short_slices; }
+  [[nodiscard]] bool IsLate() const override { return false; }
   std::vector<std::string> Take() {
     std::sort(told.begin(), told.end());
     return std::exchange(told, {});
