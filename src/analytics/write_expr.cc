@@ -427,14 +427,6 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
       // What stands in an array has no type that is known here.
       const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
       if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
-      // A column of an array type is a text here, and would become one element of the result.
-      if (element.column && element.column->scan >= 0 && element.Is(TypeKind::kText) &&
-          !NamesColumns(*asts[i])) {
-        return InvalidSql(
-            fmt::format("|| cannot tell whether {0} holds an array or one element: write "
-                        "{0}::text[] or ARRAY[{0}]",
-                        element.column->name));
-      }
       RepeatedOperands operands(e, scope);
       for (size_t k = 0; k < 2; ++k) operands.Lift(&args[k].sql, *asts[k]);
       const std::string array = operands.Add(list.sql, *asts[i]);

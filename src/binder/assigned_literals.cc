@@ -109,14 +109,16 @@ class AssignedLiterals {
   void Cast() {
     const size_t column_whole = column_.precision - column_.scale;
     size_t whole = mixed_ ? column_whole : 0, places = 0;
-    bool loses = meets_long_number_;
+    bool loses = false;
     for (const sql::Expr* const literal : found_) {
       const Digits digits = DigitsOf(literal->text);
       whole = std::max(whole, digits.whole);
       places = std::max(places, digits.places);
       loses = loses || DoubleMayChange(literal->text);
     }
-    if (!loses) return;
+    // For the sake of their neighbours, literals are cast only if no digit and no range is lost.
+    const bool fit = whole + std::max<size_t>(places, column_.scale) < kMaxDecimalPrecision;
+    if (!loses && !(meets_long_number_ && fit)) return;
     // Where 38 digits do not hold all of them, the values that fit the column come first.
     const size_t scale = std::min(places, kMaxDecimalPrecision - std::min(whole, column_whole));
     const size_t precision = std::min<size_t>(whole + scale + 1, kMaxDecimalPrecision);

@@ -252,6 +252,10 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   }
   if (error) return FileError("read", directory, error);
   if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
+  // Until its log names a second node, the first one draws a new history at each start.
+  if (!ahead && node_->gate().status().members.size() == 1) {
+    return Status(ErrorCode::kUnavailable, "the leader has not stored the new member yet");
+  }
   return files;
 }
 

@@ -175,7 +175,9 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
     call_.FailAt(i, status);
     return false;
   }
-  call_.has_committed |= !session.transaction && TraitsOf(statement).kind != StatementKind::kSelect;
+  const bool writes =
+      !TraitsOf(statement).changes_nothing || std::holds_alternative<sql::Commit>(statement.body);
+  call_.has_committed |= writes && !session.transaction;
   return true;
 }
 

@@ -21,12 +21,12 @@ struct ChangedRow {
   const shard::RowChange& change;
   const query::StoredRow* old_row;  // null for an insert
   const query::StoredRow* new_row;  // null for a delete
-  bool late;                        // ChangeSink::IsLate
+  uint64_t* shared_units;           // see PassesFilterInline
 };
 
 // A version on which the filter fails was never shown, so its removal is not reported.
 Result<bool> Matched(const SubscriptionQuery& query, const ChangedRow& row, Arena* arena) {
-  const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.late, arena);
+  const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.shared_units, arena);
   if (matched.code() == ErrorCode::kNeedsPool) return matched;
   return matched.ok() && *matched;
 }
@@ -38,7 +38,7 @@ Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Are
     return matched ? Event::kDelete : Event::kNone;
   }
   KDB_ASSIGN_OR_RETURN(const bool matches,
-                       PassesFilterInline(query, *row.new_row, row.late, arena));
+                       PassesFilterInline(query, *row.new_row, row.shared_units, arena));
   if (row.old_row == nullptr) return matches ? Event::kInsert : Event::kNone;
   // For a subscriber who could not see the old row, this one is an insert.
   if (matches && query.guard == nullptr) return Event::kUpdate;
@@ -254,7 +254,9 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     if (has_old) unreadable = old_row.Set(change.old_row);
     if (unreadable.ok() && has_new) unreadable = new_row.Set(change.new_row);
     if (!unreadable.ok()) break;
-    const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr, late};
+    uint64_t shared_units = kLateChangeUnits;
+    const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr,
+                         late ? &shared_units : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
     const auto offer = [&](const std::vector<Shape*>& shapes) {

@@ -31,7 +31,7 @@ class ChangeSink {
   virtual void LeaveForLater(RowSubscription& subscription, int64_t offered) = 0;
   // Asked between two changes: the rest waits for another call.
   [[nodiscard]] virtual bool SliceOver() const = 0;
-  // Whether the changes were committed long ago. Then only cheap filters are evaluated here.
+  // Whether the changes were committed long ago. The filters then share one budget.
   [[nodiscard]] virtual bool IsLate() const = 0;
   // Counts the bodies. While it is full, large changes are left for later.
   [[nodiscard]] virtual SendMemory& memory() const = 0;

@@ -15,7 +15,7 @@ constexpr uint64_t kBytesBeforeFlush = 8 << 20;
 // A burst for clients that read well takes no more than this part of the SendMemory.
 constexpr uint64_t kBurstShare = 4;
 // A change that is delivered so long after its commit is late.
-constexpr int64_t kLateMicros = 100'000;
+constexpr int64_t kLateMicros = 250'000;
 // What a message costs beside its body.
 constexpr size_t kBytesPerMessage = 64;
 // A filter that fails may do so with every change.

@@ -70,9 +70,10 @@ inline constexpr uint64_t kFilterUnits = 2 << 20;
 // What it may cost on an I/O thread, where changes are handed to everybody: some 50 microseconds.
 // Subscriptions that need more read their changes from storage, on a worker.
 inline constexpr uint64_t kInlineFilterUnits = 32 << 10;
-// The same while that thread is late with its changes: a few comparisons. Many filters that are
-// each within the former bound would otherwise delay all subscribers without limit.
-inline constexpr uint64_t kLateFilterUnits = 512;
+// While that thread is late with its changes, all filters share kLateChangeUnits for each change.
+// Many filters that are each within their bound would otherwise delay all subscribers without
+// limit. A filter of a few comparisons, up to kFreeFilterUnits, is not counted.
+inline constexpr uint64_t kLateChangeUnits = 2 * kInlineFilterUnits, kFreeFilterUnits = 512;
 // Whether the policies let the subscriber see a row. Their look-ups read `snapshot`; null: a
 // new one.
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
@@ -82,10 +83,10 @@ Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row,
 // null, pays as well.
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
                              Arena* arena, WorkMeter* run);
-// Both, within kInlineFilterUnits, and if `late` the filter within kLateFilterUnits; kNeedsPool
-// beyond.
+// Both, within kInlineFilterUnits; kNeedsPool beyond. `shared`: what is left of kLateChangeUnits,
+// which the filter draws on; null: the thread is not late.
 Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
-                                bool late, Arena* arena);
+                                uint64_t* shared, Arena* arena);
 
 struct Subscriber {
   std::string_view user;

@@ -256,6 +256,7 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     KDB_ASSIGN_OR_RETURN(scan.predicate, ExprBinder(inner).Bind(*select.where));
     KDB_RETURN_IF_ERROR(CheckIsCondition(*scan.predicate, "WHERE"));
   }
+  scan.wants_one = true;
   std::optional<ScanSpec> unknown;
   if (in) {
     KDB_ASSIGN_OR_RETURN(ExprPtr test, ExprBinder(scope).Bind(*ast.args[0]));

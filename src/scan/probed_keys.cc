@@ -32,7 +32,11 @@ Result<ProbedKeys::Progress> ProbedKeys::Advance(size_t steps) {
   if (searches_.empty()) return Progress::kGaveUp;
   for (; steps > 0; --steps) {
     for (Search& search : searches_) {
-      KDB_RETURN_IF_ERROR(Step(&search));
+      const Status stepped = Step(&search);
+      // A value cannot be computed. The predicate reports that if a row needs the value.
+      if (frame_.work->status().ok() && !std::exchange(frame_.error, Status()).ok())
+        return Progress::kGaveUp;
+      KDB_RETURN_IF_ERROR(stepped);
       if (bytes_ > kMaxProbedBytes || !memory_.Hold(bytes_)) return Progress::kGaveUp;
       if (search.entries || search.probe < search.probes.size()) continue;
       complete_ = std::move(search.keys);

@@ -22,7 +22,7 @@ class ProbedKeys {
   ProbedKeys(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
              const RunContext& context, expr::EvalFrame& frame);
 
-  // kGaveUp: no index can serve this run, or the keys need too much memory.
+  // kGaveUp: no index can serve this run, a value fails, or the keys need too much memory.
   enum class Progress : uint8_t { kUnfinished, kComplete, kGaveUp };
   // In a step each set of probes begins a probe or reads one entry; the set that ends first wins.
   // Call it again only after kUnfinished.

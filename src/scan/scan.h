@@ -74,9 +74,10 @@ struct ScanSpec {
   AccessPath path;
   expr::ExprPtr predicate;  // null: all; evaluated on every row that the path yields
   bool include_deleted = false;
-  bool by_key = false;   // kWords: in key order, also where the index numbers its rows
-  bool by_seq = false;   // in _seq order instead of key order (kOwner; kSeqRange always is)
-  bool reverse = false;  // not for kPoint and kWords
+  bool by_key = false;     // kWords: in key order, also where the index numbers its rows
+  bool by_seq = false;     // in _seq order instead of key order (kOwner; kSeqRange always is)
+  bool reverse = false;    // not for kPoint and kWords
+  bool wants_one = false;  // the caller stops at the first row, which the walk may find at once
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;

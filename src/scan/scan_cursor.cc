@@ -202,7 +202,7 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
   }
   if (spec_->path.has_probes && !range.by_seq) {
     context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
-    probed_ = std::make_unique<ProbedKeys>(*spec_->table, predicate_, context_, frame_);
+    probes_ = true;
   }
   walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
@@ -211,16 +211,19 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
 Status ScanCursor::AdvanceProbes() {
   // A row costs about kRowsPerStep times as much by its key as in a walk. So neither way spends
   // much more than the one that wins.
-  constexpr size_t kFirstSteps = 256, kRowsPerStep = 8;
-  const bool first = walked_ == 0;
-  if (walked_++ % kRowsPerStep != 0) return {};
+  constexpr size_t kFirstSteps = 256, kRowsPerStep = 8, kRowsForOne = 32;
+  const size_t walked = walked_++;
+  if (walked % kRowsPerStep != 0 || (spec_->wants_one && walked < kRowsForOne)) return {};
+  const bool first = probed_ == nullptr;
+  if (first) probed_ = std::make_unique<ProbedKeys>(*spec_->table, predicate_, context_, frame_);
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
                        probed_->Advance(first ? kFirstSteps : 1));
+  probes_ = progress == ProbedKeys::Progress::kUnfinished;
   if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
   if (progress != ProbedKeys::Progress::kComplete) return {};
   keys_ = probed_->Take();
   if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
-  if (!first) {
+  if (walked != 0) {
     const std::string last = prefix_ + std::string(walk_->key());
     const auto is_passed = [&](const std::string& key) {
       return spec_->reverse ? key >= last : key <= last;
@@ -320,7 +323,7 @@ Status ScanCursor::ReadTogether(const std::string& first) {
 
 Result<bool> ScanCursor::NextInOrder() {
   while (true) {
-    if (probed_ != nullptr) {
+    if (probes_) {
       KDB_RETURN_IF_ERROR(AdvanceProbes());
       if (by_key_) return NextKey();
     }

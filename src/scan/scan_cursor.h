@@ -84,7 +84,8 @@ class ScanCursor {
   std::optional<storage::ViewWalk> walk_;  // all other paths
   std::string_view key_;
 
-  std::unique_ptr<ProbedKeys> probed_;  // null: the walk is alone
+  bool probes_ = false;                 // they run beside the walk
+  std::unique_ptr<ProbedKeys> probed_;  // null until they begin
   size_t walked_ = 0;                   // rows, beside the probes
 
   struct Ranked {

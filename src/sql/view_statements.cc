@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "sql/own_statements.h"
 #include "sql/query_parser.h"
@@ -18,11 +19,24 @@ class ShiftingPositions final : public TreeWalk {
   bool found = false;
 
  private:
-  static bool Shifts(const Select& s) {
+  // Whether the columns of `from` may be those of a table.
+  bool Grows(const TableRef& from) {
+    if (from.kind == TableRef::Kind::kJoin) return Grows(*from.left) || Grows(*from.right);
+    if (from.kind != TableRef::Kind::kTable)
+      return from.subquery != nullptr && Grows(*from.subquery);
+    const auto common = common_grows_.find(from.table);
+    return !from.schema.empty() || common == common_grows_.end() || common->second;
+  }
+  bool Grows(const Select& s) {
+    if (s.set_op != SetOp::kNone) return Grows(*s.left);
+    return std::ranges::any_of(s.items, IsStar) &&
+           std::ranges::any_of(s.from, [this](const TableRefPtr& from) { return Grows(*from); });
+  }
+  static bool IsStar(const SelectItem& item) { return item.expr->kind == ExprKind::kStar; }
+  bool Shifts(const Select& s) {
     if (s.set_op != SetOp::kNone) return Shifts(*s.left);
-    const auto star = std::ranges::find(s.items, ExprKind::kStar,
-                                        [](const SelectItem& item) { return item.expr->kind; });
-    if (star == s.items.end()) return false;
+    if (!Grows(s)) return false;
+    const auto star = std::ranges::find_if(s.items, IsStar);
     const bool of_several =
         (*star).expr->path.empty() &&
         (s.from.size() > 1 || (!s.from.empty() && s.from[0]->kind == TableRef::Kind::kJoin));
@@ -38,14 +52,18 @@ class ShiftingPositions final : public TreeWalk {
     const bool by_position = std::ranges::any_of(s->order_by, IsLaterPosition, &OrderItem::expr) ||
                              std::ranges::any_of(s->group_by, IsLaterPosition, &GroupItem::expr) ||
                              std::ranges::any_of(s->distinct_on, IsLaterPosition);
-    found = found || (by_position && Shifts(*s));
     for (const CommonTable& table : s->with) {
       found = found || (!table.column_aliases.empty() && Shifts(*table.query));
+      const bool grows = Grows(*table.query);
+      common_grows_[table.name] |= grows;
     }
+    found = found || (by_position && Shifts(*s));
   }
   void LeaveTable(TableRef* t) override {
     found = found || (!t->column_aliases.empty() && t->subquery != nullptr && Shifts(*t->subquery));
   }
+
+  std::map<std::string, bool> common_grows_;  // by the name of a WITH query
 };
 
 }  // namespace

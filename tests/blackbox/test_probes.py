@@ -2,7 +2,7 @@
 import random
 import unittest
 
-from kalamdb import GENEROUS, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Server, SqlError
 from test_history import flush
 
 ROWS = 9000
@@ -84,6 +84,17 @@ class Probes(unittest.TestCase):
         plan = self.rows("EXPLAIN SELECT id FROM %s WHERE kind IN (0, 2) OR id = 4" % table)[0][1]
         self.assertIn("index by_kind: kind = each listed value; key look-ups", plan)
         self.assertIn("If many rows match: whole table", plan)
+
+    def test_a_value_that_no_row_needs_may_fail(self):
+        sql = "SELECT id FROM %s WHERE (kind = 9 AND room = $1::text::int) OR (kind = 2 AND mail = $1)" % self.table("failing")
+        self.assertEqual(self.root.rows(sql, ["m5"]), [["5"]])
+
+    def test_a_policy_finds_rows_before_and_behind_the_start_of_the_probes(self):
+        table = self.table("looked_up")
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE TABLE docs (id INT PRIMARY KEY, mail TEXT);"
+                      "INSERT INTO docs SELECT i, 'm' || i * i FROM generate_series(0, 100) g(i); CREATE POLICY p ON docs USING "
+                      "(EXISTS (SELECT 1 FROM %s t WHERE t.mail = docs.mail OR t.id = docs.id + 8901))" % (PASSWORD, table))
+        self.assertEqual([row[0] for row in self.server.login("ann").rows("SELECT id FROM docs ORDER BY id")], list(range(100)))
 
     def test_an_index_that_is_newer_than_a_transaction_is_not_probed(self):
         table = self.table("late", indexes=[])

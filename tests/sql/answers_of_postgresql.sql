@@ -607,3 +607,17 @@ query
 UPDATE kept SET big = n.x FROM (VALUES (1, 900719925474099315), (2, 2.5)) n (k, x) WHERE k = id RETURNING big
 ----
 900719925474099315.00
+
+# Nor is the fraction rounded where 38 digits do not hold it.
+statement ok
+CREATE TABLE wide (id INT PRIMARY KEY, z DECIMAL(38,0), y DECIMAL(38,2), d DECIMAL(12,2), t TEXT); INSERT INTO wide VALUES (1, 10, 10, 10, 't')
+
+query
+UPDATE wide SET z = z + 0.4 + 0.4, y = nullif(y, 10.001), d = least(d, 1e37) WHERE id = 1 RETURNING z, y, d
+----
+11|10.00|10.00
+
+query
+SELECT ARRAY['a'] || t, t || ARRAY['a'] FROM wide
+----
+["a","t"]|["t","a"]

@@ -248,3 +248,9 @@ CREATE VIEW shifted AS SELECT x FROM (SELECT * FROM moving m JOIN moving n USING
 
 statement ok
 CREATE VIEW steady AS SELECT -id AS rank, * FROM moving ORDER BY 3; CREATE VIEW first AS SELECT *, -id AS rank FROM moving ORDER BY 1, rank
+
+statement ok
+CREATE VIEW of_named AS WITH q AS (SELECT id, a FROM moving) SELECT *, a + 1 AS b FROM q ORDER BY 3
+
+statement error by position
+CREATE VIEW shifted AS WITH q AS (SELECT * FROM moving) SELECT *, a + 1 AS b FROM q ORDER BY 3
