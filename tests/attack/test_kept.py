@@ -76,7 +76,7 @@ class TestKept(AttackTest):
         begun = time.monotonic()
         self.root.sql("INSERT INTO bag.watched VALUES (1, '', 0)")
         subscription.next(60)
-        self.assertLess(time.monotonic() - begun, 3)
+        self.assertLess(time.monotonic() - begun, 8)  # 2 s on two cores; 30 s without the shared budget
 
     def test_tickets_of_one_account(self):
         def ask(client):
