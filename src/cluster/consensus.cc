@@ -106,6 +106,10 @@ void LetConfirmationEndProbe(const raft& r, uint64_t from,
   }
 }
 
+uint64_t LastPossibleMatch(const raft_append_entries_result& refusal) {
+  return std::min<uint64_t>(refusal.last_log_index, refusal.rejected - 1);
+}
+
 bool IsBare(const raft_append_entries& m) { return m.prev_log_index == 0 && m.n_entries == 0; }
 
 // Entries up to the base are committed, so that the leader has the same: the message is taken as if
@@ -387,8 +391,13 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_REQUEST_VOTE_RESULT && role() != Role::kCandidate) return {};
   if (received->message.type == RAFT_APPEND_ENTRIES_RESULT) {
     const raft_append_entries_result& result = received->message.append_entries_result;
-    if (IsOvertaken(received->message.server_id, result, now)) return {};
-    LetConfirmationEndProbe(*raft_, received->message.server_id, result);
+    const uint64_t from = received->message.server_id;
+    if (ContradictsMatch(from, result)) {
+      ForgetMatchIfRefusalsLast(from, result, now);
+      return {};
+    }
+    if (result.rejected == 0 && result.last_log_index >= match(from)) refusing_since_.erase(from);
+    LetConfirmationEndProbe(*raft_, from, result);
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
@@ -405,24 +414,22 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   return received->message.type == RAFT_REQUEST_VOTE ? StepAsVoter(&event, now) : Step(&event, now);
 }
 
-// The library expects messages in their order, and never lowers a match. But a follower that keeps
-// refusing what it has acknowledged has come back with an older disk.
-bool Consensus::IsOvertaken(uint64_t from, const raft_append_entries_result& result, int64_t now) {
-  if (result.term > term()) return false;
-  if (result.rejected == 0) {
-    if (result.last_log_index >= match(from)) refusing_since_.erase(from);
-    return false;
-  }
-  const uint64_t has = std::min<uint64_t>(result.last_log_index, result.rejected - 1);
-  if (has >= match(from)) return false;
-  if (result.term < term()) return true;
+// The library expects messages in their order, and never lowers a match.
+bool Consensus::ContradictsMatch(uint64_t from, const raft_append_entries_result& result) const {
+  return result.term <= term() && result.rejected != 0 && LastPossibleMatch(result) < match(from);
+}
+
+// One such refusal was overtaken by a later answer. But a follower that keeps refusing what it has
+// acknowledged has come back with an older disk, and any part of its log may differ.
+void Consensus::ForgetMatchIfRefusalsLast(uint64_t from, const raft_append_entries_result& result,
+                                          int64_t now) {
+  if (result.term != term()) return;
   const int64_t since = refusing_since_.try_emplace(from, now).first->second;
-  if (now < since + raft_->election_timeout) return true;
+  if (now < since + raft_->election_timeout) return;
   raft_progress* const progress = ProgressOf(*raft_, from);
   progress->state = PROGRESS__PROBE;
-  progress->match_index = has;
-  progress->next_index = has + 1;
-  return true;
+  progress->match_index = 0;
+  progress->next_index = LastPossibleMatch(result) + 1;
 }
 
 // A candidate asks the voters of its own log, and this node may not have heard of its promotion.

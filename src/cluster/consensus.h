@@ -114,7 +114,10 @@ class Consensus {
   Consensus(ReplicaLog* log, ConsensusHost* host);
   Status ReceiveOne(ReceivedMessage* received, int64_t now);
   // Whether it refuses entries that the follower is known to have. The library must not see it.
-  bool IsOvertaken(uint64_t from, const raft_append_entries_result& result, int64_t now);
+  [[nodiscard]] bool ContradictsMatch(uint64_t from,
+                                      const raft_append_entries_result& result) const;
+  void ForgetMatchIfRefusalsLast(uint64_t from, const raft_append_entries_result& result,
+                                 int64_t now);
   Status StepAsVoter(raft_event* event, int64_t now);
   Status Step(raft_event* event, int64_t now);
   // What the library wants done. Any error ends the replica: kStorage.
@@ -136,7 +139,7 @@ class Consensus {
   uint64_t led_in_ = 0;              // the latest term whose leader was heard
   uint64_t reported_commit_ = 0;     // committed, as the host knows
   std::set<uint64_t> open_changes_;  // entries that change members and are not yet committed
-  std::map<uint64_t, int64_t> refusing_since_;  // by follower, see IsOvertaken
+  std::map<uint64_t, int64_t> refusing_since_;  // by follower: when it first contradicted its match
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;
   uint64_t recent_first_ = 1;

@@ -222,6 +222,10 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
       world.Propose(fmt::format("entry {}", i));
       if (i % 4 == 0) world.Propose(fmt::format("right after entry {}", i));
       world.Run(50);
+      if (i != static_cast<int>(seed % 600)) continue;
+      // Some leaders lose these entries, which then differ from the log of the cluster.
+      for (int burst = 0; burst < 100; ++burst) world.Propose(fmt::format("burst {}", burst));
+      world.SaveDisks();
     }
     world.Heal();
     world.Run(10'000);
@@ -229,7 +233,11 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
     world.Run(3000);
     ASSERT_EQ(world.fault(), "");
     EXPECT_TRUE(leads);
-    EXPECT_TRUE(world.settled()) << world.Describe();
+    ASSERT_TRUE(world.settled()) << world.Describe();
+    world.RestoreAFollower();
+    world.Run(4000);
+    ASSERT_EQ(world.fault(), "");
+    EXPECT_TRUE(world.settled()) << "on an older disk: " << world.Describe();
     copies += world.copies();
     entries += world.history().size();
   }

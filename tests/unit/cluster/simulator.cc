@@ -44,6 +44,7 @@ struct Simulator::Node final : ConsensusHost {
   Simulator* world;
   uint64_t id;
   std::unique_ptr<SimulatedLog> log;
+  std::unique_ptr<SimulatedLog> saved_log;
   std::unique_ptr<Consensus> replica;  // null: the node is down
   bool left_behind = false;
 
@@ -246,6 +247,32 @@ void Simulator::Heal() {
   for (const auto& node : nodes_) {
     if (node->replica == nullptr) Start(node.get());
   }
+}
+
+void Simulator::SaveDisks() {
+  for (const auto& node : nodes_) node->saved_log = std::make_unique<SimulatedLog>(*node->log);
+}
+
+// Chooses the disk with the most entries that were never committed: the leader has to find out
+// where they begin.
+void Simulator::RestoreAFollower() {
+  const auto divergent = [this](const Node& node) {
+    const SimulatedLog& log = *node.saved_log;
+    int count = 0;
+    for (uint64_t index = log.state().base.index + 1; index <= log.state().last; ++index) {
+      const auto committed = history_.find(index);
+      count += committed == history_.end() || committed->second.term != log.Read(index)->term;
+    }
+    return count;
+  };
+  Node* chosen = nullptr;
+  for (const auto& node : nodes_) {
+    if (node.get() == leader()) continue;
+    if (chosen == nullptr || divergent(*node) > divergent(*chosen)) chosen = node.get();
+  }
+  Stop(chosen);
+  chosen->log = std::move(chosen->saved_log);
+  Start(chosen);
 }
 
 bool Simulator::Propose(const std::string& data) {

@@ -54,6 +54,11 @@ class Simulator {
   void set_trouble(const Trouble& trouble) { trouble_ = trouble; }
   // Ends partitions and starts every node.
   void Heal();
+  // Takes a copy of each node's disk.
+  void SaveDisks();
+  // Starts one node that does not lead on its saved disk. Raft promises nothing about entries that
+  // a node forgets, so all other nodes must be settled.
+  void RestoreAFollower();
   // Asks whoever leads to add an entry; false: nobody does.
   bool Propose(const std::string& data);
 
