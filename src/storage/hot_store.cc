@@ -1,51 +1,27 @@
 #include "storage/hot_store.h"
 
 #include <rocksdb/cache.h>
-#include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <filesystem>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <thread>
 
-#include "base/process_memory.h"
 #include "storage/block.h"
 #include "storage/checkpoint.h"
-#include "storage/families.h"
-#include "storage/flusher.h"
 #include "storage/format_file.h"
+#include "storage/hot_store_impl.h"
 #include "storage/kept_directory.h"
-#include "storage/key_cache.h"
 #include "storage/last_level_filter.h"
-#include "storage/log_ledger.h"
 #include "storage/log_scan.h"
 #include "storage/rocksdb_options.h"
-#include "storage/store_health.h"
 
 namespace kalamdb::storage {
 namespace {
-
-// Space of deleted keys below this is left to RocksDB: to get it back, files are rewritten.
-constexpr uint64_t kReclaimWorthBytes = 64 << 10;
-// Memtables below this stay when the store is idle.
-constexpr size_t kFlushWorthBytes = 32 << 10;
-// How long to wait for compactions, after which nothing is left of the deleted data.
-constexpr std::chrono::seconds kDeletionPatience{10};
-
-rocksdb::Slice ToSlice(std::string_view s) { return {s.data(), s.size()}; }
-std::string_view ToView(const rocksdb::Slice& s) { return {s.data(), s.size()}; }
-
-Status ToStatus(const rocksdb::Status& s, std::string_view doing) {
-  if (s.ok()) return Status::Ok();
-  std::string message = fmt::format("{}: {}", doing, s.ToString());
-  return {s.IsCorruption() ? ErrorCode::kCorruption : ErrorCode::kStorage, std::move(message)};
-}
 
 // RocksDB reports a LOCK file that somebody holds as an ordinary I/O error; only the text tells.
 bool IsLockHeld(const rocksdb::Status& s) {
@@ -87,42 +63,6 @@ rocksdb::Status MoveAmendments(std::vector<BatchedWrite>* amendments, const Fami
   return {};
 }
 
-// Makes all threads of a pool wait for each other, so that each thread gets one of the jobs.
-struct Meeting {
-  std::mutex mutex;
-  std::condition_variable changed;
-  int missing = 0;
-  int at_work = 0;
-};
-constexpr std::chrono::milliseconds kMeetingTime{200};
-
-// A thread that stays busy for longer than the others wait keeps its memory.
-void ReleaseMemoryOfThreads(rocksdb::Env* env, rocksdb::Env::Priority pool) {
-  const int threads = env->GetBackgroundThreads(pool);
-  const auto meeting = std::make_shared<Meeting>();
-  meeting->missing = meeting->at_work = threads;
-  for (int i = 0; i < threads; ++i) {
-    env->Schedule(
-        [](void* argument) {
-          const std::unique_ptr<std::shared_ptr<Meeting>> own(
-              static_cast<std::shared_ptr<Meeting>*>(argument));
-          Meeting& m = **own;
-          std::unique_lock lock(m.mutex);
-          --m.missing;
-          m.changed.notify_all();
-          m.changed.wait_for(lock, kMeetingTime, [&m] { return m.missing == 0; });
-          lock.unlock();
-          ReleaseThreadMemory();
-          lock.lock();
-          --m.at_work;
-          m.changed.notify_all();
-        },
-        new std::shared_ptr<Meeting>(meeting), pool);
-  }
-  std::unique_lock lock(meeting->mutex);
-  meeting->changed.wait_for(lock, 2 * kMeetingTime, [&] { return meeting->at_work == 0; });
-}
-
 }  // namespace
 
 struct Snapshot::Impl {
@@ -161,79 +101,6 @@ std::string Iterator::gave_up_at() const {
   std::string key;
   return impl_->it->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();
 }
-
-struct HotStore::Impl {
-  using Clock = std::chrono::steady_clock;
-
-  bool sync_writes = true;
-  std::chrono::milliseconds recovery_pause{0};
-  std::shared_ptr<StoreHealth> health;
-  std::shared_ptr<LogLedger> ledger;
-  std::unique_ptr<rocksdb::Env> env;
-  std::shared_ptr<rocksdb::Cache> cache;
-  std::unique_ptr<rocksdb::DB> db;
-  Families families;
-  // Nobody writes while the store recovers.
-  std::mutex writing;
-  Clock::time_point next_recovery;  // under `writing`
-  std::optional<Flusher> flusher;   // while the store is open
-  DeadRanges dead_ranges;
-  KeyCache keys;
-  // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
-  static constexpr uint64_t kAllAnnounced = UINT64_MAX;
-  std::atomic<uint64_t> unannounced{kAllAnnounced};
-  std::atomic<std::thread::id> announcer;
-  std::mutex announcement_mutex;
-  std::condition_variable announcement_ended;
-
-  explicit Impl(const StoreOptions& options) : keys(options.key_cache_bytes) {}
-  ~Impl() {
-    if (db == nullptr) return;
-    families.Close(db.get());
-    db.reset();
-    ledger->Close();
-  }
-  Status Open(const std::string& path, const StoreOptions& options);
-  Status Build(const WriteBatch& batch, bool sync, rocksdb::WriteBatch* writes) const;
-  // RocksDB is not safe against exceptions: one that leaves it ends the process, and the next start
-  // reads the log.
-  // `announced`: after a success the caller has to call EndAnnouncement.
-  rocksdb::Status Write(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
-                        bool announced) noexcept {
-    if (announced) {
-      announcer = std::this_thread::get_id();
-      unannounced = db->GetLatestSequenceNumber() + 1;
-    }
-    ledger->BeginWrite();
-    rocksdb::Status s = db->Write(options, batch);
-    if (s.ok()) return s;
-    if (announced) EndAnnouncement();  // readers must not wait for a recovery
-    ledger->GiveUpWrite();
-    return s;
-  }
-  void EndAnnouncement() {
-    const std::lock_guard lock(announcement_mutex);
-    unannounced = kAllAnnounced;
-    announcement_ended.notify_all();
-  }
-  // Writes, and once more after an error that can be recovered from. Under `writing`.
-  Status WriteOrRecover(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
-                        bool announced);
-  // As Flusher::Recover. Under `writing`.
-  bool Recover() noexcept;
-  bool RecoverIfDue() { return Clock::now() >= next_recovery && Recover(); }
-  // Makes the family that `batch` needs. False: the store has stopped writing. Under `writing`.
-  bool AddFamilyFor(const WriteBatch& batch);
-  // What the ranges take in files, deleted or not.
-  [[nodiscard]] uint64_t FileBytes(const std::vector<KeyRange>& ranges) const;
-  // Deletes files that hold nothing but keys of the range.
-  Status DropFiles(const KeyRange& range);
-  Status Compact(const KeyRange& range, std::atomic<bool>* stopped);
-  [[nodiscard]] uint64_t Sum(const std::string& property) const {
-    uint64_t value = 0;
-    return db->GetAggregatedIntProperty(property, &value) ? value : 0;
-  }
-};
 
 HotStore::HotStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 HotStore::~HotStore() = default;
@@ -334,42 +201,6 @@ bool HotStore::Impl::Recover() noexcept {
   const bool recovered = flusher->Recover();
   if (!recovered) next_recovery = Clock::now() + recovery_pause;
   return recovered;
-}
-
-uint64_t HotStore::Impl::FileBytes(const std::vector<KeyRange>& ranges) const {
-  uint64_t sum = 0;
-  for (const KeyRange& range : ranges) {
-    const rocksdb::Range keys(ToSlice(range.begin), ToSlice(range.end));
-    rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
-    uint64_t bytes = 0;
-    if (family != nullptr && db->GetApproximateSizes({}, family, &keys, 1, &bytes).ok())
-      sum += bytes;
-  }
-  return sum;
-}
-
-Status HotStore::Impl::DropFiles(const KeyRange& range) {
-  rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
-  if (family == nullptr) return {};
-  const rocksdb::Slice begin = ToSlice(range.begin);
-  const rocksdb::Slice end = ToSlice(range.end);
-  const rocksdb::RangePtr keys(&begin, &end);
-  return ToStatus(rocksdb::DeleteFilesInRanges(db.get(), family, &keys, 1, false), "delete files");
-}
-
-Status HotStore::Impl::Compact(const KeyRange& range, std::atomic<bool>* stopped) {
-  rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
-  if (family == nullptr) return {};
-  rocksdb::CompactRangeOptions options;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  options.canceled = stopped;
-  const rocksdb::Slice begin = ToSlice(range.begin);
-  const rocksdb::Slice end = ToSlice(range.end);
-  const rocksdb::Status s = db->CompactRange(options, family, &begin, &end);
-  if (!s.ok() && stopped != nullptr && *stopped) {
-    return {ErrorCode::kUnavailable, "the compaction was stopped"};
-  }
-  return ToStatus(s, "compact");
 }
 
 Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* snapshot,
@@ -500,8 +331,6 @@ Status HotStore::FlushMemtables() {
   return {};
 }
 
-bool HotStore::IsWorthFlushing() const { return MemtableBytes() > kFlushWorthBytes; }
-
 Status HotStore::Checkpoint(const std::string& directory) {
   // Writes after the flush are in logs, which are copied.
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
@@ -516,48 +345,6 @@ Status HotStore::Checkpoint(const std::string& directory) {
 }
 
 uint64_t HotStore::LastWrite() const { return impl_->db->GetLatestSequenceNumber(); }
-
-bool HotStore::IsReadBefore(uint64_t write) const {
-  uint64_t oldest = 0;  // without snapshots
-  impl_->db->GetIntProperty(rocksdb::DB::Properties::kOldestSnapshotSequence, &oldest);
-  return oldest != 0 && oldest < write;
-}
-
-Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
-  // A snapshot that is taken from now on sees the deletion.
-  if (IsReadBefore(request.deleted_by)) return Reclaimed{true, 0};
-
-  const uint64_t before = impl_->FileBytes(request.ranges);
-  if (before > request.at_most_bytes) return Reclaimed{};
-  if (request.closed) {
-    for (const KeyRange& range : request.ranges) {
-      KDB_RETURN_IF_ERROR(impl_->DropFiles(range));
-      // A file that went may have held the deletion of keys that are in others.
-      Iterator left = NewIterator(range.family, range.begin, range.end, nullptr);
-      left.SeekToFirst();
-      KDB_RETURN_IF_ERROR(left.status());
-      if (!left.Valid()) continue;
-      WriteBatch batch;
-      batch.DeleteRange(range.family, range.begin, range.end);
-      KDB_RETURN_IF_ERROR(Write(batch, false));
-    }
-  }
-  if (request.thorough) {
-    // The dummy write makes the flush retire the current write-ahead log.
-    WriteBatch batch;
-    batch.Delete(Family::kMeta, "");
-    KDB_RETURN_IF_ERROR(Write(batch, false));
-  }
-  if (request.thorough || impl_->FileBytes(request.ranges) >= kReclaimWorthBytes) {
-    KDB_RETURN_IF_ERROR(FlushMemtables());
-    for (const KeyRange& range : request.ranges) {
-      KDB_RETURN_IF_ERROR(impl_->Compact(range, request.stopped));
-    }
-  }
-  if (request.thorough) KDB_RETURN_IF_ERROR(impl_->flusher->AwaitDeletions(kDeletionPatience));
-  const uint64_t after = impl_->FileBytes(request.ranges);
-  return Reclaimed{false, before > after ? before - after : 0};
-}
 
 size_t HotStore::MemtableBytes() const {
   return impl_->Sum(rocksdb::DB::Properties::kCurSizeAllMemTables);
@@ -577,15 +364,6 @@ HotStore::RangeBytes HotStore::ApproximateBytes(Family family, std::string_view 
   uint64_t entries = 0;
   impl_->db->GetApproximateMemTableStats(from, range, &entries, &bytes.memtables);
   return bytes;
-}
-
-void HotStore::ClearKeyCache() { impl_->keys.Clear(); }
-
-void HotStore::ReleaseMemory() {
-  impl_->cache->EraseUnRefEntries();
-  // The threads that write files have freed much as well.
-  rocksdb::Env* const env = impl_->db->GetEnv();
-  for (const auto pool : {rocksdb::Env::HIGH, rocksdb::Env::LOW}) ReleaseMemoryOfThreads(env, pool);
 }
 
 std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
