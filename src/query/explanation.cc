@@ -72,9 +72,12 @@ std::string PathText(const catalog::TableInfo& table, const ScanSpec& scan) {
     case Path::kKeyRange:
       text = "key range: " + RangeText(key, path, schema);
       break;
-    case Path::kIndex:
-      text = IndexText(table, path);
+    case Path::kIndex: {
+      const std::optional<Probe> list =
+          path.has_list ? ChooseList(table, path, scan.predicate) : std::nullopt;
+      text = IndexText(table, list ? list->path : path);
       break;
+    }
     case Path::kWords:
       return fmt::format("full-text index {}: {}", table.indexes[path.index].name,
                          ExprText(*path.keys[0], &schema));
@@ -104,7 +107,8 @@ std::vector<Explanation::Part> Explanation::Take() {
   return parts;
 }
 
-Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
+Status Explanation::Table(const TableLookup& from, const ScanSpec& scan,
+                          const expr::ExprPtr& written) {
   if (from.table == nullptr) {
     const VirtualTable& computed = *from.virtual_table;
     Line(depth_,
@@ -128,8 +132,9 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan) {
                                        : PathText(table, scan)));
   if (probes) Line(depth_ + 1, "If many rows match: " + PathText(table, scan));
   if (scan.ranking != nullptr && !only_ranked) Line(depth_ + 1, best);
-  if (scan.predicate != nullptr && !scan.path.exact) {
-    Line(depth_ + 1, "Filter while scanning: " + ExprText(*scan.predicate, table.schema.get()));
+  if (written != scan.predicate) Line(depth_ + 1, "Only rows that the other side of a join names");
+  if (written != nullptr && !scan.path.exact) {
+    Line(depth_ + 1, "Filter while scanning: " + ExprText(*written, table.schema.get()));
   }
   if (probes || scan.ranking != nullptr || scan.path.kind == Path::kWords) return {};
   return Rows(table, scan);
@@ -160,7 +165,7 @@ Status Explanation::Rows(const catalog::TableInfo& table, const ScanSpec& scan) 
     Line(depth_ + 1, fmt::format("Rows looked at: {} or less", path.keys.size()));
     return {};
   }
-  if (path.kind == Path::kKeyArray) return {};
+  if (path.kind == Path::kKeyArray || path.has_list) return {};
   if (path.kind == Path::kIndex) return IndexRows(table, scan);
   std::string prefix;
   AppendVisiblePrefix(table, context_, &prefix);

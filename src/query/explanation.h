@@ -32,7 +32,12 @@ class Explanation {
   // level.
   void Step(std::string text);
   // A table, how its rows are found, and what is evaluated on each. A leaf.
-  Status Table(const TableLookup& from, const ScanSpec& scan);
+  Status Table(const TableLookup& from, const ScanSpec& scan) {
+    return Table(from, scan, scan.predicate);
+  }
+  // `written`: the part of the scan's predicate that the statement has. The rest comes from joins,
+  // and is not shown: it holds values of rows, which do not belong into a log of slow statements.
+  Status Table(const TableLookup& from, const ScanSpec& scan, const expr::ExprPtr& written);
   void AddPart(std::string type, std::string text) {
     others_.push_back({std::move(type), std::move(text)});
   }

@@ -70,6 +70,8 @@ bool IsCallOf(const Expr& e, std::string_view name) {
 // Whether `e` is `x = ANY (array)`, with one array for all rows.
 bool IsInArray(const Expr& e) { return IsCallOf(e, "= any") && e.args()[1]->same_for_all_rows(); }
 
+bool MayBeList(const Expr& e) { return IsInArray(e) || IsCallOf(e, "in") || IsCallOf(e, "or"); }
+
 // The only values that a condition allows for one column or index expression.
 struct List {
   std::optional<size_t> subject;  // as Bounds::ordinal
@@ -174,6 +176,7 @@ class PathChooser {
     if (!one_row && FindWords(&path)) return path;
     if (ordered) {
       path.exact = conjuncts_.size() == path.keys.size() && equalities_ == conjuncts_.size();
+      path.has_list = !path.exact && FindList(path).has_value();
       return path;
     }
     const Bounds* const seq = Find(schema_.seq_ordinal());
@@ -189,6 +192,11 @@ class PathChooser {
   std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate) {
     if (predicate != nullptr) Read(predicate);
     return FindProbeSets(kMaxProbeSets);
+  }
+
+  std::optional<Probe> ListOf(const ExprPtr& predicate, const AccessPath& path) {
+    if (predicate != nullptr) Read(predicate);
+    return FindList(path);
   }
 
   bool HasAllOf(const ExprPtr& predicate, const catalog::IndexInfo& index) {
@@ -292,37 +300,50 @@ class PathChooser {
     return sets;
   }
 
-  // These three append to `probes`, or return false and leave it unchanged.
-  bool ProbeConjunct(const Expr& e, ProbeSet* probes) {
-    const bool in_array = IsInArray(e);
-    if (!in_array && !IsCallOf(e, "in") && !IsCallOf(e, "or")) return false;
-    if (++searches_ > kMaxProbeSearches) return false;
+  std::optional<Probe> FindList(const AccessPath& path) {
+    const size_t next = path.keys.size();
+    if (next == table_.indexes[path.index].columns.size()) return std::nullopt;
+    for (const ExprPtr& conjunct : conjuncts_) {
+      if (!MayBeList(*conjunct)) continue;
+      if (++searches_ > kMaxProbeSearches) break;
+      std::optional<Probe> probe = ProbeList(*conjunct, path.index);
+      if (probe && probe->path.keys.size() > next && probe->path.keys[next] == nullptr)
+        return probe;
+    }
+    return std::nullopt;
+  }
+
+  // The probe for `e`, if that is a list and the key or an index serves it.
+  std::optional<Probe> ProbeList(const Expr& e, std::optional<size_t> only_index = std::nullopt) {
+    Probe probe{.path = {.kind = AccessPath::Kind::kKeys}, .awaits_array = IsInArray(e)};
     List list;
-    if (in_array) list.subject = Subject(*e.args()[0]);
-    if (in_array ? list.subject.has_value() : AddToList(e, &list)) {
-      return ProbeList(std::move(list), probes);
+    if (probe.awaits_array) list.subject = Subject(*e.args()[0]);
+    if (probe.awaits_array ? !list.subject : !AddToList(e, &list)) return std::nullopt;
+    probe.values = std::move(list.values);
+    const size_t subject = *list.subject;
+    if (subject == pk_ && !only_index) return probe;
+    // Stands for each value. No other key is the same object.
+    const ExprPtr each = expr::MakeColumn(subject, TypeOf(subject));
+    const Bounds before = std::exchange(Of(subject), Bounds{subject, each, each, each});
+    const bool found = FindIndex(subject == pk_ ? nullptr : Find(*pk_), &probe.path, only_index);
+    Of(subject) = before;
+    if (!found || std::ranges::count(probe.path.keys, each) == 0) return std::nullopt;
+    std::ranges::replace(probe.path.keys, each, ExprPtr());
+    return probe;
+  }
+
+  // These two append to `probes`, or return false and leave it unchanged.
+  bool ProbeConjunct(const Expr& e, ProbeSet* probes) {
+    if (!MayBeList(e) || ++searches_ > kMaxProbeSearches) return false;
+    if (std::optional<Probe> list = ProbeList(e)) {
+      probes->push_back(std::move(*list));
+      return true;
     }
     const size_t known = probes->size();
     const auto probe = [&](const ExprPtr& branch) { return ProbeBranch(branch, probes); };
     if (IsCallOf(e, "or") && std::ranges::all_of(e.args(), probe)) return true;
     probes->resize(known);
     return false;
-  }
-
-  bool ProbeList(List list, ProbeSet* probes) {
-    const size_t subject = *list.subject;
-    AccessPath path{.kind = AccessPath::Kind::kKeys};
-    if (subject != pk_) {
-      // Stands for each value. No other key is the same object.
-      const ExprPtr each = expr::MakeColumn(subject, TypeOf(subject));
-      const Bounds before = std::exchange(Of(subject), Bounds{subject, each, each, each});
-      const bool found = FindIndex(Find(*pk_), &path);
-      Of(subject) = before;
-      if (!found || std::ranges::count(path.keys, each) == 0) return false;
-      std::ranges::replace(path.keys, each, ExprPtr());
-    }
-    probes->push_back({std::move(path), std::move(list.values)});
-    return true;
   }
 
   // One side of an OR, together with the conjuncts around that.
@@ -337,7 +358,7 @@ class PathChooser {
     if (key != nullptr && key->equal != nullptr) {
       probes->push_back({{.kind = AccessPath::Kind::kKeys}, {key->equal}});
     } else if (FindIndex(key, &path)) {
-      probes->push_back({std::move(path), {nullptr}});
+      probes->push_back({std::move(path)});
     } else {
       found = false;
       for (size_t i = around; i < conjuncts_.size() && !found; ++i) {
@@ -372,13 +393,14 @@ class PathChooser {
 
   // The index that narrows the rows down the most: by its number of columns with one value, then by
   // a range of the next. Behind its columns an index has the primary key.
-  bool FindIndex(const Bounds* key, AccessPath* path) const {
+  bool FindIndex(const Bounds* key, AccessPath* path,
+                 std::optional<size_t> only = std::nullopt) const {
     if (with_deleted_) return false;  // indexes have no deleted rows
     size_t best = 0, first_term = schema_.size();
     for (size_t i = 0; i < table_.indexes.size(); ++i) {
       const catalog::IndexInfo& index = table_.indexes[i];
       size_t term = std::exchange(first_term, first_term + index.terms.size());
-      if (!index.orders_rows() || !HasAll(index)) continue;
+      if (only.value_or(i) != i || !index.orders_rows() || !HasAll(index)) continue;
       AccessPath found;
       found.kind = AccessPath::Kind::kIndex;
       found.index = i;
@@ -473,6 +495,17 @@ AccessPath ChooseAccessPath(const catalog::TableInfo& table, const ExprPtr& pred
 
 std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const ExprPtr& predicate) {
   return PathChooser(table, false).ProbeSetsOf(predicate);
+}
+
+std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
+                                const ExprPtr& predicate) {
+  return PathChooser(table, false).ListOf(predicate, path);
+}
+
+AccessPath Probe::For(const ExprPtr& value) const {
+  AccessPath one = path;
+  std::ranges::replace(one.keys, ExprPtr(), value);
+  return one;
 }
 
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "catalog/index_key.h"
@@ -70,6 +71,42 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   return std::optional(std::move(range));
 }
 
+Result<std::optional<storage::RowRange>> ListedIndexRange(const catalog::TableInfo& table,
+                                                          const AccessPath& path,
+                                                          const expr::ExprPtr& predicate,
+                                                          const RunContext& context,
+                                                          expr::EvalFrame& frame) {
+  using Part = storage::RowRange::Part;
+  constexpr size_t kMaxPartBytes = 512 << 10;
+  KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
+                       IndexRange(table, path, context, frame));
+  if (!range || !path.has_list) return range;
+  const std::optional<Probe> list = ChooseList(table, path, predicate);
+  if (!list || list->awaits_array) return range;
+  std::vector<Part> parts;
+  size_t bytes = 0;
+  for (const expr::ExprPtr& value : list->values) {
+    if (!frame.Spend(kUnitsPerRow)) return frame.error;
+    Result<std::optional<storage::RowRange>> one =
+        IndexRange(table, list->For(value), context, frame);
+    // A value cannot be computed. The predicate reports that if a row needs the value.
+    if (frame.work->status().ok() && !std::exchange(frame.error, Status()).ok()) return range;
+    KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> entries, std::move(one));
+    if (!entries || entries->upper <= range->lower || entries->lower >= range->upper) continue;
+    bytes += sizeof(Part) + entries->lower.size() + entries->upper.size();
+    if (bytes > kMaxPartBytes) return range;
+    parts.push_back({std::move(entries->lower), std::move(entries->upper)});
+  }
+  if (parts.empty()) return std::optional<storage::RowRange>();
+  std::ranges::sort(parts, {}, &Part::lower);
+  const auto same = [](const Part& a, const Part& b) { return a.lower == b.lower; };
+  parts.erase(std::unique(parts.begin(), parts.end(), same), parts.end());
+  range->lower = std::max(range->lower, parts.front().lower);
+  range->upper = std::min(range->upper, parts.back().upper);
+  range->parts = std::move(parts);
+  return range;
+}
+
 bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path) {
   const catalog::IndexInfo& index = table.indexes[path.index];
   return index.unique && path.keys.size() == index.columns.size() && path.lower == nullptr &&
@@ -96,7 +133,13 @@ Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range
       range.through_seqs() ? storage::Family::kSeqs : storage::Family::kRows, range.lower,
       range.upper, view.snapshot());
   size_t keys = 0;
-  for (it.SeekToFirst(); it.Valid() && keys < than; it.Next()) ++keys;
+  it.SeekToFirst();
+  for (; range.parts.empty() && it.Valid() && keys < than; it.Next()) ++keys;
+  for (const storage::RowRange::Part& part : range.parts) {
+    if (!it.Valid() || keys == than) break;
+    if (it.key() < part.lower) it.Seek(part.lower);
+    for (; it.Valid() && it.key() < part.upper && keys < than; it.Next()) ++keys;
+  }
   KDB_RETURN_IF_ERROR(it.status());
   return keys < than;
 }

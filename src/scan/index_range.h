@@ -19,6 +19,14 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
                                                     const RunContext& context,
                                                     expr::EvalFrame& frame);
 
+// The same range, with one part for each value of the path's list, if it has one. `predicate` is
+// folded, and `frame` has a meter. A list that is too long or has a failing value gives no parts.
+Result<std::optional<storage::RowRange>> ListedIndexRange(const catalog::TableInfo& table,
+                                                          const AccessPath& path,
+                                                          const expr::ExprPtr& predicate,
+                                                          const RunContext& context,
+                                                          expr::EvalFrame& frame);
+
 // Whether a kIndex path fixes every column of a unique index. The lower end of its range is then
 // the only entry that there can be, which a point read finds without an iterator.
 bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path);

@@ -20,7 +20,7 @@ ProbedKeys::ProbedKeys(const catalog::TableInfo& table, const expr::ExprPtr& pre
     : table_(table), context_(context), frame_(frame), memory_(frame.arena->budget()) {
   AppendVisiblePrefix(table, context, &prefix_);
   const auto can_run = [&](const Probe& probe) {
-    return !probe.values.empty() &&
+    return !probe.awaits_array &&
            (!probe.of_index() || IsComplete(table.indexes[probe.path.index], context.view));
   };
   for (ProbeSet& probes : ChooseProbes(table, predicate)) {
@@ -57,8 +57,8 @@ Status ProbedKeys::Step(Search* search) {
 
 Status ProbedKeys::BeginProbe(Search* search) {
   const Probe& probe = search->probes[search->probe];
-  const expr::ExprPtr& value = probe.values[search->value];
-  if (++search->value == probe.values.size()) {
+  const expr::ExprPtr value = probe.values.empty() ? nullptr : probe.values[search->value];
+  if (++search->value >= probe.values.size()) {
     ++search->probe;
     search->value = 0;
   }
@@ -69,8 +69,7 @@ Status ProbedKeys::BeginProbe(Search* search) {
     if (frame_.error.ok() && !d.null && AppendKey(d, &key).ok()) Add(key, search);
     return frame_.error;
   }
-  AccessPath path = probe.path;
-  std::ranges::replace(path.keys, expr::ExprPtr(), value);
+  const AccessPath path = probe.For(value);
   KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
                        IndexRange(table_, path, context_, frame_));
   if (!range) return {};
@@ -96,23 +95,25 @@ std::vector<std::string> ProbedKeys::Take() {
 }
 
 Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context) {
-  constexpr size_t kFew = 4000;
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources, context, &arena);
-  if (scan.path.kind == AccessPath::Kind::kIndex) {
-    KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
-                         IndexRange(*scan.table, scan.path, context, frame));
-    if (!range) return true;
-    return HasFewerKeys(sources, *range, context.view, kFew);
-  }
-  if (!scan.path.has_probes) return false;
   WorkMeter own_work(StopOf(sources, context));
   if (frame.work == nullptr) frame.work = &own_work;
+  expr::ExprPtr predicate;
+  if (scan.path.has_probes || scan.path.has_list) {
+    KDB_ASSIGN_OR_RETURN(predicate, expr::Fold(scan.predicate, frame, false));
+  }
+  if (scan.path.kind == AccessPath::Kind::kIndex) {
+    KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
+                         ListedIndexRange(*scan.table, scan.path, predicate, context, frame));
+    if (!range) return true;
+    return HasFewerKeys(sources, *range, context.view, kFewRowsToFetch);
+  }
+  if (!scan.path.has_probes) return false;
   RunContext fixed = context;
   fixed.view = context.view.Fixed();
-  KDB_ASSIGN_OR_RETURN(const expr::ExprPtr predicate, expr::Fold(scan.predicate, frame, false));
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
-                       ProbedKeys(*scan.table, predicate, fixed, frame).Advance(kFew));
+                       ProbedKeys(*scan.table, predicate, fixed, frame).Advance(kFewRowsToFetch));
   return progress == ProbedKeys::Progress::kComplete;
 }
 

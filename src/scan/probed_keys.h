@@ -53,6 +53,7 @@ class ProbedKeys {
   MemoryClaim memory_;
 };
 
+inline constexpr size_t kFewRowsToFetch = 4000;
 // Whether the path leads to so few rows that it is best to look up each one, hot or cold.
 Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunContext& context);
 

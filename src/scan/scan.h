@@ -39,6 +39,7 @@ struct AccessPath {
   size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
   // kOwner, kKeyRange: probes of indexes may find the rows sooner than the walk, in the same order.
   bool has_probes = false;
+  bool has_list = false;  // kIndex: a list names the values of the column after those of `keys`
 
   // Whether the statement names the primary keys of its rows.
   [[nodiscard]] bool NamesKeys() const {
@@ -53,15 +54,20 @@ AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr
 struct Probe {
   // kKeys without keys, or kIndex. The values take the place of its null keys in turn.
   AccessPath path;
-  // One null: the path has all its keys. Empty: the elements of an array, which folding reveals.
-  std::vector<expr::ExprPtr> values;
+  std::vector<expr::ExprPtr> values;  // empty: the path has all its keys, and is searched once
+  bool awaits_array = false;          // the values are not known until the predicate is folded
 
+  // The path of one search.
+  [[nodiscard]] AccessPath For(const expr::ExprPtr& value) const;
   [[nodiscard]] bool of_index() const { return path.kind == AccessPath::Kind::kIndex; }
 };
 // Probes that together reach every live row that a predicate accepts.
 using ProbeSet = std::vector<Probe>;
 // One set for each of the first few conditions that have one. Any of the sets is enough.
 std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::ExprPtr& predicate);
+// The probe of the index of `path` for a list of values of its next column, if there is a list.
+std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
+                                const expr::ExprPtr& predicate);
 
 // Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,

@@ -173,7 +173,7 @@ Status ScanCursor::StartRange(Family family, const expr::ExprPtr& lower, const e
 
 Status ScanCursor::StartIndex() {
   KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
-                       IndexRange(*spec_->table, spec_->path, context_, frame_));
+                       ListedIndexRange(*spec_->table, spec_->path, predicate_, context_, frame_));
   nothing_ = !range;
   if (nothing_) return {};
   if (NamesOneEntry(*spec_->table, spec_->path)) {
@@ -200,9 +200,15 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
-  if (spec_->path.has_probes && !range.by_seq) {
+  if (spec_->path.has_probes) {
     context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
     probes_ = true;
+    if (spec_->wants_one) {
+      // The first cold row costs more than all probes.
+      KDB_ASSIGN_OR_RETURN(const bool cold,
+                           sources_->store->HasColdRows(context_.view.snapshot(), prefix_));
+      walks_first_ = !cold;
+    }
   }
   walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
@@ -213,7 +219,7 @@ Status ScanCursor::AdvanceProbes() {
   // much more than the one that wins.
   constexpr size_t kFirstSteps = 256, kRowsPerStep = 8, kRowsForOne = 32;
   const size_t walked = walked_++;
-  if (walked % kRowsPerStep != 0 || (spec_->wants_one && walked < kRowsForOne)) return {};
+  if (walked % kRowsPerStep != 0 || (walks_first_ && walked < kRowsForOne)) return {};
   const bool first = probed_ == nullptr;
   if (first) probed_ = std::make_unique<ProbedKeys>(*spec_->table, predicate_, context_, frame_);
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
@@ -259,6 +265,7 @@ Result<bool> ScanCursor::NextRanked() {
 
 Result<bool> ScanCursor::Accept(std::string_view encoded) {
   if (!frame_.Spend(units_per_row_ + encoded.size())) return frame_.error;
+  if (rows_left_-- == 0) return LimitExceeded("the scan looks at too many rows");
   KDB_RETURN_IF_ERROR(row_.Set(encoded));
   const RowView& view = row_.view();
   if (!visibility_.Sees(view)) return false;

@@ -26,6 +26,8 @@ class ScanCursor {
   ScanCursor(const ScanCursor&) = delete;
   ScanCursor& operator=(const ScanCursor&) = delete;
 
+  // Next fails with kLimit once it has looked at so many rows, whether they match or not.
+  void LimitRows(size_t rows) { rows_left_ = rows; }
   // Moves to the next matching row; false at the end. Errors: evaluation, storage, what
   // context.work or the token reports. Not to be called again after an error or the end.
   Result<bool> Next();
@@ -72,6 +74,7 @@ class ScanCursor {
   bool started_ = false;
   bool nothing_ = false;  // a key or bound was NULL
   uint64_t units_per_row_ = kUnitsPerRow;
+  size_t rows_left_ = SIZE_MAX;
 
   bool by_key_ = false;            // the path names keys, or one entry of a unique index
   std::vector<std::string> keys_;  // full storage keys in the order of the scan
@@ -85,6 +88,7 @@ class ScanCursor {
   std::string_view key_;
 
   bool probes_ = false;                 // they run beside the walk
+  bool walks_first_ = false;            // they begin only after some rows
   std::unique_ptr<ProbedKeys> probed_;  // null until they begin
   size_t walked_ = 0;                   // rows, beside the probes
 

@@ -39,7 +39,7 @@ RowWalk::RowWalk(const HotStore& store, RowRange range, SnapshotPtr snapshot, Wo
 
 Result<bool> RowWalk::Next() {
   while (true) {
-    KDB_ASSIGN_OR_RETURN(const bool found, Move());
+    KDB_ASSIGN_OR_RETURN(const bool found, range_.parts.empty() ? Move() : MoveInParts());
     if (!found) {
       EndDeadRun();
       return false;
@@ -59,8 +59,8 @@ Result<bool> RowWalk::Next() {
 }
 
 Result<bool> RowWalk::Move() {
-  if (JumpKnown() || !started_) {
-    started_ = true;
+  if (JumpKnown() || !positioned_) {
+    positioned_ = true;
     if (range_.reverse ? edge_ <= range_.lower : edge_ >= range_.upper) return false;
     SeekEdge(&it_);
   } else if (range_.reverse) {
@@ -72,6 +72,29 @@ Result<bool> RowWalk::Move() {
   if (it_.gave_up()) return CrossGap();
   KDB_RETURN_IF_ERROR(it_.status());
   return false;
+}
+
+// An entry between two parts tells which parts are empty, so there are no more seeks than entries.
+Result<bool> RowWalk::MoveInParts() {
+  const std::vector<RowRange::Part>& parts = range_.parts;
+  const bool reverse = range_.reverse;
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const bool found, Move());
+    if (!found) return false;
+    const std::string_view entry = it_.key();
+    const RowRange::Part* part = nullptr;
+    for (;; ++parts_passed_) {
+      if (parts_passed_ == parts.size()) return false;
+      part = &parts[reverse ? parts.size() - 1 - parts_passed_ : parts_passed_];
+      if (reverse ? entry >= part->lower : entry < part->upper) break;
+    }
+    if (reverse ? entry < part->upper : entry >= part->lower) return true;
+    EndDeadRun();  // nothing is known about the entries that are left out
+    if (!work_->Spend(kUnitsPerLookUp)) return work_->status();
+    edge_ = reverse ? part->upper : part->lower;
+    positioned_ = false;
+    FindKnown();
+  }
 }
 
 // Behind the edge RocksDB has deleted more than one move may pass.

@@ -5,6 +5,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/work_meter.h"
 #include "storage/hot_store.h"
@@ -24,6 +25,11 @@ struct RowRange {
   bool reverse = false;
   bool with_tombstones = false;
   bool keys_only = false;  // with `by_index`: no stored row is read, and each appears as empty
+  // Ascending and disjoint. Not empty: a walk may leave out the rows that lie in none of them.
+  struct Part {
+    std::string lower, upper;
+  };
+  std::vector<Part> parts = {};
 };
 // All rows of an owner or of a table, in the order of their keys.
 RowRange RowsWithPrefix(const std::string& prefix);
@@ -51,6 +57,8 @@ class RowWalk {
  private:
   // To the next entry, dead or not; false at the end.
   Result<bool> Move();
+  // Likewise, to the next entry that lies in a part of the range.
+  Result<bool> MoveInParts();
   Result<bool> CrossGap();
   // Reads the row of the entry; false when it is dead.
   Result<bool> Load();
@@ -69,8 +77,9 @@ class RowWalk {
   SnapshotPtr snapshot_;
   WorkMeter* work_;
   Iterator it_;
-  RowReader rows_;  // by _seq
-  bool started_ = false;
+  RowReader rows_;           // by _seq
+  bool positioned_ = false;  // the iterator stands on the last entry before the edge
+  size_t parts_passed_ = 0;
 
   // The walk has seen everything between its start and this key. Forwards, the next entry is the
   // first at or after the edge; backwards, it is the last before the edge.

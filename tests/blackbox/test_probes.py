@@ -1,4 +1,6 @@
 """Lists and alternatives over indexed columns: indexes find the rows, and the answers are those of a table without indexes."""
+import glob
+import os
 import random
 import unittest
 
@@ -33,6 +35,9 @@ def condition(chance):
             "kind IN (0, 2)", "(kind IN (0, 1) AND room = %s)" % room(), "(kind IN (1, 2) AND room > 98)", "room IS NULL",
             "(price IN (1, 2.5, 7) AND room % 2 = 0)", "price IN (3, 3.5)", "room NOT IN (%s)" % some(room), "room IN (3, kind)"])
 
+    if chance.random() < 0.3:  # a list behind the first column of an index
+        return "kind = %d AND %s%s" % (chance.randrange(4), chance.choice(["room IN (%s)", "room = ANY ('{%s}')"]) % some(room), chance.choice(
+            ["", "", " AND room > 40", " AND room BETWEEN 20 AND 70", " AND id > " + key(), " AND id < " + key(), " AND " + part()]))
     either = " OR ".join(part() for _ in range(chance.choice([1, 1, 2, 2, 3])))
     return "(%s)%s" % (either, chance.choice(["", "", "", " AND id > " + key(), " AND id <= " + key(), " AND room % 2 = 0", " AND " + part()]))
 
@@ -73,7 +78,8 @@ class Probes(unittest.TestCase):
                 for where, params, count in [
                         ("room IN (1, 2)", None, 178), ("room = ANY ($1)", ["{1,2}"], 178), ("room = $1 OR room = $2", [1, 1], 89),
                         ("mail IN ('m5', 'm7', 'none')", None, 2), ("mail = $1 OR id = 9 OR LOWER(sender) IN ('s0', 's1')", ["m5"], 20),
-                        ("kind IN (0, 2) AND id > 0 AND (room = 1 OR mail = 'm3')", None, 60), ("price IN (1, 2) AND room % 2 = 0", None, 177)]:
+                        ("kind IN (0, 2) AND id > 0 AND (room = 1 OR mail = 'm3')", None, 60), ("price IN (1, 2) AND room % 2 = 0", None, 177),
+                        ("kind = 1 AND room IN (8, 1, 1, NULL)", None, 59), ("kind = 1 AND room = ANY ($1)", ["{1,8}"], 59)]:
                     sql = "SELECT id FROM %s WHERE %s AND (%s)" % (table, NOT_THE_FIRST, where)
                     self.assertEqual(len(self.root.rows(sql, params)), count, (sql, cold))
             self.assertEqual(self.root.sql("DELETE FROM %s WHERE %s AND room IN (1, 2)" % (table, NOT_THE_FIRST))[0]["row_count"], 178)
@@ -85,9 +91,17 @@ class Probes(unittest.TestCase):
         self.assertIn("index by_kind: kind = each listed value; key look-ups", plan)
         self.assertIn("If many rows match: whole table", plan)
 
+    def test_a_list_behind_a_fixed_column_keeps_the_order_of_the_index(self):
+        sql = "SELECT room FROM %s WHERE kind = 1 AND room IN (8, 1, 50) ORDER BY room DESC" % self.table("behind", indexes=INDEXES[1:2])
+        plan = self.rows("EXPLAIN " + sql)[0][1]
+        self.assertIn("index by_kind: kind = 1 AND room = each listed value, backwards", plan)
+        self.assertNotIn("Sort", plan)
+        self.assertEqual(list(dict.fromkeys(row[0] for row in self.rows(sql))), [50, 8, 1])
+
     def test_a_value_that_no_row_needs_may_fail(self):
         sql = "SELECT id FROM %s WHERE (kind = 9 AND room = $1::text::int) OR (kind = 2 AND mail = $1)" % self.table("failing")
         self.assertEqual(self.root.rows(sql, ["m5"]), [["5"]])
+        self.assertEqual(self.root.rows("SELECT id FROM failing.t WHERE kind = 9 AND room IN (1, $1::text::int)", ["m5"]), [])
 
     def test_a_policy_finds_rows_before_and_behind_the_start_of_the_probes(self):
         table = self.table("looked_up")
@@ -95,6 +109,16 @@ class Probes(unittest.TestCase):
                       "INSERT INTO docs SELECT i, 'm' || i * i FROM generate_series(0, 100) g(i); CREATE POLICY p ON docs USING "
                       "(EXISTS (SELECT 1 FROM %s t WHERE t.mail = docs.mail OR t.id = docs.id + 8901))" % (PASSWORD, table))
         self.assertEqual([row[0] for row in self.server.login("ann").rows("SELECT id FROM docs ORDER BY id")], list(range(100)))
+
+    def test_a_policy_that_finds_nothing_by_its_indexes_opens_no_file(self):
+        table = self.table("cold_look_up")
+        self.root.sql("CREATE USER bob WITH PASSWORD '%s' ROLE user; CREATE TABLE notes (id INT PRIMARY KEY); INSERT INTO notes VALUES (500);"
+                      "CREATE POLICY p ON notes USING (EXISTS (SELECT 1 FROM %s t WHERE t.room = notes.id OR t.kind = notes.id))" % (PASSWORD, table))
+        flush(self.root, table)
+        for path in glob.glob(self.server.directory + "/data/storage/**/cold_look_up/**/*.parquet", recursive=True):
+            os.remove(path)
+        self.root.error("SELECT mail FROM %s WHERE id = 1" % table)
+        self.assertEqual(self.server.login("bob").rows("SELECT id FROM notes"), [])
 
     def test_an_index_that_is_newer_than_a_transaction_is_not_probed(self):
         table = self.table("late", indexes=[])
@@ -115,6 +139,7 @@ class Probes(unittest.TestCase):
                 sql = chance.choice([
                     "SELECT id, room FROM {t} WHERE {w} ORDER BY id", "SELECT id, mail FROM {t} WHERE {w} ORDER BY id DESC",
                     "SELECT id FROM {t} WHERE {w} ORDER BY id DESC LIMIT 150 OFFSET 7", "SELECT COUNT(*), SUM(id) FROM {t} WHERE {w}",
+                    "SELECT id FROM {t} WHERE {w} ORDER BY room, id LIMIT 70", "SELECT id FROM {t} WHERE {w} ORDER BY room DESC, id DESC",
                     "SELECT kind, SUM(id) FROM {t} WHERE {w} GROUP BY kind ORDER BY kind"])
                 if n % 10 == 0:
                     sql = chance.choice(["UPDATE {t} SET room = (room + 5) % 101 WHERE {w} AND id % 4 = 0", "DELETE FROM {t} WHERE {w} AND id % 50 = 3"])
