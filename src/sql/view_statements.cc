@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include "sql/own_statements.h"
 #include "sql/query_parser.h"
@@ -19,29 +20,33 @@ class ShiftingPositions final : public TreeWalk {
   bool found = false;
 
  private:
-  // Whether the columns of `from` may be those of a table.
-  bool Grows(const TableRef& from) {
-    if (from.kind == TableRef::Kind::kJoin) return Grows(*from.left) || Grows(*from.right);
-    if (from.kind != TableRef::Kind::kTable)
-      return from.subquery != nullptr && Grows(*from.subquery);
-    const auto common = common_grows_.find(from.table);
-    return !from.schema.empty() || common == common_grows_.end() || common->second;
-  }
-  bool Grows(const Select& s) {
-    if (s.set_op != SetOp::kNone) return Grows(*s.left);
-    return std::ranges::any_of(s.items, IsStar) &&
-           std::ranges::any_of(s.from, [this](const TableRefPtr& from) { return Grows(*from); });
-  }
+  // What a new column of a table does to the columns of a query or of a part of FROM.
+  struct Layout {
+    bool grows = false;   // they get one more
+    bool shifts = false;  // some of them move
+  };
   static bool IsStar(const SelectItem& item) { return item.expr->kind == ExprKind::kStar; }
-  bool Shifts(const Select& s) {
-    if (s.set_op != SetOp::kNone) return Shifts(*s.left);
-    if (!Grows(s)) return false;
+  Layout LayoutOf(const Select& s) {
+    if (s.set_op != SetOp::kNone) return layouts_[s.left.get()];
     const auto star = std::ranges::find_if(s.items, IsStar);
+    Layout from;
+    if (star == s.items.end()) return from;
+    for (const TableRefPtr& table : s.from) from = Either(from, layouts_[table.get()]);
     const bool of_several =
-        (*star).expr->path.empty() &&
+        star->expr->path.empty() &&
         (s.from.size() > 1 || (!s.from.empty() && s.from[0]->kind == TableRef::Kind::kJoin));
-    return of_several || star + 1 != s.items.end();
+    from.shifts = from.shifts || (from.grows && (of_several || star + 1 != s.items.end()));
+    return from;
   }
+  Layout LayoutOf(const TableRef& t) {
+    if (t.kind == TableRef::Kind::kJoin)
+      return Either(layouts_[t.left.get()], layouts_[t.right.get()]);
+    if (t.kind != TableRef::Kind::kTable) return layouts_[t.subquery.get()];
+    const auto common = visible_.find(t.table);
+    const bool is_common = t.schema.empty() && common != visible_.end() && !common->second.empty();
+    return is_common ? common->second.back() : Layout{.grows = true};
+  }
+  static Layout Either(Layout a, Layout b) { return {a.grows || b.grows, a.shifts || b.shifts}; }
   // The first output stays the first.
   static bool IsLaterPosition(const ExprPtr& e) {
     if (e == nullptr || e->kind != ExprKind::kLiteral) return false;
@@ -49,21 +54,30 @@ class ShiftingPositions final : public TreeWalk {
     return !d.null && IsInteger(d.kind) && d.i > 1;
   }
   void EnterSelect(Select* s) override {
-    const bool by_position = std::ranges::any_of(s->order_by, IsLaterPosition, &OrderItem::expr) ||
-                             std::ranges::any_of(s->group_by, IsLaterPosition, &GroupItem::expr) ||
-                             std::ranges::any_of(s->distinct_on, IsLaterPosition);
+    for (const CommonTable& table : s->with) defines_[table.query.get()] = &table;
+  }
+  void LeaveSelect(Select* s) override {
+    const Layout layout = layouts_[s] = LayoutOf(*s);
+    bool by_position = std::ranges::any_of(s->order_by, IsLaterPosition, &OrderItem::expr) ||
+                       std::ranges::any_of(s->group_by, IsLaterPosition, &GroupItem::expr) ||
+                       std::ranges::any_of(s->distinct_on, IsLaterPosition);
     for (const CommonTable& table : s->with) {
-      found = found || (!table.column_aliases.empty() && Shifts(*table.query));
-      const bool grows = Grows(*table.query);
-      common_grows_[table.name] |= grows;
+      if (std::vector<Layout>& named = visible_[table.name]; !named.empty()) named.pop_back();
     }
-    found = found || (by_position && Shifts(*s));
+    if (const auto defined = defines_.find(s); defined != defines_.end()) {
+      visible_[defined->second->name].push_back(layout);
+      by_position = by_position || !defined->second->column_aliases.empty();
+    }
+    found = found || (by_position && layout.shifts);
   }
   void LeaveTable(TableRef* t) override {
-    found = found || (!t->column_aliases.empty() && t->subquery != nullptr && Shifts(*t->subquery));
+    const Layout layout = layouts_[t] = LayoutOf(*t);
+    found = found || (!t->column_aliases.empty() && layout.shifts);
   }
 
-  std::map<std::string, bool> common_grows_;  // by the name of a WITH query
+  std::map<const void*, Layout> layouts_;                // of what the walk has left
+  std::map<const Select*, const CommonTable*> defines_;  // the queries of WITH
+  std::map<std::string, std::vector<Layout>> visible_;   // by their names, the innermost last
 };
 
 }  // namespace

@@ -254,3 +254,12 @@ CREATE VIEW of_named AS WITH q AS (SELECT id, a FROM moving) SELECT *, a + 1 AS 
 
 statement error by position
 CREATE VIEW shifted AS WITH q AS (SELECT * FROM moving) SELECT *, a + 1 AS b FROM q ORDER BY 3
+
+statement error by position
+CREATE VIEW shifted AS WITH x AS (SELECT *, -id r FROM moving ORDER BY 5 LIMIT 1), moving AS (SELECT 1 o) SELECT id FROM x
+
+statement error by position
+CREATE VIEW shifted AS SELECT id FROM (SELECT * FROM (SELECT *, -id r FROM moving) q ORDER BY 5 LIMIT 1) z
+
+statement error by position
+CREATE VIEW shifted AS WITH q AS (SELECT *, -id r FROM moving) SELECT e FROM q x (a, b, c, d, e)
