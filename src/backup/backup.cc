@@ -106,9 +106,10 @@ class Backup {
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / part::kStore.name).string()));
+    const storage::SnapshotPtr after = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(VerifyCheckpoint());
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
-    KDB_RETURN_IF_ERROR(CopyUploads());
+    KDB_RETURN_IF_ERROR(CopyUploads(after));
     KDB_RETURN_IF_ERROR(CopyFile(source_.data.Path(part::kFormat), copy_ / part::kFormat.name));
     return SyncFileSystem(directory_);
   }
@@ -157,12 +158,11 @@ class Backup {
         });
   }
 
-  // Uploads go on meanwhile, so they are listed after the checkpoint. Those that it names are all
-  // there: none is deleted while an older snapshot is read.
-  Status CopyUploads() const {
-    const storage::SnapshotPtr now = source_.store->GetSnapshot();
+  // Uploads go on meanwhile, so they are listed right after the checkpoint. Those that it names are
+  // all there: none is deleted while an older snapshot is read.
+  Status CopyUploads(const storage::SnapshotPtr& after) const {
     return cold::ForEachUpload(
-        *source_.store, now.get(), "", [&](const cold::Upload& upload) -> Status {
+        *source_.store, after.get(), "", [&](const cold::Upload& upload) -> Status {
           KDB_RETURN_IF_ERROR(stop_.Check());
           const fs::path name =
               fs::path(part::kLocalStorage.name) / upload.storage_id / upload.path;
@@ -179,7 +179,7 @@ class Backup {
           // The file may not be stored yet, or may be deleted already.
           fs::remove(to, missing);
           KDB_ASSIGN_OR_RETURN(const bool in_use,
-                               cold::IsInUse(*source_.store, now.get(), source_.catalog, upload));
+                               cold::IsInUse(*source_.store, after.get(), source_.catalog, upload));
           return in_use ? copied : Status();
         });
   }

@@ -236,6 +236,13 @@ Status Backup(Context* context, std::string_view rest) {
   return RunAndAwaitJobs(context, "BACKUP DATABASE TO " + client::QuoteLiteral(directory));
 }
 
+Status Restore(Context* context, std::string_view rest) {
+  const std::string_view directory = WithoutQuotes(WithoutSemicolon(rest));
+  if (directory.empty())
+    return ParseError("\\restore requires a directory on the server's machine");
+  return RunAndAwaitJobs(context, "RESTORE DATABASE FROM " + client::QuoteLiteral(directory));
+}
+
 Status Subscribe(Context* context, std::string_view rest) {
   if (Trim(rest).empty()) return ParseError("\\subscribe requires a SQL query");
   return RunSubscription(context, rest, {});
@@ -323,6 +330,8 @@ constexpr Command kMetaCommands[] = {
     {"flush", Flush, kNothing, "\\flush\tflush the tables of the namespace to cold storage"},
     {"backup", Backup, kLine,
      "\\backup DIRECTORY\tback up the database on the server, and wait for the outcome"},
+    {"restore", Restore, kLine,
+     "\\restore DIRECTORY\tstage a backup for the server's next start, and wait for the outcome"},
     {"as", As, kSql, "\\as USER SQL\trun SQL as another user"},
     {"refresh-tables refresh", Refresh, kNothing,
      "\\refresh-tables, \\refresh\tread table names again"},

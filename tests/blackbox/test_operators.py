@@ -21,6 +21,7 @@ class Operators(KalamCase):
         self.assertIn("Backup completed", self.ok("-c", "\\backup " + backup))
         self.assertTrue(os.path.exists(os.path.join(backup, "BACKUP")))
         self.assertIn("failed", self.fails("-c", "\\backup /proc/nowhere"))
+        self.assertIn("no complete backup", self.fails("-c", "\\restore " + os.path.join(server.directory, "data")))
         for elsewhere in ("s3://bucket/key", "~/backup"):
             self.assertIn("directory on the server's machine", server.login().error("BACKUP DATABASE TO '%s'" % elsewhere).message)
 
@@ -39,8 +40,7 @@ class Operators(KalamCase):
         self.ok("-c", "\\backup " + backup)
         server.login().sql("CREATE NAMESPACE later")
         for cancelled in (True, False):
-            server.login().sql("RESTORE DATABASE FROM '%s'" % backup)
-            until(lambda: os.path.exists(staged + "/COMPLETE"), "the copy is staged")
+            self.assertIn("Restore staged", self.ok("-c", "\\restore " + backup))
             self.assertIn("A backup is staged", self.ok("doctor", server.config))
             server.stop()
             if cancelled:
