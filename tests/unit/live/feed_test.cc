@@ -35,12 +35,12 @@ class Collector final : public ChangeSink {
     told.push_back(subscription.id + " left");
   }
   [[nodiscard]] bool SliceOver() const override { return short_slices; }
-  [[nodiscard]] bool IsLate() const override { return false; }
+  [[nodiscard]] bool IsLate() const override { return late; }
   std::vector<std::string> Take() {
     std::sort(told.begin(), told.end());
     return std::exchange(told, {});
   }
-  bool short_slices = false;
+  bool short_slices = false, late = false;
   std::vector<SharedBytes> bodies;
   std::vector<std::string> told;
 };
@@ -196,6 +196,27 @@ TEST_F(FeedTest, AFilterThatFailsOnWhatWasNeverShownIsNoFailure) {
   a->boundary = 0;
   EXPECT_EQ(After("UPDATE t SET n = 0, room = 'x' WHERE id = 2"), Told());
   EXPECT_EQ(failures_.size(), 1u);
+}
+
+TEST_F(FeedTest, ALateThreadLeavesCostlyFiltersToWorkersOnlyIfTheyAreMany) {
+  const auto add = [this](int n) {
+    Add("costly", fmt::format("SELECT id FROM app.t WHERE upper(room) LIKE '%B{}%'", n));
+  };
+  int id = 0;
+  const auto insert = [&] {
+    return After(fmt::format("INSERT INTO t (id, room) VALUES ({}, repeat('a', 1000))", ++id));
+  };
+  sink_.late = true;
+  add(0);
+  EXPECT_EQ(insert(), Told());
+  for (int n = 1; n < 200; ++n) add(n);
+  Add("cheap", "SELECT id FROM app.t WHERE id > 0");
+  sink_.late = false;
+  EXPECT_EQ(insert(), Told({"cheap insert"}));
+  sink_.late = true;
+  const Told told = insert();
+  EXPECT_EQ(told.at(0), "cheap insert");
+  EXPECT_GT(std::ranges::count(told, "costly left"), 100);
 }
 
 // Filters run on the thread that hands changes to everybody.
