@@ -24,7 +24,7 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
     column.name = item.alias.empty() ? query::DefaultColumnName(*item.expr) : item.alias;
     column.type = written.type;
     if (written.type && rows == Rows::kResult) {
-      column.type = query::OutputType(*item.expr, *written.type);
+      column.type = query::OutputType(*item.expr, *written.type, options_.dialect);
     }
     column.text_value = written.text_value;
     column.interval = written.interval;

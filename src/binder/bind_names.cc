@@ -131,7 +131,8 @@ std::string DefaultColumnName(const sql::Expr& ast) {
   return name;
 }
 
-DataType OutputType(const sql::Expr& ast, const DataType& type) {
+DataType OutputType(const sql::Expr& ast, const DataType& type, sql::Dialect dialect) {
+  if (!sql::RulesOf(dialect).extracted_json_as_text) return type;
   const bool call = ast.kind == sql::ExprKind::kOperator || ast.kind == sql::ExprKind::kCall;
   return call && expr::TakesJson(ast.name) ? DataType::Of(TypeKind::kText) : type;
 }

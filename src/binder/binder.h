@@ -8,6 +8,7 @@
 #include "binder/context.h"
 #include "expr/expr.h"
 #include "sql/ast.h"
+#include "sql/dialect.h"
 
 namespace kalamdb::query {
 
@@ -64,9 +65,8 @@ Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& sco
 // The name of an output column without alias: the column's name, else the expression's text
 // ("count(*)").
 std::string DefaultColumnName(const sql::Expr& ast);
-// The type that answers report for an output. JSON that was extracted from JSON is reported as
-// TEXT.
-DataType OutputType(const sql::Expr& ast, const DataType& type);
+// The type that answers report for an output (DialectRules::extracted_json_as_text).
+DataType OutputType(const sql::Expr& ast, const DataType& type, sql::Dialect dialect);
 
 // What a name in FROM refers to.
 struct TableLookup {

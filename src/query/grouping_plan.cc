@@ -39,7 +39,7 @@ class GroupingPlanner final : public AggregateCollector {
       KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound, BindOverGroup(*item.expr));
       ResultColumn& column = plan_->columns.emplace_back();
       column.name = OutputName(item);
-      column.type = OutputType(*item.expr, bound->type());
+      column.type = OutputType(*item.expr, bound->type(), options_.dialect);
       plan_->outputs.push_back(std::move(bound));
     }
     if (select_.having != nullptr) {

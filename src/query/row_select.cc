@@ -70,7 +70,7 @@ class RowPlanner {
       KDB_ASSIGN_OR_RETURN(ExprPtr bound, binder.Bind(*item.expr));
       AddOutput(std::move(bound), OutputName(item));
       ResultColumn& column = plan_->columns_.back();
-      column.type = OutputType(*item.expr, column.type);
+      column.type = OutputType(*item.expr, column.type, options_.dialect);
     }
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", plan_->outputs_.size()));
     plan_->aggregates_ = aggregates.Take();

@@ -21,6 +21,8 @@ struct DialectRules {
   bool star_has_system_columns = true;
   // The elements of an array in an answer are texts, and not JSON values.
   bool array_elements_as_text = false;
+  // An answer reports JSON that was extracted from JSON as TEXT.
+  bool extracted_json_as_text = true;
   // execution.max_parameters applies, and a statement that takes no parameters refuses them.
   // PostgreSQL's protocol has a bound of its own, up to which its clients go.
   bool restricts_parameters = true;
@@ -44,6 +46,7 @@ constexpr DialectRules RulesOf(Dialect dialect) {
           .writes_all_matches = true,
           .star_has_system_columns = false,
           .array_elements_as_text = true,
+          .extracted_json_as_text = false,
           .restricts_parameters = false,
           .cancels_writes = true,
           .read_only_commits = true,

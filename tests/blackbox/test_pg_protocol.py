@@ -28,6 +28,11 @@ class TestLogins(PgTest):
         for sql in ("SELECT * FROM hidden", "COPY hidden TO STDOUT", "COPY hidden FROM STDIN", 'LISTEN "SELECT * FROM public.hidden"'):
             self.assertEqual(self.state(sql, db=self.session("ann")), "42501", sql)
 
+    def test_extracted_json_is_json(self):
+        self.db.execute("CREATE TABLE docs (id INT PRIMARY KEY, doc jsonb); INSERT INTO docs VALUES (1, '{\"a\": {\"b\": \"c\"}}')")
+        for source in ("docs", "docs JOIN (SELECT 1) one ON true"):
+            self.assertEqual(self.rows("SELECT doc->'a', doc#>'{a,b}', doc->'a'->>'b' FROM " + source), [({"b": "c"}, "c", "c")])
+
     def test_wrong_passwords_and_databases_are_refused(self):
         for user in ("ann", "nobody"):
             with self.assertRaisesRegex(psycopg.OperationalError, "password authentication failed"):
