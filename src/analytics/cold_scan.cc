@@ -138,6 +138,10 @@ class ColdTable {
     query::AppendVisiblePrefix(table, context, &scope_);
   }
 
+  [[nodiscard]] Result<bool> HasRows() const {
+    return sources_.store->HasColdRows(context_.view.snapshot(), scope_);
+  }
+
   // False: the run sees no rows in segments whose _seq is at least `least_seq`.
   Result<bool> Find(int64_t least_seq) {
     KDB_RETURN_IF_ERROR(cold::ForEachSegment(
@@ -243,9 +247,11 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   // DuckDB knows nothing of policies.
   if (query::PoliciesApply(*table, context)) return as_it_is;
   if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
+  ColdTable cold(sources, context, *table, &statement->files);
+  KDB_ASSIGN_OR_RETURN(const bool any, cold.HasRows());
+  if (!any) return as_it_is;
   KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
   if (few) return as_it_is;
-  ColdTable cold(sources, context, *table, &statement->files);
   KDB_ASSIGN_OR_RETURN(const bool found, cold.Find(LeastSeq((*scans)[n].spec, sources, context)));
   if (!found) return as_it_is;
   if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");

@@ -1,5 +1,6 @@
 // EXPLAIN of an analytical plan: how our tables are read, then what DuckDB makes of the rest.
 #include "analytics/plan.h"
+#include "analytics/semi_joins.h"
 #include "query/explanation.h"
 
 namespace kalamdb::analytics {
@@ -20,8 +21,12 @@ class PlanTexts final : public query::ResultSink {
 
 Status AnalyticalPlan::Explain(query::Explanation* out) const {
   out->Step("Analytical engine");
-  for (const ScanSource& scan : statement_.scans) {
-    KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec));
+  KDB_ASSIGN_OR_RETURN(
+      const std::vector<ScanSource> scans,
+      ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, out->context()));
+  for (size_t i = 0; i < scans.size(); ++i) {
+    KDB_RETURN_IF_ERROR(
+        out->Table(scans[i].lookup, scans[i].spec, statement_.scans[i].spec.predicate));
   }
   AnalyticalStatement question = statement_;
   question.sql = (out->analyze ? "EXPLAIN ANALYZE " : "EXPLAIN ") + statement_.sql;

@@ -8,6 +8,7 @@
 #include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/planning_guard.h"
+#include "analytics/semi_joins.h"
 #include "expr/placeholder.h"
 #include "types/convert.h"
 
@@ -91,6 +92,7 @@ void AnalyticalPlan::ForEachTable(const TableVisitor& visit) const {
 size_t AnalyticalPlan::memory_bytes() const {
   size_t bytes = sizeof(*this) + statement_.sql.capacity() +
                  statement_.scans.capacity() * sizeof(ScanSource) +
+                 statement_.semi_joins.capacity() * sizeof(SemiJoin) +
                  statement_.values.capacity() * sizeof(BoundValue);
   for (const ScanSource& scan : statement_.scans) {
     if (scan.lookup.table != nullptr) bytes += scan.lookup.table->memory_bytes();
@@ -113,8 +115,10 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
   KDB_ASSIGN_OR_RETURN(
-      const ExpandedStatement expanded,
-      ExpandColdScans(statement_.sql, statement_.scans, engine_->sources, context));
+      const std::vector<ScanSource> scans,
+      ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
+  KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
+                       ExpandColdScans(statement_.sql, scans, engine_->sources, context));
   return engine_->Run(
       expanded.sql, expanded.scans, context,
       [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {

@@ -93,6 +93,27 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
   return UnknownField(scope, path);
 }
 
+TableColumn FindTableColumn(const std::vector<Relation*>& relations, const ScopeColumn& column) {
+  for (const Relation* relation : relations) {
+    if (column.scan < 0 || relation->scan != column.scan) continue;
+    const auto& columns = relation->columns;
+    const auto found = std::ranges::find(columns, column.sql, &ScopeColumn::sql);
+    if (found != columns.end()) return {relation, static_cast<size_t>(found - columns.begin())};
+  }
+  return {};
+}
+
+TableColumn FindTableColumn(const Scope& scope, const sql::Expr& e) {
+  if (e.kind != sql::ExprKind::kColumn) return {};
+  const Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+  TableColumn found;
+  for (const Scope* at = &scope; resolved.ok() && at != nullptr && found.relation == nullptr;
+       at = at->parent) {
+    found = FindTableColumn(at->relations, resolved->column);
+  }
+  return found;
+}
+
 Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<std::string>& path) {
   for (const Scope* s = &scope; s != nullptr; s = s->parent) {
     const Relation* found = nullptr;

@@ -116,6 +116,14 @@ struct ResolvedColumn {
 // path: 1..4 names. Errors: kColumnNotFound `No field named x. Valid fields are t.a, t.b.`;
 // kInvalidSql when ambiguous.
 Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::string>& path);
+// A plain column of a table. The relation is null for anything else.
+struct TableColumn {
+  const Relation* relation = nullptr;
+  size_t ordinal = 0;
+};
+TableColumn FindTableColumn(const std::vector<Relation*>& relations, const ScopeColumn& column);
+// Searches this scope and those around it.
+TableColumn FindTableColumn(const Scope& scope, const sql::Expr& e);
 // The relation that `t.*`, `ns.t.*` mean; kColumnNotFound-like error when there is none.
 Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<std::string>& path);
 

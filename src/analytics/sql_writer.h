@@ -130,11 +130,19 @@ class SqlWriter {
       : sources_(sources), options_(options), widened_(widened), default_ns_(options.default_ns) {}
   Result<AnalyticalStatement> WriteOnce(const sql::Select& select);
 
+  // One side of an equality that rows have to meet.
+  struct EqualSide {
+    std::optional<ScanColumn> column;  // nothing: it is no plain column of a table
+    bool droppable = false;            // the rows of that table that do not meet it
+
+    static EqualSide Of(const TableColumn& found, const std::vector<Relation*>& droppable);
+  };
   // A query and its outputs; the sql of a column is its quoted name.
   struct Query {
     std::string sql;
     std::vector<ScopeColumn> columns;
     TableCount tables;
+    EqualSide only_output;  // as the right side of IN
   };
   struct FromItem {
     std::string sql;
@@ -195,6 +203,7 @@ class SqlWriter {
   static Status CheckFrom(const TableCount& tables, size_t columns);
   Result<std::string> WriteUsing(const std::vector<std::string>& names, sql::JoinKind kind,
                                  const FromItem& left, const FromItem& right,
+                                 const std::vector<Relation*>& candidates,
                                  std::vector<ScopeColumn>* star);
   Result<FromItem> AddRelation(Relation relation, const sql::TableRef& table, std::string sql,
                                const TableCount& tables);
@@ -209,6 +218,10 @@ class SqlWriter {
   static bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation);
   bool PushDown(const sql::Expr& conjunct, const Scope& scope,
                 const std::vector<Relation*>& candidates);
+  // Notes the semi-joins that `a = b` and `a IN (SELECT b ...)` allow, once they are written.
+  void NoteSemiJoins(const sql::Expr& conjunct, const Scope& scope,
+                     const std::vector<Relation*>& candidates);
+  void NoteSemiJoins(const EqualSide& a, const EqualSide& b);
   // The scan whose columns are all that `expr` names; false when there are several, none, or
   // subqueries.
   bool SingleScan(const sql::Expr& expr, const Scope& scope, int* scan);
@@ -339,6 +352,7 @@ class SqlWriter {
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
   std::set<const sql::Expr*> filters_;  // parts of WHERE and ON for which NULL is as good as false
+  EqualSide last_list_;                 // of the latest IN (SELECT ...)
   // Written so far.
   size_t tables_ = 0, operations_ = 0, expressions_ = 0, with_queries_ = 0;
   bool ordered_ = false;                 // an ORDER BY of a query was seen

@@ -30,6 +30,14 @@ struct ScanSource {
   }
 };
 
+struct ScanColumn {
+  size_t scan, ordinal;
+};
+// The result stays the same without the rows whose column `to` equals no value of `from`.
+struct SemiJoin {
+  ScanColumn from, to;
+};
+
 // What $k of the SQL stands for.
 struct BoundValue {
   enum class Kind : uint8_t { kParam, kUser, kRole, kNow, kLiteral } kind = Kind::kParam;
@@ -49,6 +57,7 @@ struct StatementColumn {
 struct AnalyticalStatement {
   std::string sql;
   std::vector<ScanSource> scans;
+  std::vector<SemiJoin> semi_joins;
   std::vector<BoundValue> values;
   std::vector<StatementColumn> columns;
   bool has_limit = false;  // a LIMIT or OFFSET anywhere

@@ -313,11 +313,20 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
       if (common && !column.system) names.push_back(column.name);
     }
   }
+  // Rows that an outer join keeps anyway must not be dropped early.
+  std::vector<Relation*> candidates;
+  auto add = [&](const FromItem& side) {
+    for (Relation* relation : side.relations) {
+      if (!relation->nullable) candidates.push_back(relation);
+    }
+  };
+  if (kind == sql::JoinKind::kInner || kind == sql::JoinKind::kRight) add(left);
+  if (kind == sql::JoinKind::kInner || kind == sql::JoinKind::kLeft) add(right);
   FromItem joined;
   joined.tables = tables;
   std::string on;
   if (!names.empty()) {
-    KDB_ASSIGN_OR_RETURN(on, WriteUsing(names, kind, left, right, &joined.star));
+    KDB_ASSIGN_OR_RETURN(on, WriteUsing(names, kind, left, right, candidates, &joined.star));
   } else {
     joined.star = left.star;
     joined.star.insert(joined.star.end(), right.star.begin(), right.star.end());
@@ -328,15 +337,6 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
     scope.level = visible.level;
     KDB_RETURN_IF_ERROR(AddRelations(left, &scope));
     KDB_RETURN_IF_ERROR(AddRelations(right, &scope));
-    // Rows that an outer join keeps anyway must not be dropped early.
-    std::vector<Relation*> candidates;
-    auto add = [&](const FromItem& side) {
-      for (Relation* relation : side.relations) {
-        if (!relation->nullable) candidates.push_back(relation);
-      }
-    };
-    if (kind == sql::JoinKind::kInner || kind == sql::JoinKind::kRight) add(left);
-    if (kind == sql::JoinKind::kInner || kind == sql::JoinKind::kLeft) add(right);
     if (scope.level != nullptr) scope.level->in_where = true;
     KDB_ASSIGN_OR_RETURN(on, WriteCondition(*table.on, scope, candidates));
     if (scope.level != nullptr) scope.level->in_where = false;
@@ -373,6 +373,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
 // USING (a, b): each name once in front, from the side that has a value, in the type of both.
 Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names, sql::JoinKind kind,
                                           const FromItem& left, const FromItem& right,
+                                          const std::vector<Relation*>& candidates,
                                           std::vector<ScopeColumn>* star) {
   std::string on;
   for (const std::string& name : names) {
@@ -384,6 +385,8 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     Args pair{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
     KDB_RETURN_IF_ERROR(AlignPair("=", {&column, &column}, &pair));
     on += fmt::format("({} = {})", pair[0].sql, pair[1].sql);
+    NoteSemiJoins(EqualSide::Of(FindTableColumn(left.relations, *l), candidates),
+                  EqualSide::Of(FindTableColumn(right.relations, *r), candidates));
     ScopeColumn merged = kind == sql::JoinKind::kRight ? *r : *l;
     merged.masked = l->masked || r->masked;
     merged.shape = Larger(l->shape, r->shape);

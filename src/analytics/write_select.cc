@@ -219,6 +219,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     column.shape = Larger(column.shape, right.columns[i].shape);
     column.type = TypeOfBoth(column.type, right.columns[i].type);
   }
+  left.only_output = {};
   left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
   left.sql = fmt::format("({}) {}{} ({})", left.sql, word, select.set_all ? " ALL" : "", right.sql);
   return left;
@@ -361,13 +362,11 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   std::string from;
   Query query;
   KDB_RETURN_IF_ERROR(WriteFrom(select, &scope, &from, &query.tables));
+  std::vector<Relation*> candidates = scope.relations;
+  std::erase_if(candidates, [](const Relation* relation) { return relation->nullable; });
   std::string where;
   if (select.where != nullptr) {
     level.in_where = true;
-    std::vector<Relation*> candidates;
-    for (Relation* relation : scope.relations) {
-      if (!relation->nullable) candidates.push_back(relation);
-    }
     KDB_ASSIGN_OR_RETURN(where, WriteCondition(*select.where, scope, candidates));
     level.in_where = false;
   }
@@ -422,6 +421,13 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   query.sql.insert(behind_groups, DependentGroups(select, scope, items));
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
+  if (select.items.size() == 1) {
+    // With these clauses one row can keep another out of the result.
+    if (grouped || select.limit != nullptr || select.offset != nullptr ||
+        !select.distinct_on.empty())
+      candidates.clear();
+    query.only_output = EqualSide::Of(FindTableColumn(scope, *select.items[0].expr), candidates);
+  }
   if (rows == Rows::kResult && !ordered_ && !grouped && select.distinct_on.empty()) {
     AppendDefaultOrder(query.columns, &query.sql);
   }

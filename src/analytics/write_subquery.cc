@@ -85,6 +85,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
           return WriteRowQuantified(e, op, query, scope);
         }
       }
+      last_list_ = query.only_output;
       if (query.columns.size() == 1) {
         sql::Expr column;
         column.kind = sql::ExprKind::kColumn;

@@ -90,7 +90,7 @@ constexpr RuleChange kAddCheck{"ADD_CHECK", false, false};
 constexpr RuleChange kDropCheck{"DROP_CHECK", false, true};
 
 // Commits the changed table once its rules can be compiled. `hint`, which may be null, gets what
-// would make its policies fast. `validation`: of a new check.
+// the author of a policy should know. `validation`: of a new check.
 Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const catalog::TablePtr& old,
                                  catalog::TableInfo wanted, const RuleChange& kind,
                                  const std::string& rule, std::string* hint,
@@ -115,6 +115,13 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
         " (it reads through all rows of {} each time: an index on the columns that it compares "
         "makes it fast)",
         fmt::join(unindexed, ", "));
+  }
+  if (hint != nullptr && rules.ok()) {
+    for (const query::LookedUpTable& other : (*rules)->looked_up()) {
+      if (!query::PoliciesApply(*other.table, Role::kUser)) continue;
+      *hint += fmt::format(" (look-ups see all rows of {}, whatever its own policies say)",
+                           other.table->qualified());
+    }
   }
   if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
   if (kind.of_policy)
