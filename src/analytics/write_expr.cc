@@ -26,6 +26,20 @@ bool IsListLike(const sql::Expr& e, const Fragment& f) {
          f.Is(TypeKind::kList);
 }
 
+// A column that was declared as an array is a text. Beside an array, || would make all of it one
+// element, and a write would store that.
+Status CheckIsOneElement(const sql::Expr& text, const Scope& scope) {
+  if (FindTableColumn(scope, text).relation != nullptr) {
+    return InvalidSql(
+        fmt::format("|| cannot tell whether {0} holds an array or one element: cast it to its "
+                    "array type, as in {0}::text[], or write ARRAY[{0}]",
+                    text.path.back()));
+  }
+  if (text.name != "coalesce" || text.kind == sql::ExprKind::kColumn) return {};
+  for (const sql::ExprPtr& arg : text.args) KDB_RETURN_IF_ERROR(CheckIsOneElement(*arg, scope));
+  return {};
+}
+
 // Whether the operands of a comparison have more digits together than DuckDB's numbers.
 bool TooManyDigits(const std::vector<Fragment>& args) {
   int whole = 0, fraction = 0;
@@ -427,6 +441,9 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
       // What stands in an array has no type that is known here.
       const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
       if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
+      if (options_.outputs_stored && element.Is(TypeKind::kText)) {
+        KDB_RETURN_IF_ERROR(CheckIsOneElement(*asts[1 - i], scope));
+      }
       RepeatedOperands operands(e, scope);
       for (size_t k = 0; k < 2; ++k) operands.Lift(&args[k].sql, *asts[k]);
       const std::string array = operands.Add(list.sql, *asts[i]);

@@ -108,17 +108,21 @@ class AssignedLiterals {
   // If a DOUBLE could change what the column stores, all literals get one DECIMAL type.
   void Cast() {
     const size_t column_whole = column_.precision - column_.scale;
-    size_t whole = mixed_ ? column_whole : 0, places = 0;
+    size_t own_whole = 0, places = 0;
     bool loses = false;
     for (const sql::Expr* const literal : found_) {
       const Digits digits = DigitsOf(literal->text);
-      whole = std::max(whole, digits.whole);
+      own_whole = std::max(own_whole, digits.whole);
       places = std::max(places, digits.places);
       loses = loses || DoubleMayChange(literal->text);
     }
-    // For the sake of their neighbours, literals are cast only if no digit and no range is lost.
-    const bool fit = whole + std::max<size_t>(places, column_.scale) < kMaxDecimalPrecision;
-    if (!loses && !(meets_long_number_ && fit)) return;
+    const auto has_room = [&](size_t whole) {
+      return whole + std::max<size_t>(places, column_.scale) < kMaxDecimalPrecision;
+    };
+    // For the sake of their neighbours, literals are cast only if none of their digits is lost.
+    if (!loses && !(meets_long_number_ && has_room(own_whole))) return;
+    const bool widens = mixed_ && (loses || has_room(column_whole));
+    const size_t whole = widens ? std::max(own_whole, column_whole) : own_whole;
     // Where 38 digits do not hold all of them, the values that fit the column come first.
     const size_t scale = std::min(places, kMaxDecimalPrecision - std::min(whole, column_whole));
     const size_t precision = std::min<size_t>(whole + scale + 1, kMaxDecimalPrecision);

@@ -18,27 +18,6 @@ Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
   return {};
 }
 
-Status CheckNotNested(const sql::Expr& value, const Column& column) {
-  if (value.kind != sql::ExprKind::kOperator || value.name != "||" ||
-      column.type.kind != TypeKind::kText)
-    return {};
-  const auto is_column = [&](const sql::ExprPtr& e) {
-    return e->kind == sql::ExprKind::kColumn && e->path.back() == column.name;
-  };
-  const auto is_array = [](const sql::ExprPtr& e) {
-    return e->kind == sql::ExprKind::kArray ||
-           (e->kind == sql::ExprKind::kCast && e->array_depth > 0);
-  };
-  if (std::ranges::any_of(value.args, is_column) && std::ranges::any_of(value.args, is_array)) {
-    return InvalidSql(
-        fmt::format("column {0} is stored as text, and || would make it one element of an array: "
-                    "write {0}::text[]",
-                    column.name));
-  }
-  for (const sql::ExprPtr& arg : value.args) KDB_RETURN_IF_ERROR(CheckNotNested(*arg, column));
-  return {};
-}
-
 Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
                    const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
                    const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row) {

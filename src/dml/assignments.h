@@ -37,8 +37,4 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
                    const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
                    const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row);
 
-// Refuses `tags = tags || ARRAY[...]`. A column of an array type is a text, so its array would
-// become one element of the new value.
-Status CheckNotNested(const sql::Expr& value, const Column& column);
-
 }  // namespace kalamdb::query

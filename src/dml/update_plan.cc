@@ -533,7 +533,6 @@ class SelectionPlanner {
     select.where = sql::CloneExpr(*s.where);
     for (size_t i = 0; i < plan_->selected_.size(); ++i) {
       const Column& column = columns.column(plan_->set_[plan_->selected_[i]].ordinal);
-      KDB_RETURN_IF_ERROR(CheckNotNested(*select.items[first_value + i].expr, column));
       CastAssignedLiterals(&select, first_value + i, column.type);
     }
     PlanOptions options = options_;

@@ -597,6 +597,12 @@ true|false|true
 statement error tags::text[]
 UPDATE kept SET tags = tags || ARRAY['z'] WHERE id = 1
 
+statement error tags::text[]
+UPDATE kept SET tags = array_distinct(coalesce(tags, '{}') || string_to_array('c,d', ',')) WHERE id = 1
+
+statement error tags::text[]
+INSERT INTO kept (id, tags) SELECT 2, tags::text[] || tags FROM kept
+
 # A literal with a fraction does not round the whole numbers beside it.
 query
 UPDATE kept SET b = CASE WHEN id = 1 THEN b ELSE 0.0 END, big = coalesce(b, 0.5), f = 0 WHERE id = 1 RETURNING b, big, f::text
@@ -621,3 +627,18 @@ query
 SELECT ARRAY['a'] || t, t || ARRAY['a'] FROM wide
 ----
 ["a","t"]|["t","a"]
+
+# Columns of 38 digits keep them beside a literal with a fraction.
+statement ok
+CREATE TABLE widest (id INT PRIMARY KEY, n DECIMAL(38,10), w DECIMAL(38,18), z DECIMAL(38,0)); INSERT INTO widest VALUES (1, 12345678901.0123456789, 1.123456789012345678, 123456789012345678901)
+
+query
+UPDATE widest SET n = CASE WHEN i = 2 THEN k ELSE n END, w = w + k, z = coalesce(z, k) FROM (VALUES (1, 0.5)) v (i, k) WHERE id = i RETURNING n, w, z
+----
+12345678901.0123456789|1.623456789012345678|123456789012345678901
+
+query
+INSERT INTO widest (id, n) SELECT 2, n FROM widest UNION ALL SELECT 3, 0.5 RETURNING n
+----
+12345678901.0123456789
+0.5000000000
