@@ -470,7 +470,9 @@ class InsertPlanner {
       for (const auto& row : source.values) {
         for (const sql::ExprPtr& value : row) {
           if (value == nullptr) {
-            return NotImplemented("DEFAULT beside subqueries in VALUES");
+            return NotImplemented(
+                "DEFAULT in VALUES beside a subquery, an array or a function of the analytical "
+                "engine: leave its column out");
           }
         }
       }

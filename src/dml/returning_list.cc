@@ -40,7 +40,9 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
     }
     Result<expr::ExprPtr> bound = BindExpr(*item.expr, scope);
     if (bound.code() == ErrorCode::kNeedsAnalytics) {
-      return NotImplemented("RETURNING takes expressions over the row alone");
+      return NotImplemented(
+          "RETURNING takes expressions over the row alone, without arrays and functions of the "
+          "analytical engine");
     }
     if (!bound.ok()) return bound.status();
     add(bound.Take(), item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias);

@@ -10,10 +10,10 @@ namespace kalamdb::query {
 namespace {
 
 Status TooManyWrites(uint64_t most) {
-  return InvalidOperation(
-      fmt::format("An ordinary account changes at most {} rows and index entries at once, since "
-                  "everybody waits for them ({}): take fewer rows",
-                  most, error_words::kTooManyWrites));
+  return InvalidOperation(fmt::format(
+      "An ordinary account changes at most {} rows and index entries at once, since "
+      "everybody waits for them ({}): take fewer rows, and count those that ON DELETE reaches",
+      most, error_words::kTooManyWrites));
 }
 
 }  // namespace

@@ -169,8 +169,10 @@ Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits)
         t.id));
   }
   if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
-  return InvalidOperation(fmt::format("DDL is not allowed inside explicit transaction '{}'", t.id),
-                          Reason::kActiveTransaction);
+  return InvalidOperation(
+      fmt::format("DDL is not allowed inside explicit transaction '{}'{}", t.id,
+                  t.lasting ? " if it is of this kind: run the statement by itself" : ""),
+      Reason::kActiveTransaction);
 }
 
 }  // namespace kalamdb::engine
