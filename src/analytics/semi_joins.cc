@@ -1,6 +1,7 @@
 #include "analytics/semi_joins.h"
 
 #include <algorithm>
+#include <functional>
 #include <list>
 #include <optional>
 #include <set>
@@ -31,7 +32,7 @@ class SemiJoins {
  public:
   SemiJoins(std::vector<ScanSource>* scans, const query::Sources& sources,
             const query::RunContext& context)
-      : scans_(*scans), sources_(sources), context_(context), few_(scans->size()) {}
+      : scans_(*scans), sources_(sources), context_(context), counts_(scans->size()) {}
 
   // A scan that has become short may shorten another, so the joins are tried until none changes.
   Status Apply(std::list<SemiJoin> open) {
@@ -55,30 +56,47 @@ class SemiJoins {
     if (from.ranking != nullptr || to.ranking != nullptr || to.path.NamesKeys()) return false;
     // The second reading must give the rows of the first.
     if (from.predicate != nullptr && from.predicate->changes_per_row()) return false;
-    // Most rows that refer to a shared table refer to one of its rows.
-    const bool takes_all = from.predicate == nullptr && !from.table->owned() &&
-                           !query::PoliciesApply(*from.table, context_);
+    // The list of a whole shared table would match nearly every row.
+    const bool takes_all = from.predicate == nullptr && !from.table->owned() && !HidesRows(from);
     if (takes_all && !IsKey(join.to)) return false;
-    // DuckDB reads a few columns of all segments faster than we fetch scattered rows from them.
-    if (!query::PoliciesApply(*to.table, context_)) {
-      KDB_ASSIGN_OR_RETURN(const bool cold,
-                           sources_.store->HasColdRows(context_.view.snapshot(), PrefixOf(to)));
-      if (cold) return false;
-    }
+    KDB_ASSIGN_OR_RETURN(const bool long_in_files, DuckDbReadsFiles(join.to.scan));
+    if (long_in_files) return false;
+    KDB_ASSIGN_OR_RETURN(const bool short_in_files, DuckDbReadsFiles(join.from.scan));
+    if (short_in_files) return false;
     const auto is_complete = [this](const catalog::IndexInfo& index) {
       return query::IsComplete(index, context_.view);
     };
     if (!std::ranges::all_of(to.table->indexes, is_complete)) return false;
-    // How many rows these paths have shows only while they are read.
-    const Path path = from.path.kind;
-    if (path != Path::kKeyRange && path != Path::kSeqRange && path != Path::kWords) {
+    // Whether a join is narrowed can show in an error that a dropped row would have caused. So it
+    // must not depend on how many hidden rows meet a condition.
+    const bool reads_all = from.path.kind == Path::kOwner && !from.path.has_probes;
+    if (reads_all || (!HidesRows(from) && !IsUncounted(from))) {
       KDB_ASSIGN_OR_RETURN(const bool few, ReadsFew(join.from.scan));
       if (!few) return false;
     }
+    if (HidesRows(to)) return true;
     KDB_ASSIGN_OR_RETURN(const bool short_already, ReadsFew(join.to.scan));
     return !short_already;
   }
 
+  // It reads a few columns of all segments faster than we fetch scattered or whole rows from them.
+  Result<bool> DuckDbReadsFiles(size_t scan) {
+    const query::ScanSpec& spec = scans_[scan].spec;
+    if (HidesRows(spec) || spec.FetchesByKey()) return false;
+    KDB_ASSIGN_OR_RETURN(const bool cold,
+                         sources_.store->HasColdRows(context_.view.snapshot(), PrefixOf(spec)));
+    if (!cold) return false;
+    KDB_ASSIGN_OR_RETURN(const bool few, PathLeadsToFew(scan));
+    return !few;
+  }
+  [[nodiscard]] bool HidesRows(const query::ScanSpec& spec) const {
+    return query::PoliciesApply(*spec.table, context_);
+  }
+  // How many rows these paths have shows only while they are read.
+  static bool IsUncounted(const query::ScanSpec& spec) {
+    const Path path = spec.path.kind;
+    return path == Path::kKeyRange || path == Path::kSeqRange || path == Path::kWords;
+  }
   [[nodiscard]] bool IsKey(const ScanColumn& column) const {
     return scans_[column.scan].schema().primary_key() == column.ordinal;
   }
@@ -89,49 +107,63 @@ class SemiJoins {
   }
 
   Result<bool> ReadsFew(size_t scan) {
-    if (few_[scan]) return *few_[scan];
     const query::ScanSpec& spec = scans_[scan].spec;
-    Result<bool> few = spec.path.NamesKeys();
-    if (!*few) few = query::LeadsToFew(sources_, spec, context_);
-    if (few.ok() && !*few && spec.path.kind != Path::kIndex) {
-      few = query::HasFewerKeys(sources_, storage::RowsWithPrefix(PrefixOf(spec)), context_.view,
-                                query::kFewRowsToFetch);
-    }
+    if (spec.path.NamesKeys()) return true;
+    KDB_ASSIGN_OR_RETURN(const bool few, PathLeadsToFew(scan));
+    if (few || spec.path.kind == Path::kIndex) return few;
+    return CountOnce(&counts_[scan].table_is_small, [&] {
+      return query::HasFewerKeys(sources_, storage::RowsWithPrefix(PrefixOf(spec)), context_.view,
+                                 query::kFewRowsToFetch);
+    });
+  }
+  Result<bool> PathLeadsToFew(size_t scan) {
+    return CountOnce(&counts_[scan].path_is_short,
+                     [&] { return query::LeadsToFew(sources_, scans_[scan].spec, context_); });
+  }
+  // A count that fails says no.
+  Result<bool> CountOnce(std::optional<bool>* known, const std::function<Result<bool>()>& count) {
+    if (*known) return **known;
+    const Result<bool> few = count();
     if (!few.ok()) KDB_RETURN_IF_ERROR(CheckStop());
-    return *(few_[scan] = few.ok() && *few);
+    return known->emplace(few.ok() && *few);
   }
 
-  // A scan that fails here says so again if DuckDB needs its rows.
+  // Leaves the scan as it is if the other has too many rows or values, or fails. Such a failure
+  // comes again if DuckDB needs the rows.
   Status Restrict(const SemiJoin& join) {
     ++reads_;
-    const DataType& type = TypeOf(join.to, scans_);
-    std::vector<expr::ExprPtr> operands{expr::MakeColumn(join.to.ordinal, type)};
+    std::vector<expr::ExprPtr> operands{expr::MakeColumn(join.to.ordinal, TypeOf(join.to, scans_))};
     const size_t most = IsKey(join.to) ? query::kFewRowsToFetch : kMaxValuesOfIndex;
     if (!AppendValues(join.from, most, &operands).ok()) return CheckStop();
-    // A list needs a value, and this one equals none.
-    if (operands.size() == 1)
-      operands.push_back(expr::MakeConstant(Value(Datum::Null(type.kind)), type));
     query::ScanSpec& spec = scans_[join.to.scan].spec;
-    KDB_ASSIGN_OR_RETURN(expr::ExprPtr predicate, expr::MakeCall("in", std::move(operands)));
-    if (spec.predicate != nullptr) {
-      KDB_ASSIGN_OR_RETURN(predicate, expr::MakeCall("and", {predicate, spec.predicate}));
+    if (operands.size() == 1) {
+      spec.path = {.kind = Path::kKeys};  // no key, so no row
+      return {};
     }
-    spec.predicate = std::move(predicate);
+    // One value would become an equality, which wins over every range, and which EXPLAIN shows.
+    if (operands.size() == 2) operands.push_back(operands.back());
+    Result<expr::ExprPtr> predicate = expr::MakeCall("in", std::move(operands));
+    if (predicate.ok() && spec.predicate != nullptr) {
+      predicate = expr::MakeCall("and", {*predicate, spec.predicate});
+    }
+    if (!predicate.ok()) return {};  // it would be nested too deeply
+    spec.predicate = predicate.Take();
     spec.path = query::ChooseAccessPath(*spec.table, spec.predicate, spec.include_deleted);
-    few_[join.to.scan].reset();
+    counts_[join.to.scan].path_is_short.reset();
     return {};
   }
 
   // Appends each value of the column once, as a constant.
   Status AppendValues(const ScanColumn& column, size_t most, std::vector<expr::ExprPtr>* out) {
-    query::ScanCursor cursor(sources_, scans_[column.scan].spec, context_);
-    // Probes walk eight rows for each key that they find.
-    cursor.LimitRows((scans_[column.scan].spec.path.has_probes ? 10 : 1) * query::kFewRowsToFetch);
+    const query::ScanSpec& spec = scans_[column.scan].spec;
+    query::ScanCursor cursor(sources_, spec, context_);
+    if (IsUncounted(spec) && !HidesRows(spec)) cursor.LimitRows(query::kFewRowsToFetch);
     std::set<std::string> keys;
     size_t bytes = value_bytes_;
-    while (true) {
+    for (size_t rows = 0;; ++rows) {
       KDB_ASSIGN_OR_RETURN(const bool found, cursor.Next());
       if (!found) break;
+      if (rows == query::kFewRowsToFetch) return LimitExceeded("too many rows to look up");
       const Datum value = cursor.row().Column(column.ordinal);
       if (value.null) continue;
       std::string key;
@@ -155,7 +187,10 @@ class SemiJoins {
   std::vector<ScanSource>& scans_;
   const query::Sources& sources_;
   const query::RunContext& context_;
-  std::vector<std::optional<bool>> few_;  // by scan; nothing: not known yet
+  struct Counts {
+    std::optional<bool> path_is_short, table_is_small;
+  };
+  std::vector<Counts> counts_;  // by scan
   size_t reads_ = 0, value_bytes_ = 0;
 };
 

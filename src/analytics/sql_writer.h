@@ -59,6 +59,14 @@ inline constexpr size_t kBytesPerExpression = 16;
 inline constexpr size_t kMaxValueParts = 4096;
 inline constexpr int kMaxValueLevels = 64;
 
+// One side of an equality that rows have to meet.
+struct EqualSide {
+  std::optional<ScanColumn> column;  // nothing: it is no plain column of a table
+  bool droppable = false;            // the rows of that table that do not meet it
+
+  static EqualSide Of(const TableColumn& found, const std::vector<Relation*>& droppable);
+};
+
 // A written expression. Always usable as an operand: parenthesised where that could matter.
 struct Fragment {
   std::string sql;
@@ -70,6 +78,7 @@ struct Fragment {
   bool masked = false;
   std::optional<ScopeColumn> column;  // a plain column
   ValueShape shape;
+  EqualSide listed;  // of `x IN (SELECT y ...)`: y
 
   [[nodiscard]] bool Is(TypeKind kind) const { return type && type->kind == kind; }
 
@@ -130,13 +139,6 @@ class SqlWriter {
       : sources_(sources), options_(options), widened_(widened), default_ns_(options.default_ns) {}
   Result<AnalyticalStatement> WriteOnce(const sql::Select& select);
 
-  // One side of an equality that rows have to meet.
-  struct EqualSide {
-    std::optional<ScanColumn> column;  // nothing: it is no plain column of a table
-    bool droppable = false;            // the rows of that table that do not meet it
-
-    static EqualSide Of(const TableColumn& found, const std::vector<Relation*>& droppable);
-  };
   // A query and its outputs; the sql of a column is its quoted name.
   struct Query {
     std::string sql;
@@ -218,8 +220,8 @@ class SqlWriter {
   static bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation);
   bool PushDown(const sql::Expr& conjunct, const Scope& scope,
                 const std::vector<Relation*>& candidates);
-  // Notes the semi-joins that `a = b` and `a IN (SELECT b ...)` allow, once they are written.
-  void NoteSemiJoins(const sql::Expr& conjunct, const Scope& scope,
+  // Notes the semi-joins that `a = b` and `a IN (SELECT b ...)` allow.
+  void NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written, const Scope& scope,
                      const std::vector<Relation*>& candidates);
   void NoteSemiJoins(const EqualSide& a, const EqualSide& b);
   // The scan whose columns are all that `expr` names; false when there are several, none, or
@@ -352,11 +354,11 @@ class SqlWriter {
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
   std::set<const sql::Expr*> filters_;  // parts of WHERE and ON for which NULL is as good as false
-  EqualSide last_list_;                 // of the latest IN (SELECT ...)
   // Written so far.
   size_t tables_ = 0, operations_ = 0, expressions_ = 0, with_queries_ = 0;
-  bool ordered_ = false;                 // an ORDER BY of a query was seen
-  bool tainted_ = false;                 // the expression being written uses a masked column
+  bool ordered_ = false;         // an ORDER BY of a query was seen
+  bool tainted_ = false;         // the expression being written uses a masked column
+  std::string text_as_element_;  // a text column that || has put into an array in this output
   std::set<std::string> named_columns_;  // ScopeColumn::sql of those that expressions name
   int depth_ = 0;                        // of queries and expressions together
   int subquery_depth_ = 0;

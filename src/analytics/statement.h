@@ -32,10 +32,12 @@ struct ScanSource {
 
 struct ScanColumn {
   size_t scan, ordinal;
+  bool operator==(const ScanColumn&) const = default;
 };
 // The result stays the same without the rows whose column `to` equals no value of `from`.
 struct SemiJoin {
   ScanColumn from, to;
+  bool operator==(const SemiJoin&) const = default;
 };
 
 // What $k of the SQL stands for.

@@ -117,7 +117,7 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
     std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(*conjunct));
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
     filters_ = std::move(outer);
-    NoteSemiJoins(*conjunct, scope, candidates);
+    NoteSemiJoins(*conjunct, written, scope, candidates);
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) one.relation.clear();
     const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);
@@ -207,24 +207,22 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   return !source.cold;
 }
 
-SqlWriter::EqualSide SqlWriter::EqualSide::Of(const TableColumn& found,
-                                              const std::vector<Relation*>& droppable) {
+EqualSide EqualSide::Of(const TableColumn& found, const std::vector<Relation*>& droppable) {
   if (found.relation == nullptr) return {};
   return {ScanColumn{static_cast<size_t>(found.relation->scan), found.ordinal},
           std::ranges::count(droppable, found.relation) != 0};
 }
 
-void SqlWriter::NoteSemiJoins(const sql::Expr& conjunct, const Scope& scope,
-                              const std::vector<Relation*>& candidates) {
+void SqlWriter::NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written,
+                              const Scope& scope, const std::vector<Relation*>& candidates) {
   const auto side = [&](size_t i) {
     return EqualSide::Of(FindTableColumn(scope, *conjunct.args[i]), candidates);
   };
   if (conjunct.kind == sql::ExprKind::kOperator && conjunct.name == "=" &&
       conjunct.args.size() == 2) {
     NoteSemiJoins(side(0), side(1));
-  } else if (conjunct.kind == sql::ExprKind::kSubquery && conjunct.sublink == sql::SubLink::kAny &&
-             (conjunct.name.empty() || conjunct.name == "=")) {
-    NoteSemiJoins(side(0), last_list_);
+  } else if (conjunct.kind == sql::ExprKind::kSubquery && written.listed.column) {
+    NoteSemiJoins(side(0), written.listed);
   }
 }
 
@@ -233,9 +231,10 @@ void SqlWriter::NoteSemiJoins(const EqualSide& a, const EqualSide& b) {
   if (!a.column || !b.column) return;
   for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
     const SemiJoin join{*from.column, *to.column};
-    if (to.droppable && statement_.semi_joins.size() < kMaxSemiJoins &&
-        CanSemiJoin(join, statement_.scans))
-      statement_.semi_joins.push_back(join);
+    std::vector<SemiJoin>& joins = statement_.semi_joins;
+    if (!to.droppable || joins.size() == kMaxSemiJoins || std::ranges::count(joins, join) != 0)
+      continue;
+    if (CanSemiJoin(join, statement_.scans)) joins.push_back(join);
   }
 }
 

@@ -26,18 +26,18 @@ bool IsListLike(const sql::Expr& e, const Fragment& f) {
          f.Is(TypeKind::kList);
 }
 
-// A column that was declared as an array is a text. Beside an array, || would make all of it one
-// element, and a write would store that.
-Status CheckIsOneElement(const sql::Expr& text, const Scope& scope) {
-  if (FindTableColumn(scope, text).relation != nullptr) {
-    return InvalidSql(
-        fmt::format("|| cannot tell whether {0} holds an array or one element: cast it to its "
-                    "array type, as in {0}::text[], or write ARRAY[{0}]",
-                    text.path.back()));
+// The column whose value `e` may be as it is stored; null: there is none.
+const sql::Expr* PassedColumn(const sql::Expr& e) {
+  if (e.kind == sql::ExprKind::kColumn) return &e;
+  if (e.kind == sql::ExprKind::kSubquery) {
+    return e.subquery->items.empty() ? nullptr : PassedColumn(*e.subquery->items[0].expr);
   }
-  if (text.name != "coalesce" || text.kind == sql::ExprKind::kColumn) return {};
-  for (const sql::ExprPtr& arg : text.args) KDB_RETURN_IF_ERROR(CheckIsOneElement(*arg, scope));
-  return {};
+  const bool is_case = e.kind == sql::ExprKind::kCase;
+  if (!is_case && e.name != "coalesce" && e.name != "nullif") return nullptr;
+  for (size_t i = is_case ? 1 : 0; i < e.args.size(); i += is_case ? 2 : 1) {
+    if (const sql::Expr* const column = PassedColumn(*e.args[i])) return column;
+  }
+  return e.else_ == nullptr ? nullptr : PassedColumn(*e.else_);
 }
 
 // Whether the operands of a comparison have more digits together than DuckDB's numbers.
@@ -441,9 +441,8 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
       // What stands in an array has no type that is known here.
       const bool known = element.type || asts[1 - i]->kind == sql::ExprKind::kIndex;
       if (!known || element.text_value || element.Is(TypeKind::kNull)) continue;
-      if (options_.outputs_stored && element.Is(TypeKind::kText)) {
-        KDB_RETURN_IF_ERROR(CheckIsOneElement(*asts[1 - i], scope));
-      }
+      const sql::Expr* const column = PassedColumn(*asts[1 - i]);
+      if (column != nullptr && element.Is(TypeKind::kText)) text_as_element_ = column->path.back();
       RepeatedOperands operands(e, scope);
       for (size_t k = 0; k < 2; ++k) operands.Lift(&args[k].sql, *asts[k]);
       const std::string array = operands.Add(list.sql, *asts[i]);

@@ -15,7 +15,16 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
       continue;
     }
     const ColumnUses before = CountColumnUses(scope);
+    const bool stored = rows == Rows::kResult && options_.outputs_stored;
+    if (stored) text_as_element_.clear();
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*item.expr, scope));
+    // A column that was declared as an array is a text, so all of it would be one element.
+    if (stored && !text_as_element_.empty() && (!written.type || written.Is(TypeKind::kList))) {
+      return InvalidSql(
+          fmt::format("|| cannot tell whether {0} holds an array or one element: cast it to its "
+                      "array type, as in {0}::text[], or write ARRAY[{0}]",
+                      text_as_element_));
+    }
     const ColumnUses after = CountColumnUses(scope);
     ScopeColumn column;
     if (written.column) column = *written.column;

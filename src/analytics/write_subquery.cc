@@ -85,7 +85,6 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
           return WriteRowQuantified(e, op, query, scope);
         }
       }
-      last_list_ = query.only_output;
       if (query.columns.size() == 1) {
         sql::Expr column;
         column.kind = sql::ExprKind::kColumn;
@@ -100,9 +99,12 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
                                   QuoteIdentifier(UniqueName("values")));
         }
       }
-      return Fragment::Of(fmt::format("({} {} {} ({}))", needle->sql, op,
-                                      e.sublink == sql::SubLink::kAny ? "ANY" : "ALL", query.sql),
-                          DataType::Of(TypeKind::kBoolean));
+      Fragment written =
+          Fragment::Of(fmt::format("({} {} {} ({}))", needle->sql, op,
+                                   e.sublink == sql::SubLink::kAny ? "ANY" : "ALL", query.sql),
+                       DataType::Of(TypeKind::kBoolean));
+      if (op == "=" && e.sublink == sql::SubLink::kAny) written.listed = query.only_output;
+      return written;
     }
   }
   return InternalError("unknown kind of subquery");

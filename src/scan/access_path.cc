@@ -191,11 +191,16 @@ class PathChooser {
 
   std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate) {
     if (predicate != nullptr) Read(predicate);
+    // Folding has turned an array of one element into an equality.
+    if (AccessPath path; pk_ && FindIndex(Find(*pk_), &path)) return {{Probe{std::move(path)}}};
     return FindProbeSets(kMaxProbeSets);
   }
 
   std::optional<Probe> ListOf(const ExprPtr& predicate, const AccessPath& path) {
     if (predicate != nullptr) Read(predicate);
+    Probe one;  // of an array of one element, as above
+    if (FindIndex(Find(*pk_), &one.path, path.index) && one.path.keys.size() > path.keys.size())
+      return one;
     return FindList(path);
   }
 
@@ -502,9 +507,9 @@ std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPat
   return PathChooser(table, false).ListOf(predicate, path);
 }
 
-AccessPath Probe::For(const ExprPtr& value) const {
+AccessPath Probe::PathOf(size_t search) const {
   AccessPath one = path;
-  std::ranges::replace(one.keys, ExprPtr(), value);
+  if (!values.empty()) std::ranges::replace(one.keys, ExprPtr(), values[search]);
   return one;
 }
 

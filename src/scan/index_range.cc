@@ -19,10 +19,13 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
                                                     const AccessPath& path,
                                                     const RunContext& context,
                                                     expr::EvalFrame& frame) {
+  constexpr uint64_t kUnitsPerKeyByte = 4;
   const std::optional<storage::RowRange> nothing;
   const auto evaluate = [&frame](const expr::Expr& e) -> Result<Datum> {
     const Datum d = e.Eval(frame);
     if (!frame.error.ok()) return frame.error;
+    if (!d.null && d.has_bytes() && !frame.Spend(kUnitsPerKeyByte * d.text().size()))
+      return frame.error;
     return d;
   };
   const catalog::IndexInfo& index = table.indexes[path.index];
@@ -71,26 +74,29 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   return std::optional(std::move(range));
 }
 
+bool DropErrorOfValue(expr::EvalFrame& frame) {
+  return frame.work->status().ok() && !std::exchange(frame.error, Status()).ok();
+}
+
 Result<std::optional<storage::RowRange>> ListedIndexRange(const catalog::TableInfo& table,
                                                           const AccessPath& path,
                                                           const expr::ExprPtr& predicate,
                                                           const RunContext& context,
                                                           expr::EvalFrame& frame) {
   using Part = storage::RowRange::Part;
-  constexpr size_t kMaxPartBytes = 512 << 10;
+  constexpr size_t kMaxValues = 4096, kMaxPartBytes = 1 << 20;
   KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
                        IndexRange(table, path, context, frame));
   if (!range || !path.has_list) return range;
   const std::optional<Probe> list = ChooseList(table, path, predicate);
-  if (!list || list->awaits_array) return range;
+  if (!list || list->awaits_array || list->values.size() > kMaxValues) return range;
   std::vector<Part> parts;
   size_t bytes = 0;
-  for (const expr::ExprPtr& value : list->values) {
+  for (size_t i = 0; i < list->searches(); ++i) {
     if (!frame.Spend(kUnitsPerRow)) return frame.error;
     Result<std::optional<storage::RowRange>> one =
-        IndexRange(table, list->For(value), context, frame);
-    // A value cannot be computed. The predicate reports that if a row needs the value.
-    if (frame.work->status().ok() && !std::exchange(frame.error, Status()).ok()) return range;
+        IndexRange(table, list->PathOf(i), context, frame);
+    if (DropErrorOfValue(frame)) return range;
     KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> entries, std::move(one));
     if (!entries || entries->upper <= range->lower || entries->lower >= range->upper) continue;
     bytes += sizeof(Part) + entries->lower.size() + entries->upper.size();

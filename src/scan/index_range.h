@@ -19,7 +19,11 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
                                                     const RunContext& context,
                                                     expr::EvalFrame& frame);
 
-// The same range, with one part for each value of the path's list, if it has one. `predicate` is
+// Whether a value of a probe has failed, which clears the error: the predicate reports it if a row
+// needs the value. An error of the frame's meter stays.
+bool DropErrorOfValue(expr::EvalFrame& frame);
+
+// IndexRange, with one part for each value of the path's list, if it has one. `predicate` is
 // folded, and `frame` has a meter. A list that is too long or has a failing value gives no parts.
 Result<std::optional<storage::RowRange>> ListedIndexRange(const catalog::TableInfo& table,
                                                           const AccessPath& path,

@@ -33,9 +33,7 @@ Result<ProbedKeys::Progress> ProbedKeys::Advance(size_t steps) {
   for (; steps > 0; --steps) {
     for (Search& search : searches_) {
       const Status stepped = Step(&search);
-      // A value cannot be computed. The predicate reports that if a row needs the value.
-      if (frame_.work->status().ok() && !std::exchange(frame_.error, Status()).ok())
-        return Progress::kGaveUp;
+      if (DropErrorOfValue(frame_)) return Progress::kGaveUp;
       KDB_RETURN_IF_ERROR(stepped);
       if (bytes_ > kMaxProbedBytes || !memory_.Hold(bytes_)) return Progress::kGaveUp;
       if (search.entries || search.probe < search.probes.size()) continue;
@@ -57,19 +55,19 @@ Status ProbedKeys::Step(Search* search) {
 
 Status ProbedKeys::BeginProbe(Search* search) {
   const Probe& probe = search->probes[search->probe];
-  const expr::ExprPtr value = probe.values.empty() ? nullptr : probe.values[search->value];
-  if (++search->value >= probe.values.size()) {
+  const size_t value = search->value;
+  if (++search->value == probe.searches()) {
     ++search->probe;
     search->value = 0;
   }
   std::string key;
   if (!probe.of_index()) {
-    const Datum d = value->Eval(frame_);
+    const Datum d = probe.values[value]->Eval(frame_);
     // What cannot be a key (NaN, too long) equals no key.
     if (frame_.error.ok() && !d.null && AppendKey(d, &key).ok()) Add(key, search);
     return frame_.error;
   }
-  const AccessPath path = probe.For(value);
+  const AccessPath path = probe.PathOf(value);
   KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
                        IndexRange(table_, path, context_, frame_));
   if (!range) return {};

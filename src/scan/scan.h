@@ -57,8 +57,8 @@ struct Probe {
   std::vector<expr::ExprPtr> values;  // empty: the path has all its keys, and is searched once
   bool awaits_array = false;          // the values are not known until the predicate is folded
 
-  // The path of one search.
-  [[nodiscard]] AccessPath For(const expr::ExprPtr& value) const;
+  [[nodiscard]] size_t searches() const { return values.empty() ? 1 : values.size(); }
+  [[nodiscard]] AccessPath PathOf(size_t search) const;
   [[nodiscard]] bool of_index() const { return path.kind == AccessPath::Kind::kIndex; }
 };
 // Probes that together reach every live row that a predicate accepts.

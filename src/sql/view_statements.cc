@@ -66,13 +66,13 @@ class ShiftingPositions final : public TreeWalk {
     }
     if (const auto defined = defines_.find(s); defined != defines_.end()) {
       visible_[defined->second->name].push_back(layout);
-      by_position = by_position || !defined->second->column_aliases.empty();
+      by_position = by_position || defined->second->column_aliases.size() > 1;
     }
     found = found || (by_position && layout.shifts);
   }
   void LeaveTable(TableRef* t) override {
     const Layout layout = layouts_[t] = LayoutOf(*t);
-    found = found || (!t->column_aliases.empty() && layout.shifts);
+    found = found || (t->column_aliases.size() > 1 && layout.shifts);
   }
 
   std::map<const void*, Layout> layouts_;                // of what the walk has left

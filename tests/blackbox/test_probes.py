@@ -79,7 +79,8 @@ class Probes(unittest.TestCase):
                         ("room IN (1, 2)", None, 178), ("room = ANY ($1)", ["{1,2}"], 178), ("room = $1 OR room = $2", [1, 1], 89),
                         ("mail IN ('m5', 'm7', 'none')", None, 2), ("mail = $1 OR id = 9 OR LOWER(sender) IN ('s0', 's1')", ["m5"], 20),
                         ("kind IN (0, 2) AND id > 0 AND (room = 1 OR mail = 'm3')", None, 60), ("price IN (1, 2) AND room % 2 = 0", None, 177),
-                        ("kind = 1 AND room IN (8, 1, 1, NULL)", None, 59), ("kind = 1 AND room = ANY ($1)", ["{1,8}"], 59)]:
+                        ("kind = 1 AND room IN (8, 1, 1, NULL)", None, 59), ("kind = 1 AND room = ANY ($1)", ["{1,8}"], 59),
+                        ("room = ANY ($1)", ["{1}"], 89), ("kind = 1 AND room = ANY ($1)", ["{1}"], 30)]:
                     sql = "SELECT id FROM %s WHERE %s AND (%s)" % (table, NOT_THE_FIRST, where)
                     self.assertEqual(len(self.root.rows(sql, params)), count, (sql, cold))
             self.assertEqual(self.root.sql("DELETE FROM %s WHERE %s AND room IN (1, 2)" % (table, NOT_THE_FIRST))[0]["row_count"], 178)

@@ -85,6 +85,25 @@ class SemiJoins(unittest.TestCase):
         plan = self.root.rows("EXPLAIN SELECT 1 FROM messages m JOIN rooms r ON r.id = m.room WHERE r.org = 7")[0][1]
         self.assertIn("index by_room: room = each listed value", plan)
         self.assertNotIn("1507", plan)
+        for on in ("r.name = m.name", "r.owner = m.id"):
+            self.assertNotRegex(self.root.rows("EXPLAIN SELECT 1 FROM messages m JOIN rooms r ON %s WHERE r.id = 777" % on)[0][1], "r777|2331")
+
+    def test_an_empty_side_reads_nothing(self):
+        sql = "SELECT count(*) FROM messages m JOIN rooms r ON r.id = m.room WHERE r.id < 0 AND " + LOOKED
+        self.assertIn("0 key look-ups", self.root.rows("EXPLAIN " + sql)[0][1])
+        self.assertEqual(self.root.value(sql), "0")
+
+    def test_one_value_does_not_replace_a_range(self):
+        for where, path in [("m.id > 8990", "key range"), ("m._seq > 5", "_seq range"), ("m.name > 'r998'", "name > 'r998'")]:
+            self.assertIn(path, self.root.rows("EXPLAIN SELECT 1 FROM messages m JOIN rooms r ON r.id = m.org WHERE r.id = 1 AND " + where)[0][1])
+
+    def test_an_error_does_not_tell_how_many_hidden_rows_meet_a_condition(self):
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE POLICY p ON rooms USING (id < 2);"
+                      "CREATE POLICY p ON messages USING (id < 3)" % PASSWORD)
+        ann = self.server.login("ann")
+        for where in ("r.id < 100", "r.id < 9000", "r.org < 5", "r.org < 900", "r.id = 1 AND m.room < 20", "r.id = 1 AND m.room < 9000"):
+            sql = "SELECT count(*) FROM messages m JOIN rooms r ON r.id = m.sender WHERE %s AND %s" % (where, LOOKED)
+            self.assertEqual(ann.value(sql), "1", sql)
 
     def test_policies_hold_on_both_sides(self):
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE POLICY p ON rooms USING (id <> 21)" % PASSWORD)

@@ -603,6 +603,12 @@ UPDATE kept SET tags = array_distinct(coalesce(tags, '{}') || string_to_array('c
 statement error tags::text[]
 INSERT INTO kept (id, tags) SELECT 2, tags::text[] || tags FROM kept
 
+statement error tags::text[]
+UPDATE kept SET tags = CASE WHEN q.id > 0 THEN q.tags END || ARRAY['z'] FROM (SELECT id, tags FROM kept) q WHERE q.id = kept.id
+
+statement ok
+UPDATE kept SET f = cardinality(ARRAY['q'] || tags) WHERE 'x' = ANY (ARRAY['q'] || tags)
+
 # A literal with a fraction does not round the whole numbers beside it.
 query
 UPDATE kept SET b = CASE WHEN id = 1 THEN b ELSE 0.0 END, big = coalesce(b, 0.5), f = 0 WHERE id = 1 RETURNING b, big, f::text
