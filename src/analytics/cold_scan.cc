@@ -138,10 +138,6 @@ class ColdTable {
     query::AppendVisiblePrefix(table, context, &scope_);
   }
 
-  [[nodiscard]] Result<bool> HasRows() const {
-    return sources_.store->HasColdRows(context_.view.snapshot(), scope_);
-  }
-
   // False: the run sees no rows in segments whose _seq is at least `least_seq`.
   Result<bool> Find(int64_t least_seq) {
     KDB_RETURN_IF_ERROR(cold::ForEachSegment(
@@ -244,14 +240,11 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   const std::optional<std::string> as_it_is;
   const catalog::TablePtr table = (*scans)[n].lookup.table;
   if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
-  // DuckDB knows nothing of policies.
-  if (query::PoliciesApply(*table, context)) return as_it_is;
-  if ((*scans)[n].spec.FetchesByKey()) return as_it_is;
-  ColdTable cold(sources, context, *table, &statement->files);
-  KDB_ASSIGN_OR_RETURN(const bool any, cold.HasRows());
-  if (!any) return as_it_is;
+  KDB_ASSIGN_OR_RETURN(const bool may_read, MayReadSegments((*scans)[n].spec, sources, context));
+  if (!may_read) return as_it_is;
   KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
   if (few) return as_it_is;
+  ColdTable cold(sources, context, *table, &statement->files);
   KDB_ASSIGN_OR_RETURN(const bool found, cold.Find(LeastSeq((*scans)[n].spec, sources, context)));
   if (!found) return as_it_is;
   if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");
@@ -300,15 +293,23 @@ Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInf
   return it.Valid();
 }
 
-Result<ExpandedStatement> ExpandColdScans(const std::string& sql,
-                                          const std::vector<ScanSource>& scans,
+Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& sources,
+                             const query::RunContext& context) {
+  // DuckDB knows nothing of policies.
+  if (query::PoliciesApply(*spec.table, context) || spec.FetchesByKey()) return false;
+  std::string scope;
+  query::AppendVisiblePrefix(*spec.table, context, &scope);
+  return sources.store->HasColdRows(context.view.snapshot(), scope);
+}
+
+Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
                                           const query::Sources& sources,
                                           const query::RunContext& context) {
-  ExpandedStatement out;
-  out.scans = scans;
   std::vector<std::optional<std::string>> expanded(scans.size());
+  ExpandedStatement out;
+  out.scans = std::move(scans);
   bool any = false;
-  for (size_t n = 0; n < scans.size(); ++n) {
+  for (size_t n = 0; n < expanded.size(); ++n) {
     KDB_ASSIGN_OR_RETURN(expanded[n], Expand(n, sources, context, &out));
     any = any || expanded[n].has_value();
   }

@@ -22,10 +22,14 @@ struct ExpandedStatement {
 // Whether some rows of the table are in segments, whoever owns them.
 Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table);
 
+// Whether the run sees rows of the scan's table in segments, and DuckDB may read these itself. It
+// does so unless the path leads to few rows (query::LeadsToFew).
+Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& sources,
+                             const query::RunContext& context);
+
 // Replaces kdb_scan(n) with SQL that reads both tiers, where this run sees rows in segments.
 // kRetry: the statement was written when there were no segments.
-Result<ExpandedStatement> ExpandColdScans(const std::string& sql,
-                                          const std::vector<ScanSource>& scans,
+Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
                                           const query::Sources& sources,
                                           const query::RunContext& context);
 

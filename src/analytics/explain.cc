@@ -21,14 +21,15 @@ class PlanTexts final : public query::ResultSink {
 
 Status AnalyticalPlan::Explain(query::Explanation* out) const {
   out->Step("Analytical engine");
-  KDB_ASSIGN_OR_RETURN(
-      const std::vector<ScanSource> scans,
-      ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, out->context()));
-  for (size_t i = 0; i < scans.size(); ++i) {
-    KDB_RETURN_IF_ERROR(
-        out->Table(scans[i].lookup, scans[i].spec, statement_.scans[i].spec.predicate));
-  }
   AnalyticalStatement question = statement_;
+  KDB_ASSIGN_OR_RETURN(question.scans,
+                       ApplySemiJoins(std::move(question.scans), question.semi_joins,
+                                      engine_->sources, out->context()));
+  question.semi_joins.clear();  // the run below must not apply them again
+  for (size_t i = 0; i < question.scans.size(); ++i) {
+    const ScanSource& scan = question.scans[i];
+    KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec, statement_.scans[i].spec.predicate));
+  }
   question.sql = (out->analyze ? "EXPLAIN ANALYZE " : "EXPLAIN ") + statement_.sql;
   question.columns.assign(2, {});
   PlanTexts answer;

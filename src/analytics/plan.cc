@@ -115,10 +115,11 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
   KDB_ASSIGN_OR_RETURN(
-      const std::vector<ScanSource> scans,
+      std::vector<ScanSource> scans,
       ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
-  KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
-                       ExpandColdScans(statement_.sql, scans, engine_->sources, context));
+  KDB_ASSIGN_OR_RETURN(
+      const ExpandedStatement expanded,
+      ExpandColdScans(statement_.sql, std::move(scans), engine_->sources, context));
   return engine_->Run(
       expanded.sql, expanded.scans, context,
       [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {

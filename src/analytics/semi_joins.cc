@@ -8,6 +8,7 @@
 #include <string>
 #include <utility>
 
+#include "analytics/cold_scan.h"
 #include "scan/index_range.h"
 #include "scan/probed_keys.h"
 #include "scan/scan_cursor.h"
@@ -81,11 +82,9 @@ class SemiJoins {
 
   // It reads a few columns of all segments faster than we fetch scattered or whole rows from them.
   Result<bool> DuckDbReadsFiles(size_t scan) {
-    const query::ScanSpec& spec = scans_[scan].spec;
-    if (HidesRows(spec) || spec.FetchesByKey()) return false;
-    KDB_ASSIGN_OR_RETURN(const bool cold,
-                         sources_.store->HasColdRows(context_.view.snapshot(), PrefixOf(spec)));
-    if (!cold) return false;
+    KDB_ASSIGN_OR_RETURN(const bool may_read,
+                         MayReadSegments(scans_[scan].spec, sources_, context_));
+    if (!may_read) return false;
     KDB_ASSIGN_OR_RETURN(const bool few, PathLeadsToFew(scan));
     return !few;
   }
@@ -100,11 +99,6 @@ class SemiJoins {
   [[nodiscard]] bool IsKey(const ScanColumn& column) const {
     return scans_[column.scan].schema().primary_key() == column.ordinal;
   }
-  [[nodiscard]] std::string PrefixOf(const query::ScanSpec& spec) const {
-    std::string prefix;
-    query::AppendVisiblePrefix(*spec.table, context_, &prefix);
-    return prefix;
-  }
 
   Result<bool> ReadsFew(size_t scan) {
     const query::ScanSpec& spec = scans_[scan].spec;
@@ -112,7 +106,9 @@ class SemiJoins {
     KDB_ASSIGN_OR_RETURN(const bool few, PathLeadsToFew(scan));
     if (few || spec.path.kind == Path::kIndex) return few;
     return CountOnce(&counts_[scan].table_is_small, [&] {
-      return query::HasFewerKeys(sources_, storage::RowsWithPrefix(PrefixOf(spec)), context_.view,
+      std::string prefix;
+      query::AppendVisiblePrefix(*spec.table, context_, &prefix);
+      return query::HasFewerKeys(sources_, storage::RowsWithPrefix(prefix), context_.view,
                                  query::kFewRowsToFetch);
     });
   }
