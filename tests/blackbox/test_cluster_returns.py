@@ -130,25 +130,25 @@ class TestReturns(ClusterTest):
         away.start()
         self.cluster.settle()
 
-    def interrupt_batch(self, first_statement):
-        """The answer to a batch whose leader steps down during the second statement."""
+    def interrupt_batch(self, first_statement, witness):
+        """The answer to a batch whose leader steps down once the query `witness` has a row."""
         leader, follower, _ = self.serve()
         answers = []
         batch = first_statement + "; SELECT count(*) FROM generate_series(1, 30000000000) g(i) WHERE i % 7 = 9"
         sender = threading.Thread(target=lambda: answers.append(self.at(leader).post({"sql": batch}, retry=False)))
         sender.start()
-        until(lambda: self.root.rows("SELECT 1 FROM system.running_statements WHERE query LIKE '%generate' || '_series%'"), "the second statement runs")
+        until(lambda: self.root.rows(witness), "the batch is under way")
         self.at(follower).sql("CLUSTER STEPDOWN")
         sender.join()
         return answers[0]
 
     def test_a_batch_that_is_half_done_does_not_ask_for_a_retry(self):
-        status, body = self.interrupt_batch("INSERT INTO t VALUES (20, 0)")
+        status, body = self.interrupt_batch("INSERT INTO t VALUES (20, 0)", "SELECT id FROM t WHERE id = 20")
         self.assertEqual(status, 400, body)
         self.assertIn("Statement 2 failed", body["error"]["message"])
 
     def test_a_batch_that_has_only_read_asks_for_a_retry(self):
-        status, body = self.interrupt_batch("SHOW TABLES")
+        status, body = self.interrupt_batch("SHOW TABLES", "SELECT 1 FROM system.running_statements WHERE query LIKE 'SHOW TABLES;%'")
         self.assertEqual(status, 503, body)
 
 
