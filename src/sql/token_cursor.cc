@@ -4,6 +4,7 @@
 
 #include "base/characters.h"
 #include "base/whole_number.h"
+#include "sql/type_name.h"
 
 namespace kalamdb::sql {
 
@@ -192,9 +193,10 @@ bool TokenCursor::SkipParentheses() {
 
 std::string_view TokenCursor::Rest() const { return Between(at_, tokens_.size()); }
 
-std::string TokenCursor::StoredBetween(size_t from, size_t to) const {
+std::string TokenCursor::StoredBetween(size_t from, size_t to, bool begins_with_type) const {
   std::string text(Between(from, to));
   if (dialect_ != Dialect::kPostgres) return text;
+  const auto token = [&](size_t i) { return i < to ? tokens_[i] : Token(); };
   size_t added = 0;
   std::vector<bool> in_cast = {false};  // for each open parenthesis
   for (size_t i = from; i < to; ++i) {
@@ -203,11 +205,22 @@ std::string TokenCursor::StoredBetween(size_t from, size_t to) const {
       in_cast.push_back(IsWord(before, "CAST") || IsWord(before, "TRY_CAST"));
     if (tokens_[i].symbol == ')' && in_cast.size() > 1) in_cast.pop_back();
     if (tokens_[i].kind != TokenKind::kWord || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
-    const Token after = i + 1 < to ? tokens_[i + 1] : Token();
-    const bool is_type = before == "::" || (in_cast.back() && IsWord(before, "AS")) ||
-                         after.kind == TokenKind::kString;
-    if (is_type && after.symbol != '(')
-      text.insert(tokens_[i].end() - tokens_[from].offset + added++, 1, '8');
+    const bool has_bits = token(i + 1).symbol == '(' && token(i + 3).symbol == ')';
+    const size_t last = has_bits ? i + 3 : i;
+    const bool is_type = (begins_with_type && i == from) || before == "::" ||
+                         (in_cast.back() && IsWord(before, "AS")) ||
+                         token(last + 1).kind == TokenKind::kString;
+    if (!is_type || (has_bits && IsSinglePrecision(Text(tokens_[i + 2])))) continue;
+    const size_t at = tokens_[i].end() - tokens_[from].offset + added;
+    if (has_bits) {
+      // Blanks take the place of the bits, so that errors point to the right token.
+      const size_t length = tokens_[last].end() - tokens_[i].end();
+      text.replace(at, length, length, ' ');
+      text[at] = '8';
+    } else {
+      text.insert(at, 1, '8');
+      ++added;
+    }
   }
   return text;
 }

@@ -92,9 +92,12 @@ class TokenCursor {
   // The text between two positions.
   [[nodiscard]] std::string_view Between(size_t from, size_t to) const;
   // The same for an expression or query that is stored. It is read in Dialect::kKalam later, so
-  // PostgreSQL's FLOAT becomes FLOAT8.
-  [[nodiscard]] std::string StoredBetween(size_t from, size_t to) const;
-  [[nodiscard]] std::string StoredRest() const { return StoredBetween(at_, tokens_.size()); }
+  // PostgreSQL's FLOAT becomes FLOAT8 where it has 64 bits.
+  [[nodiscard]] std::string StoredBetween(size_t from, size_t to,
+                                          bool begins_with_type = false) const;
+  [[nodiscard]] std::string StoredRest(bool begins_with_type = false) const {
+    return StoredBetween(at_, tokens_.size(), begins_with_type);
+  }
 
   // Where the next token stands.
   [[nodiscard]] TextPosition Where() const { return PositionOf(text_, Peek().offset); }

@@ -1,10 +1,18 @@
 #include "sql/type_name.h"
-#include "base/whole_number.h"
-#include "types/type_marks.h"
 
 #include <fmt/format.h>
 
+#include <cfloat>
+
+#include "base/whole_number.h"
+#include "types/type_marks.h"
+
 namespace kalamdb::sql {
+
+bool IsSinglePrecision(std::string_view bits) {
+  const std::optional<int64_t> number = ParseWhole<int64_t>(bits);
+  return number && *number <= FLT_MANT_DIG;
+}
 
 Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std::string> args,
                                      Dialect dialect) {
@@ -13,14 +21,12 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
                                          : MarkedType(TypeMark::kZoned);
   }
   if (dialect == Dialect::kPostgres) {
-    if (name == "float") return DataType::Of(TypeKind::kDouble);
+    if (name == "float") {
+      const bool single = args.size() == 1 && IsSinglePrecision(args[0]);
+      return DataType::Of(single ? TypeKind::kFloat : TypeKind::kDouble);
+    }
     if (name == "oid" || name == "xid") return DataType::Of(TypeKind::kBigInt);
     if (name == "name" || name == "bpchar") return DataType::Of(TypeKind::kText);
-  }
-  const bool embedding = name == "embedding";
-  if (embedding && args.size() != 1) {
-    return InvalidSql(
-        "EMBEDDING type requires exactly one dimension parameter, e.g., EMBEDDING(384)");
   }
   // Labels of ENUM('a', 'b') and SET(...) are not kept: such columns are text.
   if (name == "enum" || name == "set") return DataType::Of(TypeKind::kText);
@@ -33,7 +39,7 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
   for (const std::string& arg : args) {
     const std::optional<int64_t> value = ParseWhole<int64_t>(arg);
     if (!value) {
-      if (embedding) {
+      if (name == "embedding") {
         return InvalidSql(
             fmt::format("EMBEDDING dimension must be a positive integer, got '{}'", arg));
       }
@@ -41,10 +47,6 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
                         Reason::kUnsupportedSyntax);
     }
     numbers.value[numbers.count++] = *value;
-  }
-  if (embedding && numbers.value[0] < 0) {
-    return InvalidSql(
-        fmt::format("EMBEDDING dimension must be a positive integer, got '{}'", args[0]));
   }
   Result<DataType> type = ResolveSqlType(name, numbers);
   if (!type.ok()) return InvalidSql(type.status().message(), type.status().reason());

@@ -16,4 +16,7 @@ namespace kalamdb::sql {
 Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std::string> args,
                                      Dialect dialect);
 
+// Whether PostgreSQL's FLOAT(bits) is a REAL.
+bool IsSinglePrecision(std::string_view bits);
+
 }  // namespace kalamdb::sql

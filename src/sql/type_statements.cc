@@ -17,10 +17,7 @@ Result<StatementVariant> ParseCreateType(TokenCursor cursor, bool domain) {
     if (!cursor.Is("ENUM"))
       return NotImplemented("Types are of the kind ENUM; CREATE DOMAIN makes others");
   }
-  create.definition = cursor.StoredRest();
-  // The stored text is read as over HTTP, where a FLOAT has 32 bits.
-  if (cursor.dialect() == Dialect::kPostgres && cursor.Is("FLOAT") && !cursor.IsSymbol('(', 1))
-    create.definition.insert(sizeof "FLOAT" - 1, 1, '8');
+  create.definition = cursor.StoredRest(/*begins_with_type=*/true);
   if (Result<NamedType> type = ParseNamedType(create.definition); !type.ok()) {
     return Status(type.status()).Shifted(cursor.Peek().offset);
   }
