@@ -51,8 +51,8 @@ class Alteration {
                               ColumnChange* change, PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
     if (!change->changes) return Unchanged(change->what);
-    // Conditions of named types go with their columns.
-    if (s.op == Op::kDropColumn) {
+    // Conditions of named types go with the column or its type.
+    if (s.op == Op::kDropColumn || s.op == Op::kModifyColumn) {
       std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });
     }
     for (catalog::CheckInfo& check : next_.checks) {

@@ -254,7 +254,7 @@ class Change {
           column.name, kind, name));
     };
     for (const catalog::CheckInfo& check : table_.checks) {
-      if (check.column == column.name || sql::ReadsColumn(check.text, column.name))
+      if (check.column.empty() && sql::ReadsColumn(check.text, column.name))
         return refuse("constraint", check.name);
     }
     for (const catalog::PolicyInfo& policy : table_.policies) {
@@ -282,6 +282,9 @@ class Change {
     const DataType to = s_.column.type;
     out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
     bool changes = std::exchange(column->max_length, s_.column.max_length) != s_.column.max_length;
+    // The column leaves its named type, also for that type's base.
+    changes = changes ||
+              std::ranges::count(table_.checks, column->name, &catalog::CheckInfo::column) != 0;
     if (column->type != to) {
       // Expressions may have other values over a wider type, and their entries would be wrong.
       for (const catalog::IndexInfo& index : table_.indexes) {

@@ -298,7 +298,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
-    if (s.if_not_exists && table->FindIndex(s.index.name) != nullptr) {
+    Result<std::string> free_name = NameFor(catalog, scope.dialect, ns, table->name, s.index, {});
+    if (s.if_not_exists && free_name.code() == ErrorCode::kAlreadyExists) {
       return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
     }
     if (s.index.primary) KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
@@ -313,7 +314,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
-    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
+    KDB_ASSIGN_OR_RETURN(index.name, std::move(free_name));
     index.unique = s.index.unique;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;

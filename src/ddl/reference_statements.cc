@@ -136,6 +136,27 @@ Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
       "SHARED table to a SHARED table");
 }
 
+// A name that the statement does not give is the first free one. It stays the same when the index
+// that serves the key has been made under it.
+Status NameReference(const sql::ReferenceSpec& spec, const TableInfo& table,
+                     catalog::ReferenceInfo* reference) {
+  const auto of_other_key = [&] {
+    return std::ranges::count(table.references, reference->name, &catalog::ReferenceInfo::name) !=
+           0;
+  };
+  if (!spec.name.empty()) {
+    reference->name = spec.name;
+    if (!of_other_key()) return {};
+    return AlreadyExists(fmt::format("Constraint '{}' already exists", spec.name));
+  }
+  const std::string stem = fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"));
+  reference->name = stem;
+  for (int i = 1; of_other_key() || !catalog::CheckNameOf(*reference, table).ok(); ++i) {
+    reference->name = stem + std::to_string(i);
+  }
+  return {};
+}
+
 // `entries` is 0 when the table has no index by which the rows that name a key are found.
 Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& scope,
                                                 const sql::ReferenceSpec& spec,
@@ -149,9 +170,6 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
   }
   const Referred own{columns, ReliableIndexes(deps, table)};
   catalog::ReferenceInfo reference;
-  reference.name = spec.name.empty()
-                       ? fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"))
-                       : spec.name;
   if (NamespaceOf(spec.table, scope) == table.ns && spec.table.table == table.name) {
     KDB_RETURN_IF_ERROR(FindKey(spec, own, own, &reference));
   } else {
@@ -172,10 +190,7 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
       reference.entries = index.number;
     }
   }
-  const auto has_name = [&](const catalog::ReferenceInfo& r) { return r.name == reference.name; };
-  if (std::any_of(table.references.begin(), table.references.end(), has_name)) {
-    return AlreadyExists(fmt::format("Constraint '{}' already exists", reference.name));
-  }
+  KDB_RETURN_IF_ERROR(NameReference(spec, table, &reference));
   return reference;
 }
 
@@ -212,7 +227,6 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
   for (const sql::ReferenceSpec& spec : s.references) {
     KDB_ASSIGN_OR_RETURN(catalog::ReferenceInfo reference,
                          ResolveReference(deps, scope, spec, columns, *table));
-    if (spec.name.empty()) reference.name = FreeName(reference.name, *table);
     if (reference.entries == 0) {
       IndexInfo& index = table->indexes.emplace_back();
       reference.entries = index.number = ++table->last_index;

@@ -142,6 +142,13 @@ Status CheckText(const std::string& text) {
   return InvalidSql(fmt::format("A condition may have {} bytes", kMaxConditionBytes));
 }
 
+// `wanted`, with a number behind it if a check, foreign key or index of `table` has that name.
+std::string FreeName(const std::string& wanted, const catalog::TableInfo& table) {
+  std::string name = wanted;
+  for (int i = 1; catalog::HasConstraint(table, name); ++i) name = wanted + std::to_string(i);
+  return name;
+}
+
 }  // namespace
 
 Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::CreatePolicy& s) {
@@ -273,12 +280,6 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
     return false;
   }));
   return refusal;
-}
-
-std::string FreeName(const std::string& wanted, const catalog::TableInfo& table) {
-  std::string name = wanted;
-  for (int i = 1; catalog::HasConstraint(table, name); ++i) name = wanted + std::to_string(i);
-  return name;
 }
 
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table) {

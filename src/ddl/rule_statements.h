@@ -30,7 +30,5 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
 // Adds `specs` to the checks of `table`. Those without a name get the one that PostgreSQL gives
 // them.
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table);
-// `wanted`, with a number behind it if a check, foreign key or index of `table` has that name.
-std::string FreeName(const std::string& wanted, const catalog::TableInfo& table);
 
 }  // namespace kalamdb::ddl

@@ -264,7 +264,8 @@ CREATE POLICY low ON levels FOR SELECT USING (level < '5')
 statement error policy 'low' reads it
 ALTER TABLE levels ALTER level TYPE TEXT
 
-statement error reads it
+# The check of a domain goes with the column's type.
+statement ok
 ALTER TABLE levels ALTER size TYPE TEXT
 
 statement ok

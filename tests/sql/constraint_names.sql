@@ -87,3 +87,38 @@ CREATE INDEX grown_n_check ON grown (a); ALTER TABLE grown ADD COLUMN n positive
 
 statement error grown_n_check1
 INSERT INTO grown VALUES (1, 1, 0)
+
+# Foreign keys without a name get the first free one.
+statement ok
+CREATE TABLE godparents (id INT PRIMARY KEY); INSERT INTO parents VALUES (70), (71); INSERT INTO godparents VALUES (70), (71)
+
+statement ok
+CREATE TABLE twice (id INT PRIMARY KEY, p INT REFERENCES parents (id), FOREIGN KEY (p) REFERENCES godparents (id))
+
+statement ok
+CREATE TABLE guardians (id INT PRIMARY KEY); INSERT INTO guardians VALUES (70); INSERT INTO parents VALUES (72)
+
+statement ok
+ALTER TABLE twice ADD FOREIGN KEY (p) REFERENCES guardians (id)
+
+statement error twice_p_fkey1
+INSERT INTO twice VALUES (1, 72)
+
+statement error twice_p_fkey2
+INSERT INTO twice VALUES (1, 71)
+
+statement ok
+ALTER TABLE twice DROP CONSTRAINT twice_p_fkey; INSERT INTO twice VALUES (1, 70)
+
+statement error violates
+DELETE FROM guardians WHERE id = 70
+
+# The name of an index belongs to its namespace.
+statement ok
+CREATE INDEX by_parent ON twice (p, id)
+
+statement ok
+CREATE INDEX IF NOT EXISTS by_parent ON aa (p, id)
+
+statement error Index 'by_parent' already exists
+CREATE INDEX by_parent ON aa (p, id)

@@ -177,3 +177,19 @@ INSERT INTO framed VALUES ('b', 'b')
 
 statement ok
 CREATE TABLE unframed (c user_context DEFAULT 'any text')
+
+# A column that gets another type leaves its named one.
+statement ok
+CREATE DOMAIN small AS INT CHECK (VALUE < 10); ALTER TABLE framed ADD COLUMN value small
+
+statement ok
+ALTER TABLE framed ALTER COLUMN c TYPE text; ALTER TABLE framed ALTER COLUMN value TYPE text
+
+statement count 1
+INSERT INTO framed VALUES ('z', 'b', 'many')
+
+statement error CHECK constraint violation
+INSERT INTO framed VALUES ('z', 'z', 'many')
+
+statement ok
+DROP TYPE context; DROP DOMAIN small
