@@ -60,10 +60,8 @@ Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool
   catalog::TablePtr emptied;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareEmptyTable(table, 0, &emptied));
   change.batch.Append(catalog::Catalog::PrepareDeleteRows(table).batch);
-  jobs::JobRequest request = jobs::CleanupOfTable("truncate", *table);
-  // Several transactions may be about to empty the table; one of them will commit.
-  request.idempotency_key += fmt::format("-{}", emptied->id);
-  KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
+  KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup,
+                       deps.jobs->AddTo(&change, jobs::CleanupOfTable("truncate", *table)));
   const std::string job = cleanup.id();
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "TRUNCATE_TABLE", table->qualified(),

@@ -78,6 +78,8 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
 
 }  // namespace
 
+// Clean-ups have no idempotency key: several transactions may be about to drop one table, and only
+// one of them can commit.
 JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& table) {
   std::string parameters = Parameters()
                                .Text("operation", operation)
@@ -85,7 +87,7 @@ JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& 
                                .Text("table_type", TableKindTitle(table.kind))
                                .Json("ids", fmt::format("[[{0},{0}]]", table.id))
                                .Finish();
-  return {kCleanup, std::move(parameters), fmt::format("drop-{}", table.id)};
+  return {kCleanup, std::move(parameters)};
 }
 
 JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables) {
@@ -102,7 +104,7 @@ JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables) 
                                .Text("namespace_id", ns)
                                .Json("ids", ids + "]")
                                .Finish();
-  return {kCleanup, std::move(parameters), fmt::format("drop-{}", tables.front())};
+  return {kCleanup, std::move(parameters)};
 }
 
 JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments) {

@@ -98,6 +98,8 @@ struct RecurringType {
   // An idle server wakes up for it on multiples of this time only, full minutes, so that several
   // kinds of work share one.
   int64_t round_millis = 60'000;
+  // It is also due whenever so many more jobs have ended; 0: never.
+  uint64_t every_jobs = 0;
 };
 
 }  // namespace kalamdb::jobs

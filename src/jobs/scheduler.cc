@@ -145,6 +145,13 @@ void Jobs::Impl::Launch(const EntryPtr& entry) {
   files_taken |= std::exchange(entry->needs_files, false);
 }
 
+void Jobs::Impl::CountEndedJob() noexcept {
+  ++ended_jobs;
+  for (Recurring& work : recurring) {
+    if (work.type.every_jobs != 0 && ended_jobs % work.type.every_jobs == 0) work.due_millis = 0;
+  }
+}
+
 void Jobs::Impl::EndRun(const EntryPtr& entry, std::optional<int64_t> pause_millis) noexcept {
   --running;
   if (pause_millis) {
@@ -152,6 +159,7 @@ void Jobs::Impl::EndRun(const EntryPtr& entry, std::optional<int64_t> pause_mill
   } else {
     std::erase_if(open, [&](const auto& job) { return job.second == entry; });
     ended.notify_all();
+    if (entry->recurring == nullptr) CountEndedJob();
   }
   Dispatch();
 }

@@ -90,6 +90,7 @@ struct Jobs::Impl {
   std::map<std::string, EntryPtr> open;  // by JobBook::OrderOf
   int64_t last_number = 0;
   uint32_t running = 0;
+  uint64_t ended_jobs = 0;  // since the start, without runs of recurring work
   bool started = false;
   bool stopping = false;
   std::condition_variable ended;  // an entry left `open`, or the lease became free
@@ -109,6 +110,7 @@ struct Jobs::Impl {
   // Every run ends in one of these, which give its place to the next. `pause_millis`: when the job
   // runs again; none: never.
   void EndRun(const EntryPtr& entry, std::optional<int64_t> pause_millis) noexcept;
+  void CountEndedJob() noexcept;
   void EndRecurringRun(const EntryPtr& entry, int64_t next_due_millis) noexcept;
 
   // These on worker threads.

@@ -18,7 +18,7 @@ constexpr int64_t kDayMillis = 86'400'000;
 // Entries that expire close together are removed in one run, because each run wakes an idle server.
 constexpr int64_t kPauseMillis = 3'600'000;
 constexpr uint64_t kJobDays = 30;
-constexpr size_t kMaxFinishedJobs = 10'000;
+constexpr size_t kMaxFinishedJobs = 10'000, kJobsBetweenRemovals = 500;
 
 struct Expired {
   size_t removed = 0;
@@ -90,6 +90,7 @@ void RegisterRetention(const SystemSources& sources, shard::CommandExecutor* exe
                 });
   finished.name = "job_cleanup";
   finished.prefix = "JC";
+  finished.every_jobs = kJobsBetweenRemovals;
   finished.parameters = jobs::Parameters().Number("retention_days", kJobDays).Finish();
   jobs->Register(std::move(finished));
 }

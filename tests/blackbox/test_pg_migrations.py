@@ -289,6 +289,22 @@ class TestMeanings(PgTest):
                            CREATE VIEW floats AS SELECT p::float AS a, CAST(p AS float) + q.float AS b FROM prices, (SELECT 0 AS float) q""")
         self.assertEqual(self.rows("SELECT * FROM floats"), [(1234567.89, 1234567.89)])
 
+    def test_the_bits_of_a_float_choose_its_type(self):
+        for bits, kept in ((24, 16777216), (25, 16777217), (53, 16777217)):
+            self.db.execute("""CREATE DOMAIN float_{0} AS float({0}); CREATE TABLE bits_{0} (plain float({0}), named float_{0}, n int);
+                               INSERT INTO bits_{0} VALUES (16777217, 16777217, 16777217);
+                               CREATE VIEW casts_{0} AS SELECT plain::int AS a, named::int AS b, n::float ( {0} )::int AS c, CAST(n AS float({0}))::int AS d FROM bits_{0}"""
+                            .format(bits))
+            self.assertEqual(self.rows("SELECT * FROM casts_%d" % bits), [(kept,) * 4], bits)
+
+    def test_a_drop_that_is_not_committed_hinders_no_other(self):
+        self.db.execute("CREATE TABLE doomed (n int)")
+        hesitant = self.session()
+        hesitant.execute("BEGIN; DROP TABLE doomed")
+        self.db.execute("DROP TABLE doomed; CREATE TABLE doomed (m int)")
+        self.assertEqual(self.state("COMMIT", db=hesitant), "40001")
+        self.assertEqual(self.rows("SELECT m FROM doomed"), [])
+
     def test_the_columns_of_a_view_have_postgresql_s_names(self):
         self.db.execute("CREATE TABLE amounts (n int); INSERT INTO amounts VALUES (3); CREATE VIEW totals AS SELECT n, count(*), sum(n) FROM amounts GROUP BY n")
         self.assertEqual(self.rows("SELECT n, count, sum FROM totals"), [(3, 1, 3)])

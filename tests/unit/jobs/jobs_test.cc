@@ -410,6 +410,28 @@ TEST_F(JobsTest, RecurringWorkSleepsUntilSomethingIsDue) {
   EXPECT_EQ(timer_, -1);
 }
 
+TEST_F(JobsTest, RecurringWorkMayBeDueAfterSoManyJobs) {
+  OpenJobs();
+  int runs = 0;
+  RecurringType type;
+  type.name = "job_cleanup";
+  type.prefix = "JC";
+  type.every_jobs = 3;
+  type.run = [&](JobContext&) -> Result<RecurringOutcome> {
+    ++runs;
+    return RecurringOutcome();
+  };
+  jobs_->Register(std::move(type));
+  Register("quick", [](JobContext&) { return JobOutcome::Completed(""); });
+  jobs_->Start();
+  for (int jobs = 0; jobs < 7; ++jobs) {
+    RunWorkers();
+    EXPECT_EQ(runs, 1 + jobs / 3);
+    Submit("quick");
+  }
+  RunWorkers();
+}
+
 TEST_F(JobsTest, RecurringWorkComesBackSoonAfterAFailureThatMayPass) {
   OpenJobs();
   Status failure = StorageError("the disk is full");
