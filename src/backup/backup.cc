@@ -147,7 +147,7 @@ class Backup {
           const Result<cold::LocalFile> from = source_.storages->Fetch(segment, &stop_);
           if (!from.ok()) {
             // Files of a table that was dropped before are on their way out.
-            const auto table = source_.catalog->FindTableById(LoadBigEndian32(scope.data()));
+            const auto table = source_.catalog->TableAt(LoadBigEndian32(scope.data()), *snapshot);
             if (table.code() == ErrorCode::kTableNotFound) return true;
             return from.status();
           }

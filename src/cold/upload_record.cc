@@ -75,7 +75,9 @@ Status ForEachUpload(const storage::HotStore& store, const storage::Snapshot* sn
 
 Result<bool> IsInUse(const storage::HotStore& store, const storage::Snapshot* snapshot,
                      catalog::Catalog* catalog, const Upload& upload) {
-  const Result<catalog::TablePtr> table = catalog->FindTableById(upload.table);
+  const Result<catalog::TablePtr> table = snapshot != nullptr
+                                              ? catalog->TableAt(upload.table, *snapshot)
+                                              : catalog->FindTableById(upload.table);
   if (table.code() == ErrorCode::kTableNotFound) return false;
   KDB_RETURN_IF_ERROR(table.status());
   return shard::HasFileReference(store, snapshot, **table, upload.owner, upload.key);

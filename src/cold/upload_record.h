@@ -45,7 +45,7 @@ Result<std::optional<Upload>> FindUpload(const storage::HotStore& store,
 // Of the parts whose scope begins with `prefix`.
 Status ForEachUpload(const storage::HotStore& store, const storage::Snapshot* snapshot,
                      std::string_view prefix, const std::function<Status(const Upload&)>& visit);
-// Whether a row names the file.
+// Whether a row names the file at `snapshot`; null: now.
 Result<bool> IsInUse(const storage::HotStore& store, const storage::Snapshot* snapshot,
                      catalog::Catalog* catalog, const Upload& upload);
 

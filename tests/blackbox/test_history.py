@@ -13,7 +13,7 @@ import unittest
 
 from kalamdb import GENEROUS, Live, Server, SqlError
 from parquet import read_parquet
-from test_jobs import ended, job_of, wait_for
+from test_jobs import ended, job, job_of, wait_for
 
 
 def flush(root, table):
@@ -756,6 +756,24 @@ class Backups(unittest.TestCase):
             self.restore(server, root, directory)
             self.assertEqual(root.rows("EXECUTE AS USER 'ann' (SELECT v FROM t)"), [["public"]])
             self.assertEqual(root.rows("SELECT id FROM dropped ORDER BY id"), [[1], [2]])
+
+    def test_a_backup_fails_without_a_file_of_a_table_that_is_dropped_meanwhile(self):
+        with Server() as server:
+            root = server.login()
+            directory = server.directory + "/backup"
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER'); CREATE TABLE default.dropped (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
+            root.sql("INSERT INTO default.dropped VALUES (1)")
+            flush(root, "default.dropped")
+            lost, = segments(server)
+            os.remove(lost)
+            for i in range(0, 500, 50):  # their files are copied first
+                root.sql("; ".join("EXECUTE AS USER 'u%d' (INSERT INTO t VALUES (1))" % k for k in range(i, i + 50)))
+            flush(root, "default.t")
+            backup = job_of(root.sql("BACKUP DATABASE TO '%s'" % directory))
+            wait_for(lambda: os.path.exists(directory + "/copy-1/rocksdb/CURRENT") or job(root, backup)["message"])
+            root.sql("DROP TABLE default.dropped")
+            outcome = ended(root, backup)
+            self.assertTrue(outcome["status"] == "failed" or outcome["retry_count"] > 0, outcome)  # a second attempt needs no such file
 
     def test_a_backup_is_of_one_moment(self):
         with Server() as server:
