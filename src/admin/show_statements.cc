@@ -51,25 +51,25 @@ Result<std::shared_ptr<const query::VirtualTable>> FindVirtual(const Deps& deps,
   return InternalError(fmt::format("system table {}.{} is missing", ns, name));
 }
 
-// Visits the rows as `role` sees them, until `visit` fails. Whether the caller may ask is for the
-// statement to decide.
-Status ForEachRow(const Deps& deps, const query::VirtualTable& table, Role role,
+// Visits the rows as the caller sees them, until `visit` fails. Whether the caller may ask is for
+// the statement to decide.
+Status ForEachRow(const Deps& deps, const Scope& scope, const query::VirtualTable& table,
                   const std::function<Status(std::span<const Datum>)>& visit) {
   Status stopped;
   KDB_RETURN_IF_ERROR(
-      table.Scan(deps.sources.catalog, "system", role, [&](std::span<const Datum> cells) {
+      table.Scan(deps.sources.catalog, scope.user, scope.role, [&](std::span<const Datum> cells) {
         stopped = visit(cells);
         return stopped.ok();
       }));
   return stopped;
 }
 
-// The rows of a system table that `filter` lets through.
-Status EmitVirtual(const Deps& deps, std::string_view ns, std::string_view name,
-                   const RowFilter& filter, query::ResultSink& rows, Role role = Role::kSystem) {
-  KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, ns, name));
+// The rows of a table of `system` that `filter` lets through; null: all.
+Status EmitSystemTable(const Deps& deps, const Scope& scope, std::string_view name,
+                       query::ResultSink& rows, const RowFilter& filter = nullptr) {
+  KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", name));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
-  return ForEachRow(deps, *table, role, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
     return !filter || filter(cells) ? rows.Row(cells) : Status();
   });
 }
@@ -115,20 +115,17 @@ std::string WebSocketUrl(const ServerSection& server) {
 
 }  // namespace
 
-Status ShowNamespaces(const Deps& deps, query::ResultSink& rows) {
-  return EmitVirtual(deps, "system", "namespaces", nullptr, rows);
+Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
+  return EmitSystemTable(deps, scope, "namespaces", rows);
 }
 
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
                   query::ResultSink& rows) {
   const size_t ns = OrdinalOf(deps, "system", "schemas", "namespace_id");
   const size_t latest = OrdinalOf(deps, "system", "schemas", "is_latest");
-  return EmitVirtual(
-      deps, "system", "schemas",
-      [&](std::span<const Datum> cells) {
-        return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
-      },
-      rows, scope.role);
+  return EmitSystemTable(deps, scope, "schemas", rows, [&](std::span<const Datum> cells) {
+    return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
+  });
 }
 
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
@@ -136,7 +133,7 @@ Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& row
   const size_t directory = OrdinalOf(deps, "system", "storages", "base_directory");
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "storages"));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
-  return ForEachRow(deps, *table, Role::kSystem, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
     std::vector<Datum> shown(cells.begin(), cells.end());
     // A configuration may hold secrets under any name, and a directory is a path on the server.
     for (const size_t hidden : {config, directory}) {
@@ -147,20 +144,7 @@ Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& row
 }
 
 Status ShowManifest(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
-  const size_t owner = OrdinalOf(deps, "system", "manifest", "scope");
-  const size_t ns = OrdinalOf(deps, "system", "manifest", "namespace_id");
-  const size_t name = OrdinalOf(deps, "system", "manifest", "table_name");
-  return EmitVirtual(
-      deps, "system", "manifest",
-      [&](std::span<const Datum> cells) {
-        if (IsAdmin(scope.role)) return true;
-        auto table = deps.sources.catalog->FindTable(cells[ns].text(), cells[name].text());
-        if (!table.ok()) return false;
-        if ((*table)->owned()) return cells[owner].text() == scope.user;
-        return query::CheckRead({*table, nullptr}, scope.role).ok() &&
-               !query::PoliciesApply(**table, scope.role);
-      },
-      rows);
+  return EmitSystemTable(deps, scope, "manifest", rows);
 }
 
 Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
@@ -240,14 +224,14 @@ Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
   return rows.Row(cells);
 }
 
-Status ShowAll(const Deps& deps, query::ResultSink& rows) {
+Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
   const size_t name = OrdinalOf(deps, "system", "settings", "name");
   const size_t value = OrdinalOf(deps, "system", "settings", "value");
   static constexpr HandmadeColumn kColumns[] = {{"name", TypeKind::kText},
                                                 {"value", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "settings"));
-  return ForEachRow(deps, *table, Role::kSystem, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
     const Datum shown[] = {cells[name], cells[value]};
     return rows.Row(shown);
   });
@@ -267,7 +251,7 @@ Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns&
   }
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "information_schema", "columns"));
-  return ForEachRow(deps, *table, Role::kSystem, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
     if (cells[ordinals[1]].text() != ns || cells[ordinals[2]].text() != s.name.table)
       return Status();
     Datum shown[std::size(kColumns)];

@@ -7,7 +7,7 @@
 
 namespace kalamdb::admin {
 
-Status ShowNamespaces(const Deps& deps, query::ResultSink& rows);
+Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& rows);
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
                   query::ResultSink& rows);
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows);
@@ -18,7 +18,7 @@ Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows)
 // Covers all rows of the table. In a table with owners, a non-admin gets only their own rows.
 Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
                  const StopToken& stop, query::ResultSink& rows);
-Status ShowAll(const Deps& deps, query::ResultSink& rows);
+Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows);
 Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns& s,
                    query::ResultSink& rows);
 Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTable& s,

@@ -172,7 +172,9 @@ struct Actions {
     return admin::ShowCreateTable(d, scope, s, rows);
   }
   Shown operator()(const sql::ShowTables& s) const { return admin::ShowTables(d, scope, s, rows); }
-  Shown operator()(const sql::ShowNamespaces&) const { return admin::ShowNamespaces(d, rows); }
+  Shown operator()(const sql::ShowNamespaces&) const {
+    return admin::ShowNamespaces(d, scope, rows);
+  }
   Shown operator()(const sql::ShowStorages&) const { return admin::ShowStorages(d, scope, rows); }
   Shown operator()(const sql::ShowManifest&) const { return admin::ShowManifest(d, scope, rows); }
   Shown operator()(const sql::ShowStats& s) const {
@@ -184,7 +186,7 @@ struct Actions {
   Shown operator()(const sql::DescribeColumns& s) const {
     return admin::DescribeColumns(d, scope, s, rows);
   }
-  Shown operator()(const sql::ShowAll&) const { return admin::ShowAll(d, rows); }
+  Shown operator()(const sql::ShowAll&) const { return admin::ShowAll(d, scope, rows); }
   Shown operator()(const sql::ShowExport&) const { return admin::ShowExport(d, scope, rows); }
   Shown operator()(const sql::Explain& s) const {
     return Explain(steps, s, rows).Shifted(statement.text.find(s.query));

@@ -1,6 +1,8 @@
 // system.manifest: what segments each owner's part of a table has.
+#include "binder/binder.h"
 #include "catalog/meta_keys.h"
 #include "cold/manifest.h"
+#include "scan/row_rules.h"
 #include "storage/keys.h"
 #include "system/table_families.h"
 
@@ -44,7 +46,10 @@ class ManifestRows {
     if (table.code() == ErrorCode::kTableNotFound) return true;  // dropped; its files go soon
     KDB_RETURN_IF_ERROR(table.status());
     const bool owned = (*table)->owned();
-    if (owned && !IsAdmin(context_.role) && part.owner != context_.user) return true;
+    const bool reads_all = owned ? part.owner == context_.user
+                                 : query::MayRead(**table, context_.role) &&
+                                       !query::PoliciesApply(**table, context_.role);
+    if (!reads_all && !IsAdmin(context_.role)) return true;
     std::string behind = scope_;
     storage::AppendSeqKey(&behind, segments.back().until + 1);
     storage::Iterator newer = context_.sources.store->NewIterator(

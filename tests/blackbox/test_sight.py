@@ -204,6 +204,11 @@ class TestSight(unittest.TestCase):
         self.root.sql("CREATE POLICY none ON r.flushed USING (false)")
         self.assertEqual(self.bob.rows("SHOW MANIFEST"), [])
 
+    def test_the_options_of_a_namespace_are_for_admins(self):
+        self.root.sql("ALTER NAMESPACE r SET OPTIONS (key = 'hush')")
+        self.assertIn("hush", str(self.root.rows("SHOW NAMESPACES")))
+        self.assertEqual([ns["options"] for ns in self.bob.dicts("SHOW NAMESPACES") if ns["name"] == "r"], [None])
+
     def test_a_policy_of_another_author_opens_no_table_to_a_service(self):
         self.root.sql("CREATE USER bot WITH PASSWORD 'pw' ROLE service;"
                       "CREATE TABLE r.keys (name TEXT PRIMARY KEY, secret TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'DBA');"
