@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "admin/handmade_columns.h"
+#include "catalog/meta_keys.h"
 #include "cold/segment.h"
 #include "cold/storage_health.h"
 #include "cold/storages.h"
 #include "cold/upload_record.h"
 #include "config/storage_template.h"
 #include "storage/data_directory.h"
+#include "storage/keys.h"
 
 namespace kalamdb::admin {
 namespace {
@@ -118,17 +120,23 @@ Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& sto
 // Why the storage cannot be dropped; empty: it holds nothing, and nothing will be written to it.
 Result<std::string> UseOf(const Deps& deps, const std::string& id) {
   size_t tables = 0;
+  bool follows_users = false;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-    tables += table.kind != TableKind::kStream && table.options.storage_id == id ? 1 : 0;
+    tables += table.needs_storage() && table.options.storage_id == id ? 1 : 0;
+    follows_users = follows_users || table.options.use_user_storage;
     return true;
   }));
   if (tables != 0) return fmt::format("{} table(s) still using it", tables);
-  size_t users = 0;
+  size_t users = 0, dropped = 0;
   KDB_RETURN_IF_ERROR(deps.users->ForEach([&](const auth::User& user) {
-    users += !user.deleted() && user.storage_id == id ? 1 : 0;
+    (user.deleted() ? dropped : users) += user.storage_id == id ? 1 : 0;
     return true;
   }));
   if (users != 0) return fmt::format("{} user(s) still using it", users);
+  if (dropped != 0 && follows_users) {
+    return fmt::format(
+        "rows of {} dropped user(s) go there until DROP USER ... CASCADE erases them", dropped);
+  }
   size_t files = 0;
   KDB_RETURN_IF_ERROR(
       cold::ForEachSegment(*deps.sources.store, nullptr, "",
@@ -142,7 +150,15 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
         files += upload.storage_id == id ? 1 : 0;
         return Status();
       }));
-  return files != 0 ? fmt::format("{} uploaded file(s) are still in it", files) : std::string();
+  if (files != 0) return fmt::format("{} uploaded file(s) are still in it", files);
+  const std::string old_files = catalog::OldFileKey(id, "");
+  storage::Iterator it = deps.sources.store->NewIterator(storage::Family::kMeta, old_files,
+                                                         storage::PrefixEnd(old_files), nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) ++files;
+  KDB_RETURN_IF_ERROR(it.status());
+  if (files == 0) return std::string();
+  return fmt::format("{} merged file(s) are still in it; they go when nobody reads them any more",
+                     files);
 }
 
 }  // namespace

@@ -181,7 +181,7 @@ Status StagedCatalog::CheckPlace(const std::string& ns, const std::string& name)
 Status StagedCatalog::CheckDependencies(const TableInfo& table) {
   KDB_RETURN_IF_ERROR(CheckPlace(table.ns, table.name));
   KDB_ASSIGN_OR_RETURN(const auto storage, FindStorage(table.options.storage_id));
-  if (!storage) {
+  if (!storage && table.needs_storage()) {
     return {ErrorCode::kConflict,
             fmt::format("storage '{}' was dropped since the transaction began",
                         table.options.storage_id)};

@@ -313,6 +313,8 @@ struct TableInfo {
   [[nodiscard]] bool owned() const {
     return kind == TableKind::kUser || kind == TableKind::kStream;
   }
+  // Whether options.storage_id has to exist. Events never go to a storage.
+  [[nodiscard]] bool needs_storage() const { return kind != TableKind::kStream; }
 };
 using TablePtr = std::shared_ptr<const TableInfo>;
 

@@ -1,15 +1,44 @@
 #include "cold/compactor.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/fault_point.h"
 #include "catalog/meta_keys.h"
+#include "cold/manifest.h"
 #include "storage/keys.h"
 
 namespace kalamdb::cold {
 
 using storage::Family;
+
+namespace {
+
+// A part that has got another storage or path leaves its directory when `merged` replaces the last
+// segments there. No record names that directory afterwards, so its manifest goes with them.
+Status RetireManifests(const storage::HotStore& store, const std::string& scope,
+                       const std::vector<Segment>& replaced, const Segment& merged,
+                       catalog::MetaChange* change) {
+  std::set<std::pair<std::string, std::string>> left;  // storage and directory
+  for (const Segment& old : replaced) left.emplace(old.storage_id, old.directory());
+  left.erase({merged.storage_id, merged.directory()});
+  if (left.empty()) return {};
+  KDB_RETURN_IF_ERROR(ForEachSegment(
+      store, nullptr, scope, [&](std::string_view, const Segment& other) -> Result<bool> {
+        const bool stays =
+            other.after < replaced.front().after || other.after > replaced.back().after;
+        if (stays) left.erase({other.storage_id, other.directory()});
+        return true;
+      }));
+  for (const auto& [storage_id, directory] : left) {
+    change->batch.Put(Family::kMeta,
+                      catalog::OldFileKey(storage_id, directory + "/" + kManifestName), {});
+  }
+  return {};
+}
+
+}  // namespace
 
 Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_segments,
                                      const StopToken& stop) {
@@ -105,6 +134,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
     change.batch.Delete(Family::kMeta, catalog::SegmentKey(scope, old.after));
     change.batch.Put(Family::kMeta, catalog::OldFileKey(old.storage_id, old.path), {});
   }
+  KDB_RETURN_IF_ERROR(RetireManifests(*deps_.store, scope, group.segments, segment, &change));
   // An empty segment stays too, so that its file number is not used again.
   change.batch.Put(Family::kMeta, catalog::SegmentKey(scope, segment.after),
                    EncodeSegment(segment));

@@ -101,6 +101,29 @@ class Storages(unittest.TestCase):
         wait_for(lambda: not [name for name in self.s3.objects() if "/notes/ben/" in name])
         wait_for(lambda: not glob.glob(directory + "/app"))
 
+    def test_a_storage_is_dropped_when_it_has_no_file_and_gets_none(self):
+        with Server() as server:
+            root, directory = server.login(), server.directory + "/old"
+            root.sql("CREATE STORAGE old TYPE filesystem PATH '%s'" % directory)
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = TRUE)")
+            root.sql("CREATE TABLE default.events (n INT) WITH (TYPE = 'STREAM', TTL_SECONDS = 60, STORAGE_ID = 'old'); CREATE SEQUENCE default.s")
+            for name in ("moved", "gone"):
+                root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE user; ALTER USER %s SET STORAGE 'old'" % (name, PASSWORD, name))
+            for key in (1, 2):
+                root.sql("EXECUTE AS USER 'moved' (INSERT INTO t VALUES (%d))" % key)
+                flush(root, "default.t")
+            root.sql("ALTER USER moved SET STORAGE 'local'; DROP USER gone")
+            self.assertIn("1 dropped user(s)", root.error("DROP STORAGE old").message)
+            ended(root, job_of(root.sql("DROP USER gone CASCADE")))
+            reader = root.post({"sql": "BEGIN; SELECT id FROM default.t", "transaction": "begin"})[1]["transaction"]
+            compact(root, "default.t")
+            self.assertIn("merged file(s)", root.error("DROP STORAGE old").message)
+            root.post({"sql": "ROLLBACK", "transaction": reader})
+            wait_for(lambda: not glob.glob(directory + "/default/**/*.*", recursive=True))  # the manifest too
+            wait_for(lambda: root.post({"sql": "DROP STORAGE old"})[0] == 200)
+            status, body = root.post({"sql": "BEGIN; DROP SEQUENCE default.s; COMMIT", "transaction": "begin"})
+            self.assertEqual(status, 200, body)
+
     def test_an_outage_stops_nobody_else_and_ends_by_itself(self):
         self.bucket(self.root, "shaky", "history/shaky")
         self.table("away", "shaky", rows=50, more=", FLUSH_POLICY = 'rows:50'")
