@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "backup/user_export.h"
+#include "base/whole_number.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
@@ -74,7 +75,9 @@ Result<bool> EraseFiles(const Deps& deps, const shard::OwnerEraser& eraser,
 Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
                                    jobs::JobContext* context) {
   storage::HotStore& store = *deps.sources.store;
-  shard::OwnerEraser eraser(&store, deps.sources.catalog, deps.executor, user);
+  const auto new_eraser = [&] {
+    return shard::OwnerEraser(&store, deps.sources.catalog, deps.executor, user);
+  };
   // The progress holds the store's last write after the erasure, and the number of rows. While the
   // job waits to erase the last files, kFilesLeft stands in the place of the write.
   std::string& progress = context->progress;
@@ -82,13 +85,12 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   if (progress.empty() || files_left) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-    std::string rows = files_left ? progress.substr(kFilesLeft.size()) : "";
-    if (!files_left) {
-      KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(deps, &eraser, *context));
-      rows = std::to_string(erased);
-      KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
-      KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
-    }
+    // Rows that were written during a wait go too, because the files that follow may hold them.
+    shard::OwnerEraser eraser = new_eraser();
+    KDB_ASSIGN_OR_RETURN(size_t rows, EraseRows(deps, &eraser, *context));
+    if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
+    KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
+    KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     // This comes last, because a storage may be unreachable.
     KDB_ASSIGN_OR_RETURN(const bool done, EraseFiles(deps, eraser, *context));
     progress = done ? fmt::format("{} {}", store.LastWrite(), rows)
@@ -98,7 +100,7 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   }
   storage::ReclaimRequest request;
   request.thorough = true;
-  KDB_ASSIGN_OR_RETURN(request.ranges, eraser.Ranges());
+  KDB_ASSIGN_OR_RETURN(request.ranges, new_eraser().Ranges());
   KDB_ASSIGN_OR_RETURN(const auto bytes,
                        jobs::ReclaimWhenUnread(&store, std::move(request), context));
   if (!bytes) return jobs::AwaitReaders();

@@ -151,6 +151,9 @@ struct Command {
   size_t most_changed_bytes = 0;
   // It runs after all that were submitted earlier. Otherwise it may overtake long ones.
   bool is_barrier = false;
+  // From this command on, and for as long as the sender keeps the pointer, the writer refuses
+  // changes to the rows of this owner. It still erases them.
+  std::shared_ptr<const std::string> fenced_owner;
 
   [[nodiscard]] bool empty() const { return rows.empty() && topics.empty() && !meta; }
 };

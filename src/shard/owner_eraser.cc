@@ -43,6 +43,7 @@ Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
   // A long write of the owner may still wait in the queue.
   Command barrier;
   barrier.is_barrier = true;
+  barrier.fenced_owner = fence_ = std::make_shared<const std::string>(owner_);
   KDB_RETURN_IF_ERROR(executor_->Execute(std::move(barrier)).status);
   KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, OwnedTables());
   size_t rows = 0;

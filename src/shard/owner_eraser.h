@@ -1,6 +1,7 @@
 // Erases what belongs to one owner from all tables, and every key that names the owner.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,7 +14,8 @@
 
 namespace kalamdb::shard {
 
-// It erases all rows that were submitted before Erase is called, and perhaps not later ones.
+// It erases all rows that were submitted before Erase is called. From then on, until it is
+// destroyed, writes for the owner are refused: they would lose their index entries or files.
 class OwnerEraser {
  public:
   OwnerEraser(storage::HotStore* store, catalog::Catalog* catalog, CommandExecutor* executor,
@@ -39,6 +41,7 @@ class OwnerEraser {
   catalog::Catalog* const catalog_;
   CommandExecutor* const executor_;
   const std::string owner_;
+  std::shared_ptr<const std::string> fence_;  // Command::fenced_owner
 };
 
 }  // namespace kalamdb::shard

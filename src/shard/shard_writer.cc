@@ -39,6 +39,25 @@ size_t BytesOfChanges(const CommitRecord& record, size_t first) {
   return bytes;
 }
 
+bool StoresNewVersion(const RowWrite& w) {
+  switch (w.op) {
+    case WriteOp::kInsert:
+    case WriteOp::kInsertGenerated:
+    case WriteOp::kUpdate:
+    case WriteOp::kDelete:
+    case WriteOp::kMutate:
+    case WriteOp::kStreamInsert:
+      return true;
+    case WriteOp::kErase:
+    case WriteOp::kMoveToSegment:
+    case WriteOp::kEnterIndexes:
+    case WriteOp::kStreamDelete:
+    case WriteOp::kStreamEvict:
+      break;
+  }
+  return false;
+}
+
 RowChange::Kind KindOfChange(Mutation::Action action) {
   if (action == Mutation::Action::kInsert) return RowChange::Kind::kInsert;
   return action == Mutation::Action::kUpdate ? RowChange::Kind::kUpdate : RowChange::Kind::kDelete;
@@ -138,6 +157,7 @@ Status ShardWriter::AddAll(Command* command) {
   added_bytes_ = replaced_bytes_ = 0;
   command_start_ = record_.mark();
   reads_.Reset();
+  if (command->fenced_owner != nullptr) fenced_owners_.push_back(command->fenced_owner);
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
@@ -161,6 +181,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
                 "rows of {} were written while its new indexes and constraints were checked; retry",
                 table.qualified())};
   }
+  if (!fenced_owners_.empty()) KDB_RETURN_IF_ERROR(CheckNotFenced(*rows));
   table.watch.NoteWrite();
   const auto shard = static_cast<size_t>(shards_map_.Of(table, rows->owner));
   const Target to{&table,
@@ -182,6 +203,17 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
     KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i) : AddWrite(to, w, i, &purged));
   }
   return purged == 0 ? Status::Ok() : RaiseHorizon(to, purged);
+}
+
+Status ShardWriter::CheckNotFenced(const RowCommand& rows) {
+  std::erase_if(fenced_owners_, [](const auto& fence) { return fence.expired(); });
+  const bool fenced = std::ranges::any_of(fenced_owners_, [&](const auto& fence) {
+    const std::shared_ptr<const std::string> owner = fence.lock();
+    return owner != nullptr && *owner == rows.owner;
+  });
+  if (!fenced || std::ranges::none_of(rows.writes, StoresNewVersion)) return {};
+  return {ErrorCode::kUnavailable,
+          fmt::format("the rows of '{}' are being erased; retry", rows.owner)};
 }
 
 Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged) {

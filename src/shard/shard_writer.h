@@ -102,6 +102,7 @@ class ShardWriter {
   Status AddAll(Command* command);
   Status CheckAtEnd(const Command& command, std::unique_ptr<ReferrerSearch>* search);
   Status AddRows(RowCommand* rows, uint32_t index);
+  Status CheckNotFenced(const RowCommand& rows);
   // `purged` rises to the _seq of a tombstone that goes for good.
   Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);
   // In a cluster: refuses to go on with a command whose part of the record has become too long.
@@ -146,6 +147,7 @@ class ShardWriter {
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
   ReadAllowance reads_{max_added_bytes_};
   std::vector<Shard> shards_;
+  std::vector<std::weak_ptr<const std::string>> fenced_owners_;  // Command::fenced_owner
   GivenKeys given_keys_;
   KeyCeiling ceiling_;
   CommitRecord record_;

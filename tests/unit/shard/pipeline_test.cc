@@ -333,6 +333,17 @@ TEST_F(PipelineTest, AnErasureWaitsForTheLargeCommandsOfItsOwner) {
   EXPECT_EQ(*erased, 2U);
 }
 
+TEST_F(PipelineTest, AnOwnerTakesNoWritesWhileItIsErased) {
+  {
+    OwnerEraser eraser(store_.get(), catalog_.get(), executor_.get(), "u");
+    ASSERT_TRUE(eraser.Erase({}).ok());
+    EXPECT_EQ(Submit(table_, "u", {Insert(*table_, 1, "a")}).Wait().status.code(),
+              ErrorCode::kUnavailable);
+    EXPECT_TRUE(Submit(table_, "other", {Insert(*table_, 1, "a")}).Wait().status.ok());
+  }
+  EXPECT_TRUE(Submit(table_, "u", {Insert(*table_, 1, "a")}).Wait().status.ok());
+}
+
 TEST_F(PipelineTest, ClosingFinishesWhatWasSubmitted) {
   std::vector<Submitted> all;
   {
