@@ -33,7 +33,11 @@ bool Inbox::Push(Item item) {
       bytes_ += bytes;
     }
   }
-  items_.push_back(std::move(item));
+  if (std::holds_alternative<RightsChange>(item)) {
+    items_.push_front(std::move(item));
+  } else {
+    items_.push_back(std::move(item));
+  }
   return std::exchange(reader_waits_, false);
 }
 
@@ -49,6 +53,15 @@ std::optional<Inbox::Item> Inbox::Pop() {
   if (const auto* lost = std::get_if<Lost>(&*item)) lost_.erase(lost->feed);
   if (const auto* news = std::get_if<AnswerNewsPtr>(&*item)) bytes_ -= BytesOfNews(**news);
   return item;
+}
+
+std::optional<Inbox::RightsChange> Inbox::PopRightsChange() {
+  std::lock_guard lock(mutex_);
+  auto* const first = items_.empty() ? nullptr : std::get_if<RightsChange>(&items_.front());
+  if (first == nullptr) return std::nullopt;
+  RightsChange change = std::move(*first);
+  items_.pop_front();
+  return change;
 }
 
 void Inbox::WakeAtNextPush() {

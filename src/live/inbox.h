@@ -1,5 +1,5 @@
 // The queue of live-query work for one I/O thread: committed changes, DDL, changed rights and new
-// answers. It keeps their order and is bounded in bytes.
+// answers. It is bounded in bytes, and keeps their order, except that changed rights come first.
 #pragma once
 
 #include <deque>
@@ -23,6 +23,7 @@ class Inbox {
     TableId id;
     catalog::TablePtr current;  // null: dropped; of another id: emptied
     storage::SnapshotPtr rows;  // of an emptied table, from before that
+    int64_t committed_micros;   // monotonic clock
     [[nodiscard]] bool emptied() const { return current != nullptr && current->id != id; }
   };
   struct RightsChange {
@@ -47,6 +48,8 @@ class Inbox {
   // --- The loop's thread.
   // Returns nothing if the inbox is empty; the next Push then returns true.
   std::optional<Item> Pop();
+  // As Pop, but only for changed rights: the reader may be busy with another item.
+  std::optional<RightsChange> PopRightsChange();
   // The next Push returns true, although items may be left.
   void WakeAtNextPush();
   // Call it when a set from Pop has been processed: its bytes no longer count.

@@ -16,6 +16,8 @@ constexpr size_t kMaxSubscriptionsPerConnection = 100;
 constexpr size_t kMaxTextBytesPerConnection = 1 << 20;
 // Of a subscription's SQL. An I/O thread parses it again when its table is altered.
 constexpr size_t kMaxLiveSqlBytes = 32 << 10;
+// Every message of a subscription repeats its id.
+constexpr size_t kMaxIdBytes = 256;
 // Clients that ask for pages do so within a round trip.
 constexpr int64_t kRequestPauseMillis = 250;
 
@@ -77,6 +79,11 @@ void LiveSession::Handle(SubscribeRequest request) {
   if (IsBlank(request.id)) {
     return frames_.Error("invalid_subscription",
                          {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot be empty"});
+  }
+  if (request.id.size() > kMaxIdBytes) {
+    return frames_.Error(
+        request.id,
+        {"INVALID_SUBSCRIPTION_ID", fmt::format("Subscription ID may have {} bytes", kMaxIdBytes)});
   }
   if (request.sql.size() > kMaxLiveSqlBytes) {
     return frames_.Error(
@@ -237,7 +244,7 @@ void LiveSession::PushPageLater(const SubscriptionPtr& s) {
 void LiveSession::SendChange(Subscription& s, int64_t seq, const SharedBytes& body) {
   ++s.changes;
   s.last_update_millis = deps().clock->WallMillis();
-  frames_.Change(s.id, seq, body, *deps().send_memory);
+  frames_.Change(s.id, seq, body, *deps().send_memory, hub_->IsLate());
 }
 
 // ---- ending

@@ -78,6 +78,7 @@ void LoopHub::EndAllSessions() {
 
 void LoopHub::DrainSlice() {
   slice_end_micros_ = deps().clock->MonotonicMicros() + kSliceMicros;
+  while (const auto rights = inbox_.PopRightsChange()) Apply(*rights);
   while (unflushed_bytes_ < flush_at_bytes_) {
     if (rebinder_.busy()) {
       rebinder_.Step();
@@ -111,7 +112,8 @@ bool LoopHub::TakeItem() {
     RequestReload(feeds_.sight().AffectedBy(*current_));
     answers().OnCommit(this, current_);
   } else if (auto* change = std::get_if<Inbox::TableChange>(&*item)) {
-    rebinder_.Begin(std::move(*change));
+    const bool late = slice_end_micros_ > change->committed_micros + kLateMicros;
+    rebinder_.Begin(std::move(*change), late);
     answers().OnDefinitionChanged(this);
   } else if (std::holds_alternative<Inbox::ViewChange>(*item)) {
     rebinder_.EndQueriesOfChangedViews();
@@ -134,7 +136,9 @@ bool LoopHub::SliceOver() const {
          deps().clock->MonotonicMicros() >= slice_end_micros_;
 }
 
-bool LoopHub::IsLate() const { return slice_end_micros_ > current_commit_micros() + kLateMicros; }
+bool LoopHub::IsLate() const {
+  return current_ != nullptr && slice_end_micros_ > current_->committed_micros + kLateMicros;
+}
 
 void LoopHub::Distribute() {
   const FeedKey key{current_->table->id, current_->owner};

@@ -9,6 +9,11 @@ namespace kalamdb::live {
 
 namespace {
 
+// How long one account may keep a late loop from the changes of the others.
+constexpr int64_t kShareMicros = 500'000;
+// Accounts that took less are forgotten after each change, so that few are remembered.
+constexpr int64_t kLeastCountedMicros = 1'000;
+
 // Whether two versions of a table have the same columns, so that bound filters and projections
 // still mean the same.
 bool SameColumns(const Schema& a, const Schema& b) {
@@ -38,7 +43,9 @@ bool PoliciesRead(const SubscriptionQuery& query, TableId id) {
 
 }  // namespace
 
-void Rebinder::Begin(Inbox::TableChange change) {
+void Rebinder::Begin(Inbox::TableChange change, bool late) {
+  late_ = late;
+  if (!late) spent_micros_.clear();
   const auto add = [this](RowSubscription* s) {
     pending_.push_back(std::static_pointer_cast<RowSubscription>(s->session->Share(*s)));
   };
@@ -61,12 +68,24 @@ void Rebinder::Step() {
   if (pending_.empty()) return FinishChange();
   const RowSubscriptionPtr s = std::move(pending_.back());
   pending_.pop_back();
-  if (s->attached()) Apply(s.get());
+  if (s->attached()) ApplyWithinShare(s.get());
+}
+
+void Rebinder::ApplyWithinShare(RowSubscription* s) {
+  int64_t& spent = spent_micros_[s->session->user()];
+  if (late_ && spent > kShareMicros) {
+    return s->session->End(1013, "The table changes faster than its subscriptions can follow");
+  }
+  const int64_t begin = deps_.clock->MonotonicMicros();
+  Apply(s);
+  spent += deps_.clock->MonotonicMicros() - begin;
 }
 
 void Rebinder::FinishChange() {
   // The subscriptions that needed no binding get the new version here.
   if (table() != nullptr && !change_->emptied()) feeds_.Rebind(table());
+  std::erase_if(spent_micros_,
+                [](const auto& account) { return account.second < kLeastCountedMicros; });
   auto waited = std::move(parked_);
   Clear();
   due_ = std::move(waited);

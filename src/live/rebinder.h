@@ -9,7 +9,9 @@
 
 #include <functional>
 #include <list>
+#include <map>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "live/feed_index.h"
@@ -23,7 +25,10 @@ class Rebinder {
   // Both outlive it.
   Rebinder(const HubDeps* deps, FeedIndex* feeds) : deps_(*deps), feeds_(*feeds) {}
 
-  void Begin(Inbox::TableChange change);
+  // `late`: the change has waited long in the inbox. An account whose subscriptions have taken too
+  // much time since the last change that was not late then loses their connections. Its clients
+  // connect again and resume.
+  void Begin(Inbox::TableChange change, bool late);
   [[nodiscard]] bool busy() const { return change_.has_value() || !due_.empty(); }
   // Requires busy().
   void Step();
@@ -38,6 +43,7 @@ class Rebinder {
 
  private:
   void FinishChange();
+  void ApplyWithinShare(RowSubscription* s);
   void Apply(RowSubscription* s);
   // Lets its policies read the emptied table under its new id.
   void FollowWithPolicies(RowSubscription* s);
@@ -55,6 +61,9 @@ class Rebinder {
   const HubDeps& deps_;
   FeedIndex& feeds_;
   std::optional<Inbox::TableChange> change_;
+  bool late_ = false;
+  std::map<std::string, int64_t>
+      spent_micros_;  // by account, since the last change that was not late
   // Each once, the next at the end. One that has ended meanwhile is freed by its step.
   std::vector<RowSubscriptionPtr> pending_;
   std::list<std::function<void()>> parked_;  // by AfterChange: at most one for each subscription

@@ -33,7 +33,7 @@ void FrameWriter::Columns(std::string_view id, std::span<const ShownColumn> colu
 
 void FrameWriter::Batch(std::string_view id, std::span<const PageRow> rows,
                         const BatchControl& control) {
-  int64_t seq = 0;
+  int64_t seq = rows.empty() ? control.last_seq.value_or(0) : 0;
   for (const PageRow& row : rows) {
     if (!row.is_delete) seq = std::max(seq, row.seq);
   }
@@ -41,7 +41,7 @@ void FrameWriter::Batch(std::string_view id, std::span<const PageRow> rows,
 }
 
 void FrameWriter::Change(std::string_view id, int64_t seq, const SharedBytes& body,
-                         const SendMemory& memory) {
+                         const SendMemory& memory, bool late) {
   ServerMessage message{.kind = Kind::kChange,
                         .subscription_id = id,
                         .seq = seq,
@@ -50,7 +50,7 @@ void FrameWriter::Change(std::string_view id, int64_t seq, const SharedBytes& bo
                         .body = body,
                         .tail = ChangeTail(serialization(), id)};
   const size_t size = message.head.size() + body->size() + message.tail.size();
-  if (compresses() && size >= kGzipThreshold && size <= memory.Allowance(kMaxCompressed)) {
+  if (compresses() && !late && size >= kGzipThreshold && size <= memory.Allowance(kMaxCompressed)) {
     return SendWhole(Kind::kChange, id, seq, message.head + *body + message.tail);
   }
   outbox_->Send(std::move(message));

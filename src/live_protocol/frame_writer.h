@@ -29,8 +29,9 @@ class FrameWriter {
   void Columns(std::string_view id, std::span<const ShownColumn> columns);
   void Batch(std::string_view id, std::span<const PageRow> rows, const BatchControl& control);
   // `body` is that of an EncodedChange. Compression copies it for this connection, so it is left
-  // out when `memory` has no room for that.
-  void Change(std::string_view id, int64_t seq, const SharedBytes& body, const SendMemory& memory);
+  // out when `memory` has no room for that, or when the change is `late` already.
+  void Change(std::string_view id, int64_t seq, const SharedBytes& body, const SendMemory& memory,
+              bool late = false);
 
   // --- Plain JSON text, whatever was negotiated.
   void Text(std::string json) { outbox_->Send({.head = std::move(json)}); }

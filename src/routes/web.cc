@@ -1,5 +1,9 @@
 // The page under /ui, and the client library for pages of others. Nothing here needs a token: it is
 // the same for everybody.
+#include <map>
+#include <memory>
+#include <mutex>
+
 #include "base/inflate.h"
 #include "routes/assets.h"
 #include "routes/routers.h"
@@ -30,6 +34,36 @@ class WebRoute : public Route {
   }
 };
 
+// The bodies that connections are sending. Each is in memory once, however many clients leave it
+// unread. Thread-safe.
+class SharedBodies {
+ public:
+  using Body = std::shared_ptr<const std::string>;
+
+  // `gzip`: Asset::gzip.
+  Body Packed(std::string_view gzip) { return Share({gzip.data(), false}, std::string(gzip)); }
+  // Null: the asset is damaged.
+  Body Unpacked(std::string_view gzip) {
+    std::string bytes;
+    if (InflateGzip(gzip, kMostUnpacked, &bytes) != InflateOutcome::kOk) return nullptr;
+    return Share({gzip.data(), true}, std::move(bytes));
+  }
+
+ private:
+  using Key = std::pair<const char*, bool>;  // the asset, and whether it is unpacked
+
+  Body Share(Key key, std::string bytes) {
+    const std::lock_guard lock(mutex_);
+    Body body = bodies_[key].lock();
+    if (body == nullptr)
+      bodies_[key] = body = std::make_shared<const std::string>(std::move(bytes));
+    return body;
+  }
+
+  std::mutex mutex_;
+  std::map<Key, std::weak_ptr<const std::string>> bodies_;
+};
+
 class AssetRoute final : public WebRoute {
  public:
   void Handle(Exchange* x) const override {
@@ -54,7 +88,7 @@ class AssetRoute final : public WebRoute {
       response.status = 304;
     } else if (x->head.value(net::Header::kAcceptEncoding).find("gzip") != std::string_view::npos) {
       response.headers += "content-encoding: gzip\r\n";
-      response.body = asset->gzip;
+      response.shared_body = bodies_->Packed(asset->gzip);
     } else {
       return AnswerUnpacked(x, std::move(response), asset->gzip);
     }
@@ -63,14 +97,16 @@ class AssetRoute final : public WebRoute {
 
  private:
   // For the few clients that do not unpack: on a worker, for it takes a while.
-  static void AnswerUnpacked(Exchange* x, Response response, std::string_view packed) {
+  void AnswerUnpacked(Exchange* x, Response response, std::string_view packed) const {
     x->AnswerFrom(&x->context->deps.workers->downloads, x->network_queue(),
-                  [response, packed]() mutable {
-                    const bool whole =
-                        InflateGzip(packed, kMostUnpacked, &response.body) == InflateOutcome::kOk;
-                    return whole ? std::move(response) : Response::Empty(500);
+                  [response, packed, bodies = bodies_]() mutable {
+                    response.shared_body = bodies->Unpacked(packed);
+                    return response.shared_body != nullptr ? std::move(response)
+                                                           : Response::Empty(500);
                   });
   }
+
+  const std::shared_ptr<SharedBodies> bodies_ = std::make_shared<SharedBodies>();
 };
 
 class FrontRoute final : public WebRoute {

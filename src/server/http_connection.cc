@@ -397,16 +397,20 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
 void HttpConnection::Write(Response&& response) {
   std::string& out = loop_->answers();
   RecordStatus(response.status);
-  WriteHead(&out, response.status, response.content_type, response.headers, response.body.size(),
-            false);
+  const std::string& body = response.shared_body != nullptr ? *response.shared_body : response.body;
+  WriteHead(&out, response.status, response.content_type, response.headers, body.size(), false);
   if (answer_.head_only) return;
-  if (response.body.size() < kLargeBody) {
-    out += response.body;
+  if (body.size() < kLargeBody) {
+    out += body;
     return;
   }
   queue_.Append(out);
   out.clear();
-  queue_.AppendOwned(std::move(response.body));
+  if (response.shared_body != nullptr) {
+    queue_.AppendShared(std::move(response.shared_body));
+  } else {
+    queue_.AppendOwned(std::move(response.body));
+  }
   Flush();
 }
 
@@ -450,6 +454,8 @@ void HttpConnection::ChooseWait() {
     ArmRead(DeadlineClass::kKeepAlive);
   } else if (pending_->reading_body()) {
     ArmRead(DeadlineClass::kRequest);  // anew: the body moves
+  } else if (pending_->bytes == "\r") {
+    ArmRead(DeadlineClass::kKeepAlive);  // half of a blank line begins no request
   } else {
     if (pending_->scanned == 0) ArmRead(DeadlineClass::kRequest);
     pending_->scanned = pending_->bytes.size();

@@ -24,6 +24,8 @@ struct Response {
   std::string headers;  // further lines, each with its CRLF
   // Of an answer in parts, when it is known ahead: they are sent as they are, not as chunks.
   std::optional<uint64_t> length = {};
+  // Not null: it is sent instead of `body`, and other answers send the same bytes.
+  std::shared_ptr<const std::string> shared_body = {};
 
   static Response Json(int status, std::string body) {
     return {status, kJsonType, std::move(body), {}};

@@ -14,10 +14,11 @@ class TestEvents(unittest.TestCase):
     def seq(self, key):
         return self.root.value("SELECT _seq FROM t WHERE id = %d" % key)
 
-    def ids(self, position, last):
+    def ids(self, position, last, options=""):
         """Of the events up to the one that holds `last`."""
         with contextlib.closing(self.server.connect()) as connection:
-            connection.request("GET", "/v1/api/live?sql=SELECT+*+FROM+default.t", headers={"Authorization": "Bearer " + self.root.token, "Last-Event-ID": position})
+            connection.request("GET", "/v1/api/live?sql=SELECT+*+FROM+default.t" + options,
+                               headers={"Authorization": "Bearer " + self.root.token, **({"Last-Event-ID": position} if position else {})})
             response, text = connection.getresponse(), ""
             while last not in text or not text.endswith("\n\n"):
                 text += response.readline().decode()
@@ -27,6 +28,11 @@ class TestEvents(unittest.TestCase):
         position = self.seq(1)
         self.root.sql("UPDATE t SET doc = '1' WHERE id = 1; INSERT INTO t VALUES (9, '0')")
         self.assertEqual(self.ids(position, '"update"'), [self.seq(9)])
+
+    def test_a_stream_without_rows_resumes_where_it_began(self):
+        position, = self.ids(None, "initial_data_batch", "&last_rows=0")
+        self.root.sql("INSERT INTO t VALUES (7, '\"missed\"')")
+        self.assertEqual(self.ids(position, "missed", "&last_rows=0"), [self.seq(7)])
 
     def test_no_value_becomes_the_id(self):
         self.root.sql("""INSERT INTO t VALUES (2, '{"_seq":"999999999999999999"}')""")

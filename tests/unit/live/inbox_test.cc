@@ -41,6 +41,15 @@ TEST_F(InboxTest, TellsTheReaderOnceUntilItFindsNothing) {
   EXPECT_TRUE(inbox_.Push(Set("c", 10)));
 }
 
+TEST_F(InboxTest, ChangedRightsOvertakeWhatWaits) {
+  std::ignore = inbox_.Push(Set("a", 10));
+  EXPECT_FALSE(inbox_.PopRightsChange());
+  std::ignore = inbox_.Push(Inbox::RightsChange{"ann"});
+  std::ignore = inbox_.Push(Set("b", 10));
+  EXPECT_EQ(inbox_.PopRightsChange().value_or(Inbox::RightsChange()).user, "ann");
+  EXPECT_EQ(Drain(), "a b ");
+}
+
 TEST_F(InboxTest, DropsBeyondItsBoundAndMarksThePlaceOnce) {
   std::ignore = inbox_.Push(Set("a", 10 * kMiB));
   std::ignore = inbox_.Push(Set("b", 10 * kMiB));
