@@ -159,11 +159,10 @@ void Session::Run(const Savepoint& s, const PortalPtr& portal) {
   }
   std::vector<Block::Mark>& marks = block_->savepoints;
   if (s.action == Savepoint::Action::kSet) {
-    Block::Mark mark{s.name, settings_, block_->lasting, block_->notifications.size(),
-                     last_portal_};
-    if (!Hold(&mark.memory, s.name.size() + 2 * Settings::kMostBytes)) return;
-    marks.push_back(std::move(mark));
-    return RunInEngine(portal);
+    const auto mark = std::make_shared<Block::Mark>(Block::Mark{
+        s.name, settings_, block_->lasting, block_->notifications.size(), last_portal_});
+    if (!Hold(&mark->memory, s.name.size() + 2 * Settings::kMostBytes)) return;
+    return RunInEngine(portal, [mark, &marks](Outcome&) { marks.push_back(std::move(*mark)); });
   }
   RunInEngine(portal, [this, s, &marks](Outcome&) {
     while (!marks.empty() && marks.back().savepoint != s.name) marks.pop_back();

@@ -259,7 +259,7 @@ Result<Datum> ReadBinaryDatum(MessageReader* in, int32_t oid) {
     case kDateOid:
       return within(in->Int32(), kEpochDays, kFirstDay, kLastDay);
     case kTimeOid:
-      return within(ReadInt64(in), 0, 0, kMicrosPerDay);
+      return within(ReadInt64(in), 0, 0, kMicrosPerDay - 1);
     case kTimestampOid:
     case kTimestampTzOid:
       return within(ReadInt64(in), kEpochMicros, kFirstDay * kMicrosPerDay, INT64_MAX);

@@ -72,6 +72,7 @@ void PostgresChannels::Offer(const std::string& channel,
   if (out().bytes() > kMostUnreadBytes + (holds_back_ ? 0 : result_bytes_))
     return Close(0, "the client does not read its notifications");
   out().AppendShared(std::move(message));
+  out().ChargeTo(loop_->context()->deps.send_memory);
   loop_->FlushSoon(stream_);
 }
 

@@ -232,6 +232,13 @@ class TestMessages(PgTest):
         self.db.execute("COMMIT")
         self.assertEqual(self.rows("SELECT count(*), current_setting('application_name') FROM t"), [(2, "")])
 
+    def test_a_savepoint_that_is_refused_does_not_hide_an_earlier_one_of_its_name(self):
+        self.db.execute("BEGIN; SAVEPOINT a; SET application_name = 'gone'" + "; SAVEPOINT b" * 999)
+        self.state("SAVEPOINT a")
+        self.db.execute("ROLLBACK TO a")
+        self.assertEqual(self.value("SHOW application_name"), "")
+        self.db.execute("ROLLBACK")
+
     def test_a_transaction_ends_with_its_connection(self):
         self.wire.ask(message("Q", "BEGIN; DELETE FROM t"))
         self.wire.send(message("Q", LONG))
@@ -608,6 +615,15 @@ class TestNotifications(PgTest):
         messages = [listener.read() for _ in range(4)]
         self.assertEqual(sorted(kind for kind, _ in messages), ["A", "C", "D", "Z"])
         self.assertEqual([kind for kind, body in messages if b"HELLO" in body], ["A"])
+
+    def test_notifications_that_wait_count_as_unsent(self):
+        listener = Wire(self.server, "ann")
+        self.addCleanup(listener.close)
+        listener.ask(message("Q", "LISTEN news"))
+        listener.send(message("Q", "SELECT repeat('x', 4000000), repeat('y', 4000000), repeat('z', 4000000), repeat('w', 4000000)"))
+        self.assertEqual(listener.read()[0], "T")
+        self.session("ann").execute("".join("NOTIFY news, '%d%s';" % (i, "x" * 1000) for i in range(100)))
+        self.assertGreater(int(self.root.value("SELECT bytes FROM system.memory WHERE subsystem = 'live' AND part = 'unsent'")), 100_000)
 
     def test_changes_wait_for_the_end_of_a_long_result(self):
         self.db.execute("CREATE USER TABLE busy (id INT PRIMARY KEY)")
