@@ -116,22 +116,19 @@ Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
   created.auth_type = AuthType::kOauth;
   created.auth_data = link.ToJson();
   if (CheckEmail(claims.email).ok()) created.email = claims.email;
-  const Status done = users->Create(std::move(created));
+  catalog::MetaChange audited;
+  if (audit != nullptr) {
+    AuditEntry entry = AccountAuditEntry("SIGN_UP", name, name, /*ip=*/"");
+    entry.details = link.ToJson();
+    audit->AddTo(&audited, std::move(entry));
+  }
+  const Status done = users->Create(std::move(created), nullptr, std::move(audited));
   // Two first requests may come at once.
   if (!done.ok() && done.code() != ErrorCode::kAlreadyExists) return done;
   KDB_ASSIGN_OR_RETURN(user, users->FindLinked(link));
   if (user == nullptr) return Unauthorized(std::string(done.message()));
   if (done.ok() && log != nullptr) {
     log->Info("auth", "account '{}' is made for an identity of {}", user->id, link.issuer);
-  }
-  if (done.ok() && audit != nullptr) {
-    AuditEntry entry;
-    entry.actor = user->id;
-    entry.action = "SIGN_UP";
-    entry.target = "user:" + user->id;
-    entry.details = link.ToJson();
-    // If this fails, the server log still has the line above.
-    audit->RecordAsync(std::move(entry), [](const Status&) {});
   }
   return user;
 }

@@ -84,7 +84,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
   }
   // A shell without credentials tries this at each start. It must not lock root out.
   if (user != nullptr && user->id == kRootUser && attempt.local && attempt.proof == nullptr &&
-      attempt.password.empty() && !impl_->Compare("", std::string(BcryptPart(HashOf(user))))) {
+      attempt.password.empty()) {
     return fail(AuthFailure::kInvalid);
   }
   const LoginThrottle::Attempt asked = impl_->AttemptOf(attempt, user);
