@@ -26,6 +26,7 @@ system::ClusterState ClusterStateOf(const cluster::Gate& gate) {
   out.leader = static_cast<int64_t>(status.leader);
   out.last = static_cast<int64_t>(status.last);
   out.committed = static_cast<int64_t>(status.committed);
+  out.applied = static_cast<int64_t>(status.applied);
   out.base = static_cast<int64_t>(status.base);
   out.millis_since_quorum = status.millis_since_quorum;
   for (const cluster::NodeStatus::Other& other : status.members) {

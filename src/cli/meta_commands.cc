@@ -230,17 +230,21 @@ Status Flush(Context* context, std::string_view) {
   return Status::Ok();
 }
 
-Status Backup(Context* context, std::string_view rest) {
+// Runs `statement` with the directory that follows `command`.
+Status RunOnDirectory(Context* context, std::string_view command, std::string_view statement,
+                      std::string_view rest) {
   const std::string_view directory = WithoutQuotes(WithoutSemicolon(rest));
-  if (directory.empty()) return ParseError("\\backup requires a directory on the server's machine");
-  return RunAndAwaitJobs(context, "BACKUP DATABASE TO " + client::QuoteLiteral(directory));
+  if (directory.empty())
+    return ParseError(fmt::format("{} requires a directory on the server's machine", command));
+  return RunAndAwaitJobs(context, fmt::format("{} {}", statement, client::QuoteLiteral(directory)));
+}
+
+Status Backup(Context* context, std::string_view rest) {
+  return RunOnDirectory(context, "\\backup", "BACKUP DATABASE TO", rest);
 }
 
 Status Restore(Context* context, std::string_view rest) {
-  const std::string_view directory = WithoutQuotes(WithoutSemicolon(rest));
-  if (directory.empty())
-    return ParseError("\\restore requires a directory on the server's machine");
-  return RunAndAwaitJobs(context, "RESTORE DATABASE FROM " + client::QuoteLiteral(directory));
+  return RunOnDirectory(context, "\\restore", "RESTORE DATABASE FROM", rest);
 }
 
 Status Subscribe(Context* context, std::string_view rest) {

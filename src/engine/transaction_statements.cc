@@ -171,7 +171,9 @@ Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits)
   if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
   return InvalidOperation(
       fmt::format("DDL is not allowed inside explicit transaction '{}'{}", t.id,
-                  t.lasting ? " if it is of this kind: run the statement by itself" : ""),
+                  t.lasting ? ", except for tables, indexes, views, types, sequences and CREATE or "
+                              "DROP NAMESPACE: run this statement by itself"
+                            : ""),
       Reason::kActiveTransaction);
 }
 

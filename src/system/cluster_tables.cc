@@ -136,7 +136,7 @@ Status FillClusterGroups(const ScanContext& context, RowWriter& rows) {
         .Number(c.term)
         .Null()
         .Number(c.last)
-        .Number(c.committed)
+        .Number(c.applied)
         .Number(c.base)
         .Number(c.base)
         .Number(c.committed)

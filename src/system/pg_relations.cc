@@ -50,7 +50,7 @@ int64_t PgRoleOid(std::string_view user) {
 }
 
 int64_t PgIndexOid(TableId table, uint32_t number) {
-  return PgTableOid(table) + 1 + number % (kOidsOfTable - 1);
+  return PgTableOid(table) + (number == 0 ? 1 : 2 + (number - 1) % (kOidsOfTable - 2));
 }
 
 std::string_view PgOwnerShown(const ScanContext& context, std::string_view owner) {

@@ -97,7 +97,7 @@ struct ClusterState {
     int64_t applied;                // how far its store is known to be
   };
   std::string id;
-  int64_t term = 0, leader = 0, last = 0, committed = 0, base = 0;
+  int64_t term = 0, leader = 0, last = 0, committed = 0, applied = 0, base = 0;
   int64_t millis_since_quorum = -1;
   std::vector<Member> members;
 };
