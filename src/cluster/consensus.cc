@@ -470,6 +470,10 @@ std::string Consensus::BareHeartbeat() const {
   return EncodeMessage(message, {});
 }
 
+int64_t Consensus::election_timer_start() const {
+  return static_cast<int64_t>(raft_->election_timer_start);
+}
+
 int64_t Consensus::due() const { return static_cast<int64_t>(raft_timeout(raft_.get())); }
 
 Result<uint64_t> Consensus::Propose(EntryKind kind, std::string data, int64_t now) {

@@ -83,6 +83,8 @@ class Consensus {
   // On a leader: a heartbeat that names no entry, so that it may overtake other messages.
   [[nodiscard]] std::string BareHeartbeat() const;
   [[nodiscard]] int64_t due() const;
+  // On a follower: when it last heard of its leader in a way that puts off an election.
+  [[nodiscard]] int64_t election_timer_start() const;
   // The index of the new entry, which may still be lost; kUnavailable when this is not the leader.
   Result<uint64_t> Propose(EntryKind kind, std::string data, int64_t now);
   // One change at a time: kRetry while another is under way.

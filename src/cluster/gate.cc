@@ -196,10 +196,13 @@ std::vector<Gate::Arrival> Gate::TakeArrivals() {
   return std::exchange(arrived_, {});
 }
 
-void Gate::OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t now) {
+void Gate::OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match,
+                     int64_t timer_start, int64_t now) {
   const std::lock_guard lock(mutex_);
   Contacts::Contact& contact = contacts_[envelope.from];
-  contact.stamp = envelope.stamp;
+  // A confirmed stamp renews the leader's lease, so this node must not stand for election sooner.
+  // An answer without entries or a heartbeat does not restart its timer.
+  if (envelope.leader != envelope.from || timer_start >= now) contact.stamp = envelope.stamp;
   published_.committed = committed;  // Wrap sends it with this stamp; see ReadBarrier
   if (envelope.leader == options_.id) {
     // A node on a slow link cannot apply what it has not got.

@@ -92,8 +92,10 @@ class Gate {
 
   // --- the node, while it holds the node's lock
   std::vector<Arrival> TakeArrivals();
-  // The replica has worked on the envelope. `match`: of its sender.
-  void OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t now);
+  // The replica has worked on the envelope. `match`: of its sender. `timer_start`: see
+  // Consensus::election_timer_start.
+  void OnHandled(const Envelope& envelope, uint64_t committed, uint64_t match, int64_t timer_start,
+                 int64_t now);
   bool TakeForeignMember() { return met_foreign_member_.exchange(false); }
   // `status` lacks what only the gate knows: millis_since_quorum, and role, status and applied of
   // the members. `applied`: by the server that follows. `served`: see Duties::IsServed.

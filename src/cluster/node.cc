@@ -70,7 +70,7 @@ void Node::Run() {
   pthread_setname_np(pthread_self(), "kdb-cluster");
   for (;;) {
     std::unique_lock lock(mutex_);
-    links_.TakeClosed().clear();
+    links_.DropEnded();
     if (duties_.duty() == Duty::kEnd) return;
     WorkAndUnlock(&lock);
     if (!wakeup_.Sleep(*clock_)) return;
@@ -114,7 +114,8 @@ bool Node::Handle(const Gate::Arrival& arrival, int64_t now) {
   if (PeerLink* const link = links_.Find(from); link != nullptr) {
     link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
   }
-  gate_.OnHandled(arrival.envelope, committed_, replica_->match(from), now);
+  gate_.OnHandled(arrival.envelope, committed_, replica_->match(from),
+                  replica_->election_timer_start(), now);
   if (std::exchange(answering_, 0) != 0) {
     Publish();
     arrival.reply(gate_.Wrap(from, std::exchange(answer_, {})));

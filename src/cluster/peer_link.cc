@@ -56,17 +56,24 @@ PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
       on_answer_(std::move(on_answer)),
       log_(log),
       interrupt_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      thread_([this] { Run(); }) {}
+      thread_([this] {
+        Run();
+        ended_ = true;
+      }) {}
 
 PeerLink::~PeerLink() {
+  Stop();
+  thread_.join();
+  close(interrupt_);
+}
+
+void PeerLink::Stop() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
   }
   wake_.notify_one();
   (void)eventfd_write(interrupt_, 1);
-  thread_.join();
-  close(interrupt_);
 }
 
 void PeerLink::Send(std::string message) {

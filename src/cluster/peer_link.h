@@ -1,6 +1,7 @@
 // The way to one other node: messages over a connection that is kept, in their order.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <functional>
@@ -41,6 +42,10 @@ class PeerLink {
   ~PeerLink();
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
+  // Asks the thread to end. It may still wait for the resolver of names, which nothing interrupts.
+  void Stop();
+  // Whether the destructor would return at once.
+  [[nodiscard]] bool HasEnded() const { return ended_; }
   void Send(std::string message);
   // The bytes that may be sent before the node has answered; 0 while it is not reached.
   [[nodiscard]] size_t Room();
@@ -62,6 +67,7 @@ class PeerLink {
   const OnAnswer on_answer_;
   Logger* const log_;
   const int interrupt_;  // an eventfd: nothing is waited for any more
+  std::atomic<bool> ended_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;
   // --- under mutex_

@@ -39,15 +39,25 @@ void PeerLinks::Overtake(const std::function<std::string()>& heartbeat,
   }
 }
 
+void PeerLinks::Retire(std::unique_ptr<PeerLink> link) {
+  if (link == nullptr) return;
+  link->Stop();
+  closed_.push_back(std::move(link));
+}
+
+void PeerLinks::DropEnded() {
+  std::erase_if(closed_, [](const auto& link) { return link->HasEnded(); });
+}
+
 void PeerLinks::Close(uint64_t id) {
   if (auto route = routes_.extract(id)) {
-    closed_.push_back(std::move(route.mapped().link));
-    closed_.push_back(std::move(route.mapped().bypass));
+    Retire(std::move(route.mapped().link));
+    Retire(std::move(route.mapped().bypass));
   }
 }
 
 void PeerLinks::CloseBypasses() {
-  for (auto& [id, route] : routes_) closed_.push_back(std::move(route.bypass));
+  for (auto& [id, route] : routes_) Retire(std::move(route.bypass));
 }
 
 void PeerLinks::CloseAll() {

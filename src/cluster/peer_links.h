@@ -39,6 +39,8 @@ class PeerLinks {
   void Close(uint64_t id);
   void CloseBypasses();
   void CloseAll();
+  // Destroys the closed links whose threads have ended. It never waits.
+  void DropEnded();
   [[nodiscard]] Unused TakeClosed() { return std::exchange(closed_, {}); }
 
  private:
@@ -50,6 +52,8 @@ class PeerLinks {
     int64_t bypassed_at = 0;
     int64_t opened_at = 0;
   };
+
+  void Retire(std::unique_ptr<PeerLink> link);  // may be null
 
   const Open open_;
   std::map<uint64_t, Route> routes_;

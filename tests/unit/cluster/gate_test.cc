@@ -65,12 +65,21 @@ TEST_F(GateTest, AdmitsTicketsOfItsTermUntilItIsClosed) {
 TEST_F(GateTest, ALeaderConfirmsOnlyWhatItHasHandledAndOnlyWithTheLease) {
   Lead();
   EXPECT_EQ(DecodeEnvelope(gate_.Wrap(2, {}))->confirms, 0);
-  gate_.OnHandled(gate_.TakeArrivals().at(0).envelope, kCommitted + 1, kCommitted + 1, Now());
+  gate_.OnHandled(gate_.TakeArrivals().at(0).envelope, kCommitted + 1, kCommitted + 1,
+                  /*timer_start=*/0, Now());
   const Envelope sent = *DecodeEnvelope(gate_.Wrap(2, {}));
   EXPECT_EQ(sent.confirms, 77);
   EXPECT_EQ(sent.reached, kCommitted + 1);
   Pass(450);
   EXPECT_EQ(DecodeEnvelope(gate_.Wrap(2, {}))->confirms, 0);
+}
+
+TEST_F(GateTest, AFollowerConfirmsOnlyWhatHasRestartedItsElectionTimer) {
+  Publish(2);
+  gate_.OnHandled(From(2, 2), kCommitted, 0, /*timer_start=*/Now() - 400, Now());
+  EXPECT_EQ(DecodeEnvelope(gate_.Wrap(2, {}))->confirms, 0);
+  gate_.OnHandled(From(2, 2), kCommitted, 0, /*timer_start=*/Now(), Now());
+  EXPECT_EQ(DecodeEnvelope(gate_.Wrap(2, {}))->confirms, 77);
 }
 
 TEST_F(GateTest, AFollowerIsCurrentWhileItsServerKeepsUpWithALeaderThatItHears) {
