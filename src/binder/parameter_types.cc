@@ -6,6 +6,7 @@
 #include "binder/binder.h"
 #include "expr/functions.h"
 #include "sql/lexer.h"
+#include "sql/parser.h"
 
 namespace kalamdb::query {
 
@@ -16,6 +17,7 @@ using sql::ExprKind;
 constexpr DataType kUnknown{};
 // Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
 constexpr int64_t kMostSteps = 200'000;
+constexpr int kMostNestedViews = 4;
 
 // Whether this argument of the function is a length, a position or the like.
 bool TakesCount(const sql::Expr& call, size_t argument) {
@@ -37,11 +39,7 @@ class Inference {
     if (!Spend(1)) return;
     const size_t scopes = tables_.size();
     const size_t commons = common_.size();
-    for (const sql::CommonTable& with : select.with) {
-      if (with.query == nullptr) continue;
-      Visit(*with.query);
-      common_.push_back(Columns(with.name, *with.query, with.column_aliases));
-    }
+    EnterWith(select);
     if (select.left != nullptr) Visit(*select.left, written_into);
     if (select.right != nullptr) Visit(*select.right, written_into);
     for (const sql::TableRefPtr& from : select.from) Enter(from.get());
@@ -127,11 +125,29 @@ class Inference {
       }
     }
     const Result<TableLookup> found = FindSource(sources_, schema, name, ns_);
-    if (!found.ok()) return table;
+    if (!found.ok()) return OfView(schema.empty() ? ns_ : schema, name, table.name);
     const SchemaPtr columns =
         found->table != nullptr ? found->table->schema : found->virtual_table->schema();
     if (!Spend(columns->size())) return table;
     for (const Column& c : columns->columns()) table.columns.emplace_back(c.name, c.type);
+    return table;
+  }
+
+  // Without columns if there is no such view.
+  Table OfView(const std::string& ns, const std::string& name, const std::string& alias) {
+    const auto view = sources_.catalog->FindView(ns, name);
+    if (!view.ok() || !*view || views_ == kMostNestedViews || !Spend((*view)->text.size()))
+      return {alias, {}};
+    const Result<sql::Statement> parsed = sql::ParseStatement((*view)->text, Role::kSystem);
+    const auto* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
+    if (select == nullptr) return {alias, {}};
+    std::vector<DataType> no_parameters;
+    Inference inner(sources_, (*view)->default_ns, &no_parameters);
+    inner.steps_left_ = steps_left_;
+    inner.views_ = views_ + 1;
+    inner.EnterWith(**select);
+    Table table = inner.Columns(alias, **select, (*view)->columns);
+    steps_left_ = inner.steps_left_;
     return table;
   }
 
@@ -161,6 +177,14 @@ class Inference {
       table.columns[i].first = aliases[i];
     }
     return table;
+  }
+
+  void EnterWith(const sql::Select& select) {
+    for (const sql::CommonTable& with : select.with) {
+      if (with.query == nullptr) continue;
+      Visit(*with.query);
+      common_.push_back(Columns(with.name, *with.query, with.column_aliases));
+    }
   }
 
   void Enter(const sql::TableRef* ref) {
@@ -337,6 +361,7 @@ class Inference {
   }
 
   int64_t steps_left_ = kMostSteps;
+  int views_ = 0;  // around the query at hand
   const Sources& sources_;
   const std::string& ns_;
   std::vector<DataType>& types_;

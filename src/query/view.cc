@@ -152,7 +152,7 @@ class Merger {
   [[nodiscard]] bool NamesOutput(const sql::Expr& e) const {
     if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return false;
     return std::any_of(query_.items.begin(), query_.items.end(), [&](const sql::SelectItem& item) {
-      return !item.alias.empty() && AsciiLower(item.alias) == e.path[0];
+      return item.expr->kind != sql::ExprKind::kStar && AsciiLower(OutputName(item)) == e.path[0];
     });
   }
 

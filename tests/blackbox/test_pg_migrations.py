@@ -289,6 +289,13 @@ class TestMeanings(PgTest):
                            CREATE VIEW floats AS SELECT p::float AS a, CAST(p AS float) + q.float AS b FROM prices, (SELECT 0 AS float) q""")
         self.assertEqual(self.rows("SELECT * FROM floats"), [(1234567.89, 1234567.89)])
 
+    def test_a_parameter_beside_a_column_of_a_view_has_its_type(self):
+        self.db.execute("""CREATE TABLE typed (id bigint, at date); CREATE VIEW inner_view AS SELECT * FROM typed;
+                           CREATE VIEW outer_view (a, b) AS SELECT at, id FROM inner_view""")
+        self.db.pgconn.prepare(b"", b"SELECT * FROM outer_view v WHERE a = $1 AND v.b = $2")
+        described = self.db.pgconn.describe_prepared(b"")
+        self.assertEqual([described.param_type(i) for i in range(2)], [1082, 20])
+
     def test_the_bits_of_a_float_choose_its_type(self):
         for bits, kept in ((24, 16777216), (25, 16777217), (53, 16777217)):
             self.db.execute("""CREATE DOMAIN float_{0} AS float({0}); CREATE TABLE bits_{0} (plain float({0}), named float_{0}, n int);

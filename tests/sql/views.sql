@@ -263,3 +263,15 @@ CREATE VIEW shifted AS SELECT id FROM (SELECT * FROM (SELECT *, -id r FROM movin
 
 statement error by position
 CREATE VIEW shifted AS WITH q AS (SELECT *, -id r FROM moving) SELECT e FROM q x (a, b, c, d, e)
+
+# ORDER BY takes the name of an output first, also if that is no alias.
+user root
+
+statement ok
+CREATE TABLE counted (id INT PRIMARY KEY); INSERT INTO counted VALUES (1), (2), (10); CREATE VIEW all_counted AS SELECT id FROM counted
+
+query
+SELECT id::text FROM all_counted ORDER BY id LIMIT 2
+----
+1
+10
