@@ -9,7 +9,7 @@
 namespace kalamdb::cli {
 
 // `arguments` is what follows \cluster. Tables of actions become summaries; in JSON and CSV the
-// answer is printed as it is. A refusal of the server is an error, groups that failed are not.
+// answer is printed as it is. A refusal of the server is an error, and so is a group that failed.
 Status RunClusterCommand(Context* context, std::string_view arguments);
 
 // What system.cluster tells about the cluster as a whole.

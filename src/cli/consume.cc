@@ -63,11 +63,13 @@ class Consumer {
 
   Status Run() {
     Announce();
+    const int of_shell = context_->session->http().interrupt();
     context_->session->SetInterrupt(interrupt_.fd());
     const Status status = Loop();
     // What follows is waited for, with the request's timeout.
     context_->session->SetInterrupt(-1);
     const bool acknowledged = Finish();
+    context_->session->SetInterrupt(of_shell);
     return status.ok() && !acknowledged ? Output::Reported() : status;
   }
 

@@ -13,6 +13,7 @@
 #include "cli/upload.h"
 #include "client/error_place.h"
 #include "client/json.h"
+#include "client/statement_split.h"
 #include "client/system_columns.h"
 #include "client/text.h"
 
@@ -97,6 +98,17 @@ void NoteTransaction(Context* context, std::string_view sql,
   const client::TransactionEnd end = client::TransactionEndIn(sql);
   const bool known = end == client::TransactionEnd::kCommit && reply->http_status == 400;
   if (looked_at && (known || end == client::TransactionEnd::kRollback)) open.clear();
+}
+
+// Whether statements have failed, and the transaction may not know it: they were too long for the
+// server, or did not reach it.
+bool LeavesGapInTransaction(std::string_view sql, const Result<client::SqlReply>& reply) {
+  if (reply.ok() && (reply->ok() || !reply->transaction.empty())) return false;
+  if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) return true;
+  // A COMMIT alone may be tried again, and one with an unknown outcome may be done.
+  const bool refused =
+      reply.ok() ? reply->http_status < 500 : reply.code() == ErrorCode::kExecution;
+  return refused && client::SplitStatements(sql).size() > 1;
 }
 
 bool WasRateLimited(const Result<client::SqlReply>& reply) {
@@ -191,9 +203,11 @@ Status RunSql(Context* context, std::string_view sql) {
     KDB_RETURN_IF_ERROR(RunSql(context, parts->first));
     return RunSql(context, parts->second);
   }
-  KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql));
-  if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &reply);
-  return PrintReply(context, reply);
+  Result<client::SqlReply> reply = Execute(context, sql);
+  if (LeavesGapInTransaction(sql, reply)) context->FailTransaction();
+  KDB_RETURN_IF_ERROR(reply.status());
+  if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &*reply);
+  return PrintReply(context, *reply);
 }
 
 Status EndTransaction(Context* context) {

@@ -428,8 +428,9 @@ void ChooseAddress(const ServerConfig& config, Context* context) {
   const bool any = host == "0.0.0.0" || host == "::";
   const bool ipv6 = host.find(':') != std::string::npos;
   const std::string name = any ? "localhost" : ipv6 ? fmt::format("[{}]", host) : host;
+  const uint16_t port = context->options.port != 0 ? context->options.port : config.server.port;
   const Result<client::Endpoint> endpoint =
-      client::ParseServerUrl(fmt::format("{}://{}:{}", scheme, name, config.server.port));
+      client::ParseServerUrl(fmt::format("{}://{}:{}", scheme, name, port));
   if (endpoint.ok()) context->endpoint = *endpoint;
 }
 

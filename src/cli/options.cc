@@ -267,10 +267,7 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
     *exit_code = 1;
     return std::nullopt;
   }
-  if (*password_option) {
-    options.password_asked = password.empty();
-    if (!options.password_asked) options.password = password;
-  }
+  if (*password_option && !password.empty()) options.password = password;
   options.doctor = doctor->parsed();
   options.mcp.wanted = mcp->parsed();
   if (json) options.format = "json";

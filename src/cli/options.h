@@ -45,7 +45,6 @@ struct Options {
   std::optional<std::string> user;
   std::optional<std::string> password;
   std::optional<std::string> password_file;
-  bool password_asked = false;  // --password without a value
   std::string instance{kDefaultInstance};
   std::optional<std::string> file;
   std::optional<std::string> command;

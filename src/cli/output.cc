@@ -82,7 +82,7 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
                         details.size() > kMostShown ? " ..." : "");
   }
   if (!reply.error->excerpt.empty()) text += reply.error->excerpt + "\n";
-  Write(format_ == client::OutputFormat::kCsv ? stderr : stdout, text);
+  Write(stderr, text);
   return Reported();
 }
 

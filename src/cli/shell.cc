@@ -83,9 +83,9 @@ class Lines {
     if (end.blank) {
       pending_.clear();
     } else if (pending_.size() > kMaxPending) {
-      pending_.clear();
       context_->output.PrintTypedError(
           {ErrorCode::kInvalidInput, "Parse error: the statement is too long"});
+      return false;  // the rest of it would be read as statements
     }
     return true;
   }

@@ -30,7 +30,11 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
   std::vector<SqlToken> tokens;
   SqlScanner(statements[0]).AppendRest(&tokens);
   *sql = statements[0].substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
-  if (AsciiLower(*sql).rfind("subscribe to ", 0) == 0) *sql = Trim(sql->substr(13));
+  if (constexpr std::string_view kPrefix = "subscribe to "; AsciiLower(*sql).starts_with(kPrefix)) {
+    *sql = std::string(Trim(std::string_view(*sql).substr(kPrefix.size())));
+    const std::string first = client::FirstWord(*sql);
+    if (first != "select" && first != "with") *sql = "SELECT * FROM " + *sql;
+  }
   const std::string lower = AsciiLower(*sql);
   const size_t at = lower.rfind("options");
   if (at == std::string::npos || at == 0 || lower.back() != ')' ||

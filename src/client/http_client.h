@@ -46,6 +46,7 @@ class HttpClient {
   Result<HttpResponse> Send(const HttpRequest& request);
   // An answer is no longer waited for once `fd` is readable; -1: nothing interrupts.
   void SetInterrupt(int fd) { interrupt_fd_ = fd; }
+  [[nodiscard]] int interrupt() const { return interrupt_fd_; }
   // Whether the last request, or a part of it, may have reached the server.
   [[nodiscard]] bool reached() const { return reached_; }
   [[nodiscard]] const Endpoint& endpoint() const { return endpoint_; }

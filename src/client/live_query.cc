@@ -105,8 +105,9 @@ Status LiveQuery::Receive(Deadline deadline) {
   Attempt& attempt = *attempt_;
   const bool asked = attempt.phase == Phase::kAsked;
   if (attempt.phase != Phase::kLive) {
-    deadline = std::min(attempt.ping_again,
-                        In(asked ? options_.timeouts.subscribe : options_.timeouts.initial_data));
+    const auto most = asked ? options_.timeouts.subscribe : options_.timeouts.initial_data;
+    deadline =
+        !asked && most.count() == 0 ? attempt.ping_again : std::min(attempt.ping_again, In(most));
   }
   KDB_ASSIGN_OR_RETURN(LiveEvent event, attempt.live->Next(deadline, options_.stop));
   switch (event.kind) {

@@ -152,6 +152,7 @@ Status SqlReply::ToStatus() const {
     text.erase(std::min(text.size(), text.rfind(" at Line: ")));
     text += "\n" + error->excerpt;
   }
+  if (error->code == "OUTCOME_UNKNOWN") return {ErrorCode::kOutcomeUnknown, std::move(text)};
   return {http_status == 401 ? ErrorCode::kUnauthorized : ErrorCode::kExecution, std::move(text)};
 }
 

@@ -77,6 +77,13 @@ class TestKalamCommands(ServedCase):
         self.ok("--user", "tx_user", "--password", "pw", login=False, text="BEGIN;\nINSERT INTO default.own_tx VALUES (1);\n\\info\nCOMMIT;\n")
         self.assertEqual(self.root.value("EXECUTE AS USER 'tx_user' (SELECT COUNT(*) FROM default.own_tx)"), "1")
 
+    def test_a_statement_that_is_too_long_for_the_server_fails_its_transaction(self):
+        self.root.sql("CREATE TABLE default.whole (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
+        begin = "BEGIN;\nINSERT INTO default.whole VALUES (1, '');\nINSERT INTO default.whole VALUES (2, '"
+        self.assertIn("nothing was committed", self.kalam(text=begin + "x" * (3 << 20) + "');\nCOMMIT;\n").stderr)
+        self.assertIn("too long", self.kalam(text=begin + "x" * (17 << 20) + "\nCOMMIT;\n');\nCOMMIT;\n").stderr)
+        self.assertEqual(self.root.rows("SELECT id FROM default.whole"), [])
+
     def test_names_lists_and_files(self):
         self.assertIn("default", self.ok("-c", "\\l"))
         self.assertEqual(self.ok("--csv", "-c", "\\dt system.job*").count("\n"), 3)
