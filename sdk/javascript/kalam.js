@@ -104,6 +104,7 @@ class Database {
     const answer = await this.#auth(what, body);
     if (turn !== this.#asked) throw loggedOut();
     ++this.#changes;
+    this.#options = {...this.#options, token: undefined};
     this.#left = false;
     return this.#enter(answer);
   }
@@ -125,6 +126,7 @@ class Database {
     ++this.#asked;
     ++this.#changes;
     const token = this.#refresh;
+    this.#options = {...this.#options, token: undefined};
     this.#token = null;
     this.#left = true;
     this.#setUser(null);
@@ -489,6 +491,7 @@ class LiveQuery {
   #complete = false;  // all rows have been read
   #more = false;  // the table has rows that are not in the window
   #stale = false;  // the window has to be read again: a row left or has a lower rank than before, or reading it broke off
+  #readUpTo;  // the window was read after this change: earlier ones must not bring a row back
   #missed;  // what came while the window is being read
   #changes = [];  // that #show has not seen
   #planned = false;
@@ -526,7 +529,7 @@ class LiveQuery {
   end() { this.send({type: 'unsubscribe', subscription_id: this.#subscription}); }
 
   /** Everything has to be read anew. */
-  forget() { this.#seq = this.#hiddenKeys = undefined; }
+  forget() { this.#seq = this.#readUpTo = this.#hiddenKeys = undefined; }
 
   /** Whether it had to subscribe again. */
   retry() {
@@ -609,7 +612,11 @@ class LiveQuery {
       this.#changes = [];
       this.#missed = undefined;
       this.#rows = new Map();
+      const seen = this.#seq;
+      this.#seq = undefined;
       for (const cells of rows) this.#put(Object.fromEntries(schema.map(({name}, i) => [name, cells[i]])));
+      this.#readUpTo = this.#seq;
+      this.#seq ??= seen;
       this.#more = this.#rows.size === this.#size;  // events with one key are one row
       for (const message of missed) this.#apply(message);
       this.#changes = told;
@@ -624,7 +631,7 @@ class LiveQuery {
   }
 
   #apply({change_type: type, rows = [], old_values: old = []}) {
-    if (type !== 'delete') return rows.forEach(raw => this.#put(raw));
+    if (type !== 'delete') return rows.forEach(raw => this.#readUpTo && !isLater(raw._seq, this.#readUpTo) || this.#put(raw));
     for (const raw of old) {
       const key = this.#see(raw);
       const known = this.#rows.get(key);
@@ -651,7 +658,7 @@ class LiveQuery {
   #see(raw) {
     if (!this.#seq || isLater(raw._seq, this.#seq)) this.#seq = raw._seq;
     // The key comes with every row, also when the query does not name it.
-    if (!this.#keys.length) this.#keys = Object.keys(raw).filter(name => name[0] !== '_' && !names(this.#columns).includes(name));
+    if (!this.#keys.length) this.#keys = Object.keys(raw).filter(name => !/^_(?!row_id$)/.test(name) && !names(this.#columns).includes(name));
     if (!this.#keys.length && !this.#whole) return raw._seq;  // an event of a STREAM table
     return JSON.stringify(this.#keys.map(name => raw[name]));
   }

@@ -17,11 +17,11 @@ constexpr size_t kEnoughChanges = 100;
 void KeepKeysOnly(const std::vector<client::ReplyColumn>& columns, json::array* changes) {
   for (json::value& value : *changes) {
     json::object& change = value.get_object();
-    json::object key;
+    // A row has its key also if the query does not select it.
+    json::object& row = change["row"].get_object();
     for (const client::ReplyColumn& column : columns) {
-      if (column.key) key[column.name] = change["row"].get_object()[column.name];
+      if (!column.key) row.erase(column.name);
     }
-    change["row"] = std::move(key);
     change["key_only"] = true;
   }
 }

@@ -63,7 +63,9 @@ Result<std::optional<Step>> TableChanges::Next(client::Deadline deadline) {
 json::object TableChanges::Change(bool deleted, const json::object& row) const {
   json::object shown;
   for (const auto& cell : row) {
-    if (!client::IsSystemColumn(cell.key())) shown[cell.key()] = cell.value();
+    // `_row_id` is the key of a table without a key of one column.
+    if (!client::IsSystemColumn(cell.key()) || cell.key() == "_row_id")
+      shown[cell.key()] = cell.value();
   }
   for (const client::ReplyColumn& column : columns_) {
     if (client::IsSystemColumn(column.name) || (deleted && !shown.contains(column.name))) continue;

@@ -56,8 +56,10 @@ class Javascript(unittest.TestCase):
     def test_answers_that_come_late_bring_nothing_back(self):
         self.root.sql("CREATE TABLE js.late (id INT PRIMARY KEY, last_seq_id INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO js.late (id) VALUES (1), (2), (3), (4), (5)")
-        self.assertEqual(self.run_script("late.mjs"), {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
-                                                       "sameNames": {"a": 1, "a_2": 2, "a_2_2": 3}, "window": [3, 4], "cell": 7})
+        self.assertEqual(self.run_script("late.mjs", flags=["--experimental-websocket"]),
+                         {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
+                          "sameNames": {"a": 1, "a_2": 2, "a_2_2": 3}, "window": [3, 4], "cell": 7,
+                          "afterLentToken": "reader", "pairs": [{"v": "new"}], "afterInsert": [4, 6]})
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"

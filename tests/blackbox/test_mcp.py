@@ -99,6 +99,17 @@ class TestMcpTools(McpCase):
         insert(self.ann, [400], "z" * 20000)
         self.assertEqual(catch_up(), [{"type": "written", "row": {"id": 400}, "key_only": True}])
 
+    def test_changes_have_their_key_although_it_is_not_selected(self):
+        self.root.sql("CREATE TABLE app.pairs (a INT, b INT, body TEXT, PRIMARY KEY (a, b)) WITH (TYPE = 'USER')")
+        pipe, sql = self.pipe(), "SELECT body FROM app.pairs"
+        cursor = pipe.tool("wait_for_changes", sql=sql, timeout_seconds=0)["cursor"]
+        self.ann.sql("INSERT INTO app.pairs VALUES (1, 1, repeat('z', 400000))")
+        written = pipe.tool("wait_for_changes", sql=sql, cursor=cursor)
+        key = {"_row_id": self.ann.value("SELECT _row_id FROM app.pairs")}
+        self.assertEqual(written["changes"], [{"type": "written", "row": key, "key_only": True}])
+        self.ann.sql("DELETE FROM app.pairs WHERE a = 1")
+        self.assertEqual(pipe.tool("wait_for_changes", sql=sql, cursor=written["cursor"])["changes"], [{"type": "deleted", "row": key}])
+
     def test_a_cursor_that_is_too_old_says_so_and_brings_a_new_one(self):
         self.root.sql("CREATE TABLE app.drafts (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
         pipe, sql = self.pipe(), "SELECT id FROM app.drafts"

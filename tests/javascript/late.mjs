@@ -47,5 +47,36 @@ await Promise.race([rowsOf('SELECT * FROM js.late', {last: 2, orderBy: 'id'}, ro
                     new Promise(done => setTimeout(done, 15000))]);
 found.window = shown;
 found.cell = (await rowsOf('SELECT * FROM js.late WHERE id = 1', {}, () => true))[0].last_seq_id;
+
+const lent = connect({url, token: await db.token()});
+await lent.login('reader', 'pw-of-the-reader');
+found.afterLentToken = (await lent.sql('SELECT CURRENT_USER AS id'))[0].id;
+
+await db.sql("CREATE USER TABLE js.pairs (a INT, b INT, v TEXT, PRIMARY KEY (a, b)); INSERT INTO js.pairs VALUES (1, 1, 'old'), (1, 2, 'gone')");
+let changed;
+found.pairs = await rowsOf('SELECT v FROM js.pairs', {}, rows => {
+  changed ??= db.sql("DELETE FROM js.pairs WHERE b = 2; UPDATE js.pairs SET v = 'new' WHERE b = 1");
+  return rows.some(({v}) => v === 'new');
+});
+
+// The socket has brought an insert, and not yet its delete, when the window is read.
+db.close();
+let deaf = false;
+globalThis.WebSocket = class extends WebSocket {
+  constructor(...args) {
+    super(...args);
+    this.addEventListener('message', event => deaf && event.stopImmediatePropagation());
+  }
+};
+globalThis.fetch = async (address, request) => {
+  if (!request?.body?.includes('ORDER BY')) return plain(address, request);
+  globalThis.fetch = plain;
+  await db.sql('INSERT INTO js.late (id) VALUES (9)');
+  await rowsOf('SELECT id FROM js.late', {}, rows => rows.some(({id}) => id === 9));
+  deaf = true;
+  await db.sql('DELETE FROM js.late WHERE id = 9; INSERT INTO js.late (id) VALUES (6)');
+  return plain(address, request);
+};
+found.afterInsert = (await rowsOf('SELECT * FROM js.late', {last: 2, orderBy: 'id'}, () => true)).map(({id}) => id);
 console.log(JSON.stringify(found));
 process.exit();

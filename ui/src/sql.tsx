@@ -16,7 +16,7 @@ interface Outcome {
 const past = {
   read: (): string[] => JSON.parse(sessionStorage.getItem(`statements ${db.user?.id}`) ?? '[]'),
   add(text: string) {
-    if (/password|credentials|secret|access_key|sas_token/i.test(text)) return;
+    if (/password|authorization|bearer |refresh_token|jwt_token|api_key|secret|credentials|access_key|sas_token/i.test(text)) return;
     sessionStorage.setItem(`statements ${db.user?.id}`, JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
   }
 };
@@ -36,6 +36,7 @@ export function Sql() {
   const [columns, setColumns] = useState<Column[]>([]);
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
+  const running = useRef(false);  // as `busy`, for the key of the editor, which keeps its first `run`
   const namespace = useRef<string>();  // of the last USE; each run is a request of its own
 
   const clear = () => {
@@ -47,9 +48,9 @@ export function Sql() {
   };
   const run = async (before = '') => {
     const text = editor.current!.chosen();
-    if (!text.trim()) return;
+    if (!text.trim() || running.current) return;
     clear();
-    setBusy(true);
+    setBusy(running.current = true);
     const begun = performance.now();
     try {
       const rows = await db.sql(before + text, undefined, {namespace: namespace.current, read_only: before !== ''});  // Explain covers only the first statement
@@ -59,7 +60,7 @@ export function Sql() {
     } catch (error) {
       setProblem(messageOf(error));
     }
-    setBusy(false);
+    setBusy(running.current = false);
   };
   const follow = async () => {
     const text = editor.current!.chosen().replace(/[\s;]+$/, '');
