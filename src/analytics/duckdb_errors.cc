@@ -106,6 +106,11 @@ Status TranslateError(std::string_view text, std::string_view sql, bool* broken)
     return InternalError("Analytical engine: " + message);
   }
   if (kind == "Binder") return InvalidSql(message, ReasonOf(message, kWordsOfBinder));
+  if (message.starts_with("Cannot perform non-inner join on subquery")) {
+    return NotImplemented(
+        "The ON of an outer join may have a subquery only for the side that can be missing; "
+        "compute its value in a subquery in FROM");
+  }
   if (kind == "Catalog" || kind == "Not implemented") return NotImplemented(std::move(message));
   // Mistakes of the client that only DuckDB's parser finds. Its other errors are about our SQL.
   for (const char* words :

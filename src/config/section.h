@@ -63,7 +63,7 @@ class Section {
     const toml::node* node = Find(key);
     if (node == nullptr) return;
     const toml::array* const tables = node->as_array();
-    if (tables == nullptr || !tables->is_homogeneous<toml::table>()) {
+    if (tables == nullptr || (!tables->empty() && !tables->is_homogeneous<toml::table>())) {
       return WrongType(key, "a list of sections", *node);
     }
     notes_->entered.insert(FullName(key));

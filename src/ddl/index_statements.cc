@@ -43,6 +43,12 @@ Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string
   return catalog.FindTableById(id);
 }
 
+// Whether the PRIMARY KEY is one column, and so has no index.
+bool HasDeclaredStorageKey(const catalog::TableInfo& table) {
+  const std::optional<size_t> key = table.schema->primary_key();
+  return key && !table.schema->column(*key).is_system();
+}
+
 std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
   if (spec.primary) return table + "_pkey";
   if (spec.method == IndexMethod::kVector)
@@ -473,6 +479,12 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
       return Report{fmt::format("Constraint {}.{} dropped successfully", s.table, s.name)};
   }
   if (table == nullptr || table->FindIndex(s.name) == nullptr) {
+    if (table != nullptr && s.name == table->name + "_pkey" && HasDeclaredStorageKey(*table)) {
+      return NotImplemented(
+          fmt::format("The PRIMARY KEY of {} cannot be dropped, because its rows are stored by it; "
+                      "copy them into a new table",
+                      table->qualified()));
+    }
     if (s.if_exists) return Report{fmt::format("Index {}.{} does not exist (skipped)", ns, s.name)};
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
@@ -483,7 +495,8 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
                     table->qualified(), s.name));
   }
   if (table->IsReferenceIndex(*table->FindIndex(s.name))) {
-    return InvalidOperation(fmt::format("A FOREIGN KEY needs index {}: drop that first", s.name));
+    return InvalidOperation(fmt::format(
+        "A FOREIGN KEY needs index {}: drop that first, and add it again afterwards", s.name));
   }
   std::optional<jobs::JobTicket> rebuild;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

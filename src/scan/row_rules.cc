@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "binder/definition_text.h"
 #include "binder/expr_binder.h"
 #include "scan/file_rights.h"
 #include "sql/named_type.h"
@@ -78,8 +79,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
   scope.work = &work;
   scope.SetTable(table);
   for (const catalog::CheckInfo& check : table.checks) {
-    const std::string text =
-        check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column);
+    const std::string text = CheckText(check);
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindCondition("CHECK", check.name, text, scope, nullptr));
     rules->checks_.push_back({check.name, std::move(bound)});
   }

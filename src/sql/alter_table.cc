@@ -236,7 +236,7 @@ class AlterTableParser {
       Result<ParsedType> type = ParseColumnType(&cursor_);
       if (!type.ok()) return type.status();
       if (!type->name.table.empty()) return NoNamedType();
-      if (type->serial && cursor_.dialect() == Dialect::kPostgres) {
+      if (type->serial) {
         return InvalidSql("SERIAL is for new columns; ADD GENERATED ... AS IDENTITY does the same");
       }
       alter_.column.type = type->type;

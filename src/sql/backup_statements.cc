@@ -1,6 +1,8 @@
 // BACKUP DATABASE, RESTORE DATABASE.
 #include <fmt/format.h>
 
+#include <filesystem>
+
 #include "sql/own_statements.h"
 
 namespace kalamdb::sql {
@@ -27,8 +29,9 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
         "{} path must be a directory on the server's machine: a URL or '~' is not understood",
         title));
   }
+  const std::string normal = std::filesystem::path(*directory + "/").lexically_normal();
   for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/", "c:\\windows\\"}) {
-    if ((*directory + "/").starts_with(sensitive)) {
+    if (normal.starts_with(sensitive)) {
       return InvalidSql(
           fmt::format("{} path cannot write to sensitive directory: {}", title, sensitive));
     }

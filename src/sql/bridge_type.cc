@@ -172,6 +172,11 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   const PgQuery__TypeName& type = *m.type_name;
   const PgNode* arg = m.arg;
   const std::vector<std::string> names = Names({type.names, type.n_names});
+  if (!names.empty() && IsOneOf(names.back(), {"interval", "tsvector", "tsquery"}) &&
+      text_.IsTryCast(offset)) {
+    Unsupported(fmt::format("TRY_CAST to {}", AsciiUpper(names.back())));
+    return nullptr;
+  }
   if (!names.empty() && names.back() == "interval" && type.n_array_bounds == 0) {
     return IntervalLiteral(type, arg, location);
   }

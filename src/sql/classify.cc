@@ -255,6 +255,7 @@ class Classifier {
       return view.status().Prefixed("Invalid CREATE VIEW statement: ");
     }
     if (cursor_.Is("INDEX") || (cursor_.Is("UNIQUE") && cursor_.Is("INDEX", 1))) {
+      if (replace) return NotYet("CREATE OR REPLACE INDEX");
       return ParseCreateIndex(cursor_);
     }
     for (std::string_view what : {"FUNCTION", "PROCEDURE"}) {

@@ -13,20 +13,6 @@ namespace kalamdb::sql {
 
 namespace {
 
-// Where a word takes part in the messages about tables: "User".
-std::string_view KindTitle(TableKind kind) {
-  switch (kind) {
-    case TableKind::kUser:
-      return "User";
-    case TableKind::kStream:
-      return "Stream";
-    case TableKind::kSystem:
-      return "System";
-    default:
-      return "Shared";
-  }
-}
-
 bool IsPlainName(std::string_view name) {
   if (name.empty()) return false;
   for (char c : name) {
@@ -74,7 +60,7 @@ class CreateTableParser {
     if (prefix_ && options.type && *prefix_ != *options.type) {
       return InvalidSql(
           fmt::format("Conflicting table type definitions: CREATE {} TABLE vs TYPE option {}",
-                      KindTitle(*prefix_), KindTitle(*options.type)));
+                      TableKindTitle(*prefix_), TableKindTitle(*options.type)));
     }
     table_.kind = prefix_ ? *prefix_ : options.type.value_or(TableKind::kShared);
     if (Status bad = ApplyTableOptions(std::move(options), &table_); !bad.ok()) return bad;

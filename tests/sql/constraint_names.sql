@@ -122,3 +122,6 @@ CREATE INDEX IF NOT EXISTS by_parent ON aa (p, id)
 
 statement error Index 'by_parent' already exists
 CREATE INDEX by_parent ON aa (p, id)
+
+statement error rows are stored by it
+ALTER TABLE twice DROP CONSTRAINT IF EXISTS twice_pkey
