@@ -112,10 +112,11 @@ bool ReadConstant(const DuckDbApi& api, duckdb_bind_info info, idx_t position, V
     *constant = Value(Datum::Int(kind, api.get_int64(value.get())));
     return true;
   }
-  char* folded = api.get_varchar(value.get());
-  if (folded == nullptr) return false;
-  *constant = Value::Text(folded);
-  api.free(folded);
+  // Through a vector, because the text of a value would end at its first NUL.
+  const DuckDbHandle<duckdb_vector> vector(api.destroy_vector, api.create_vector(type.get(), 1));
+  api.vector_reference_value(vector.get(), value.get());
+  auto* const text = static_cast<duckdb_string_t*>(api.vector_get_data(vector.get()));
+  *constant = Value::Text(std::string(api.string_t_data(text), api.string_t_length(*text)));
   return true;
 }
 

@@ -32,7 +32,7 @@ namespace kalamdb::analytics {
   X(destroy_scalar_function) X(destroy_scalar_function_set) X(destroy_table_function) X(destroy_value) \
   X(disconnect) X(enum_dictionary_size) X(enum_dictionary_value) X(enum_internal_type) X(execute_prepared_streaming) \
   X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
-  X(function_set_error) X(get_int64) X(get_type_id) X(get_varchar) X(init_get_bind_data) X(init_get_column_count) \
+  X(function_set_error) X(get_int64) X(get_type_id) X(init_get_bind_data) X(init_get_column_count) \
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) \
   X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
@@ -50,7 +50,8 @@ namespace kalamdb::analytics {
   X(table_function_set_bind) X(table_function_set_extra_info) X(table_function_set_function) \
   X(table_function_set_init) X(table_function_set_name) X(table_function_supports_projection_pushdown) \
   X(vector_assign_string_element_len) X(vector_ensure_validity_writable) \
-  X(vector_get_column_type) X(vector_get_data) X(vector_get_validity) X(vector_reference_vector) X(vector_size)
+  X(vector_get_column_type) X(vector_get_data) X(vector_get_validity) X(vector_reference_value) \
+  X(vector_reference_vector) X(vector_size) X(create_vector) X(destroy_vector)
 // clang-format on
 
 // Wraps an exception that a DuckDB function threw. The C API promises not to throw, but it does

@@ -74,6 +74,7 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
   for (const Scope* s = &scope; s != nullptr; s = s->parent) {
     const ScopeColumn* found = nullptr;
     size_t matches = 0;
+    bool qualified = false;
     auto consider = [&](const ScopeColumn& column) {
       if (!SameName(column.name, path.back())) return;
       found = &column;
@@ -84,11 +85,13 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
     } else {
       for (const Relation* relation : s->relations) {
         if (!Qualifies(*relation, path, path.size() - 1)) continue;
+        qualified = true;
         for (const ScopeColumn& column : relation->columns) consider(column);
       }
     }
     if (matches > 1) return Ambiguous(path);
     if (matches == 1) return ResolvedColumn{*found, s == &scope, s->level};
+    if (qualified) break;  // this table hides outer ones of its name
   }
   return UnknownField(scope, path);
 }

@@ -253,12 +253,13 @@ class SqlWriter {
   Result<Fragment> WriteIntervals(std::string_view op, const Args& args);
   // + - * / of floating point numbers: a result out of range is an error.
   static Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type);
+  Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
+                             RepeatedOperands operands);
   // Whether one array holds all or any elements of the other.
   static Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
                                RepeatedOperands operands);
   // x = ANY (array), x < ALL (array)
-  static Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
-                           const Scope& scope);
+  Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
@@ -340,9 +341,11 @@ class SqlWriter {
   // `guard`: see Guarded. `first` gets the first key.
   Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope,
                                      std::string_view guard, Fragment* first);
-  Result<std::string> WriteFrame(const sql::Window& window, bool by_time, const Scope& scope);
-  // `of_times`: the offset is a distance between dates or times.
-  Result<std::string> WriteBound(const sql::FrameBound& bound, bool of_times, const Scope& scope);
+  // `unit`: what the offsets are added to. That is the key for RANGE, and else a BIGINT.
+  Result<std::string> WriteFrame(const sql::Window& window, const Fragment& unit,
+                                 const Scope& scope);
+  Result<std::string> WriteBound(const sql::FrameBound& bound, const Fragment& unit,
+                                 const Scope& scope);
 
   const query::Sources& sources_;
   const query::PlanOptions& options_;

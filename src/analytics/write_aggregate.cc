@@ -48,6 +48,12 @@ Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, cons
     return NotImplemented(
         fmt::format("window function '{}' takes no DISTINCT or ORDER BY in its arguments", e.name));
   }
+  if (function.kind == expr::FunctionKind::kWindow && e.filter != nullptr) {
+    return NotImplemented(fmt::format("window function '{}' takes no FILTER", e.name));
+  }
+  if (e.within_group && !IsOneOf(e.name, {"percentile_cont", "percentile_disc", "mode"})) {
+    return InvalidSql(fmt::format("'{}' takes no WITHIN GROUP", e.name));
+  }
   if (e.over != nullptr && (e.distinct || !e.order_by.empty()) && ExcludesRows(e, scope)) {
     return NotImplemented("an aggregate with DISTINCT or ORDER BY takes no frame with EXCLUDE");
   }

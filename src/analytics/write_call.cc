@@ -276,7 +276,8 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
   const bool by_pattern =
       e.name == "substring" && args.size() == 2 && args[1].type && IsTextual(args[1].type->kind);
   const bool of_bytes = e.name.starts_with("substr") && args[0].Is(TypeKind::kBytes);
-  if (by_pattern || of_bytes) return WriteEvaluated(e.name, asts, args);
+  const bool reads_date = e.name == "date" && args[0].type && IsTextual(args[0].type->kind);
+  if (by_pattern || of_bytes || reads_date) return WriteEvaluated(e.name, asts, args);
   if ((e.name == "md5" || e.name == "sha256") && args[0].Is(TypeKind::kBytes)) {
     const std::string hash = fmt::format("{}({}({}))", e.name, kBoundedBytesFunction, args[0].sql);
     return Fragment::Of(e.name == "md5" ? hash : "unhex(" + hash + ")", function.result.type());

@@ -147,7 +147,12 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
     if (!arg.type || arg.text_value || arg.type->kind == TypeKind::kNull) continue;
     // Instants win over numbers, which are then microseconds or days.
     const bool instant = !IsNumeric(arg.type->kind) && !IsTextual(arg.type->kind);
-    if (!target || (instant && IsNumeric(target->kind))) target = arg.type;
+    if (!target || (instant && IsNumeric(target->kind)) ||
+        (target->kind == TypeKind::kDate && IsDateTimeKind(arg.type->kind))) {
+      target = arg.type;
+    } else if (IsNumeric(target->kind) && IsNumeric(arg.type->kind)) {
+      target = expr::PromoteNumeric(*target, *arg.type);
+    }
   }
   if (!target) return;
   const TypeKind kind = target->kind;

@@ -45,7 +45,10 @@ bool TooManyDigits(const std::vector<Fragment>& args) {
   int whole = 0, fraction = 0;
   bool decimals = false;
   for (const Fragment& arg : args) {
-    if (!arg.type || arg.type->kind != TypeKind::kDecimal) continue;
+    if (arg.type && IsInteger(arg.type->kind)) {
+      whole = std::max(whole, arg.Is(TypeKind::kBigInt) ? 19 : arg.Is(TypeKind::kInt) ? 10 : 5);
+    }
+    if (!arg.Is(TypeKind::kDecimal)) continue;
     decimals = true;
     whole = std::max(whole, arg.type->precision - arg.type->scale);
     fraction = std::max<int>(fraction, arg.type->scale);
@@ -372,6 +375,10 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     }
   }
   if (op == "between" && n == 3) {
+    // A text gets the type of each bound in turn.
+    if (args[0].text_value && args[1].type && args[2].type &&
+        args[1].type->kind != args[2].type->kind)
+      return WriteEvaluated(op, asts, args);
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
     if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
@@ -452,17 +459,18 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
                                                     ForAnything(array), longer)),
                           ListType(args));
     }
-    const bool lists = IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]);
-    if (!lists) {
-      for (size_t i = 0; i < 2; ++i) {
-        if (args[i].interval ||
-            (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes))) {
-          args[i] = Cast(args[i], Text(), false);
-        }
+    if (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1])) {
+      return WriteJoinedArrays(asts, std::move(args), {e, scope});
+    }
+    for (size_t i = 0; i < 2; ++i) {
+      if (args[i].text_value && args[1 - i].Is(TypeKind::kBytes)) {
+        args[i] = Cast(args[i], *args[1 - i].type, false);
+      } else if (args[i].interval ||
+                 (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes))) {
+        args[i] = Cast(args[i], Text(), false);
       }
     }
     std::string sql = fmt::format("({} || {})", args[0].sql, args[1].sql);
-    if (lists) return Fragment::Of(std::move(sql), ListType(args));
     std::optional<DataType> type = Text();
     if (std::any_of(args.begin(), args.end(),
                     [](const Fragment& f) { return !f.type || f.Is(TypeKind::kBytes); })) {
@@ -473,6 +481,23 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     return Fragment::Of(fmt::format("CAST({} AS {})", sql, DuckDbTypeName(*type)), type);
   }
   return WriteArithmetic(op, e, std::move(args));
+}
+
+// An array that is NULL adds nothing. DuckDB's operator would give NULL.
+Fragment SqlWriter::WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
+                                      RepeatedOperands operands) {
+  Unify(asts, &args);
+  const DataType type = ListType(args);
+  if (!args[0].Is(TypeKind::kList) || !args[1].Is(TypeKind::kList)) {
+    return Fragment::Of(fmt::format("({} || {})", args[0].sql, args[1].sql), type);
+  }
+  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
+  const std::string a = operands.Add(args[0].sql, *asts[0]);
+  const std::string b = operands.Add(args[1].sql, *asts[1]);
+  return Fragment::Of(
+      operands.Wrap(fmt::format(
+          "(CASE WHEN {0} IS NOT NULL OR {1} IS NOT NULL THEN list_concat({0}, {1}) END)", a, b)),
+      type);
 }
 
 Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
@@ -494,6 +519,10 @@ Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& 
 // least and greatest elements are known answers everything.
 Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
                              const Scope& scope) {
+  if (const auto element = ElementType(args[1]);
+      element && args[0].text_value && !IsTextual(element->kind)) {
+    args[0] = Cast(args[0], expr::TypeOfText(*Probe(*e.args[0], args[0], 0), *element), false);
+  }
   RepeatedOperands operands(e, scope);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *e.args[i]);
   const std::string x = operands.Add(args[0].sql, *e.args[0]);

@@ -224,6 +224,9 @@ Result<SqlWriter::FromItem> SqlWriter::WriteView(query::View view, const sql::Ta
 Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& table,
                                                           const Scope& visible) {
   const sql::Expr& call = *table.function;
+  if (call.distinct || !call.order_by.empty()) {
+    return InvalidSql("a function in FROM takes no DISTINCT or ORDER BY in its arguments");
+  }
   if (call.kind == sql::ExprKind::kCall && call.name == "vector_search") {
     if (table.with_ordinality) return NotImplemented("vector_search takes no WITH ORDINALITY");
     sql::TableRef derived;

@@ -106,6 +106,19 @@ bool Varies(const sql::Expr& e) {
          expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
 }
 
+// DuckDB takes whatever lies in its memory for an offset that is NULL, also values of other
+// accounts' queries. A negative one gives a frame of a negative size.
+std::string CheckedOffset(const Fragment& offset, const sql::Expr& written) {
+  const Datum literal = written.value.datum();
+  if (written.kind == sql::ExprKind::kLiteral && !literal.null && IsInteger(literal.kind) &&
+      literal.i >= 0)
+    return offset.sql;
+  return fmt::format(
+      "(CASE WHEN {0} >= {1} THEN {0} ELSE error('the offset of a frame must not be null or "
+      "negative') END)",
+      offset.sql, offset.interval ? "INTERVAL '0 seconds'" : "0");
+}
+
 void AddClause(std::string_view clause, std::string* sql) {
   if (!sql->empty() && !clause.empty()) sql->push_back(' ');
   *sql += clause;
@@ -145,9 +158,11 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   }
   std::string frame;
   if (clauses.frame != nullptr) {
-    const bool by_time =
-        first.interval || first.Is(TypeKind::kTime) || (first.type && IsInstant(first.type->kind));
-    KDB_ASSIGN_OR_RETURN(frame, WriteFrame(*clauses.frame, by_time, scope));
+    const bool by_value = clauses.frame->mode == sql::Window::Mode::kRange;
+    KDB_ASSIGN_OR_RETURN(
+        frame,
+        WriteFrame(*clauses.frame,
+                   by_value ? first : Fragment::Of("", DataType::Of(TypeKind::kBigInt)), scope));
   }
   if (!call.over->refname.empty()) {
     // Each use repeats the text of a named window.
@@ -173,20 +188,19 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   return "(" + sql + ")";
 }
 
-Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, bool by_time,
+Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragment& unit,
                                           const Scope& scope) {
   // In the order of Window::Mode and Window::Exclude.
   constexpr std::string_view kModes[] = {"RANGE", "ROWS", "GROUPS"};
   constexpr std::string_view kExcluded[] = {"", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP",
                                             " EXCLUDE TIES"};
-  const bool of_times = by_time && window.mode == sql::Window::Mode::kRange;
-  KDB_ASSIGN_OR_RETURN(const std::string start, WriteBound(window.start, of_times, scope));
-  KDB_ASSIGN_OR_RETURN(const std::string end, WriteBound(window.end, of_times, scope));
+  KDB_ASSIGN_OR_RETURN(const std::string start, WriteBound(window.start, unit, scope));
+  KDB_ASSIGN_OR_RETURN(const std::string end, WriteBound(window.end, unit, scope));
   return fmt::format("{} BETWEEN {} AND {}{}", kModes[static_cast<size_t>(window.mode)], start, end,
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }
 
-Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool of_times,
+Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Fragment& unit,
                                           const Scope& scope) {
   switch (bound.kind) {
     case BoundKind::kUnboundedPreceding:
@@ -205,8 +219,16 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool of_
         "the offset of a frame must not contain columns, subqueries or volatile functions");
   }
   KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
-  if (of_times) offset = AsInterval(std::move(offset));
-  return offset.sql + (bound.kind == BoundKind::kPreceding ? " PRECEDING" : " FOLLOWING");
+  if (unit.interval || unit.Is(TypeKind::kTime) || (unit.type && IsInstant(unit.type->kind))) {
+    offset = AsInterval(std::move(offset));
+  } else if (unit.type && IsNumeric(unit.type->kind)) {
+    const sql::Expr key;
+    Args both{unit, std::move(offset)};
+    Unify({&key, bound.offset.get()}, &both);
+    offset = std::move(both[1]);
+  }
+  return CheckedOffset(offset, *bound.offset) +
+         (bound.kind == BoundKind::kPreceding ? " PRECEDING" : " FOLLOWING");
 }
 
 }  // namespace kalamdb::analytics

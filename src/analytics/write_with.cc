@@ -119,6 +119,9 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     if (!next) {
       later[i] = Unrounded(later[i], *kept, what);
       checks = checks || later[i] != second.columns[i].sql;
+    } else if (kept->kind == TypeKind::kBytes && IsTextual(next->kind)) {
+      later[i] = Cast(Fragment::Of(later[i], next), *kept, false).sql;  // DuckDB has other escapes
+      checks = true;
     } else if (kept->kind == TypeKind::kNull && next->kind == TypeKind::kList) {
       unknown = NeedsKnownType(what);
     }

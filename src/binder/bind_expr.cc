@@ -293,7 +293,8 @@ Result<ExprPtr> ExprBinder::BindColumn(const sql::Expr& ast) {
   }
   std::optional<size_t> ordinal;
   if (known) ordinal = scope_.schema->Find(path.back());
-  if (!ordinal && scope_.outer != nullptr) {
+  // The table hides an outer one of its name.
+  if (!ordinal && scope_.outer != nullptr && (!known || path.size() == 1)) {
     KDB_ASSIGN_OR_RETURN(ExprPtr outer, scope_.outer->BindOuterColumn(ast));
     if (outer != nullptr) return outer;
   }

@@ -233,10 +233,9 @@ DataType TypeOfText(const Expr& text, DataType beside) {
   const int whole = beside.precision - beside.scale;
   const int places =
       std::min<int>(PlacesOf(text), std::max(kMaxDecimalPrecision - whole, kSurePlaces));
-  if (places <= beside.scale) return beside;
-  return DataType::Decimal(
-      static_cast<uint8_t>(std::min<int>(whole + places, kMaxDecimalPrecision)),
-      static_cast<uint8_t>(places));
+  // As an integer does, the text may have more whole digits than its neighbour.
+  return DataType::Decimal(kMaxDecimalPrecision,
+                           static_cast<uint8_t>(std::max<int>(places, beside.scale)));
 }
 
 DataType TypeOfFactor(const Expr& text, const DataType& beside) {

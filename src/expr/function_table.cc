@@ -29,10 +29,10 @@ constexpr ResultRule::From kOfAllArguments = ResultRule::From::kAllArguments;
 
 // Of an INTERVAL; instants have the row engine's. Fields of seconds are whole numbers in DuckDB.
 constexpr std::string_view kDatePart =
-    "(CAST(date_part(CASE WHEN lower($1) IN ('second', 'seconds', 'sec', 'millisecond', "
-    "'milliseconds', 'ms') THEN 'microseconds' ELSE $1 END, $2) AS DOUBLE) / CASE WHEN lower($1) "
-    "IN ('second', 'seconds', 'sec') THEN 1e6 WHEN lower($1) IN ('millisecond', 'milliseconds', "
-    "'ms') THEN 1e3 ELSE 1e0 END)";
+    "(CAST(date_part(CASE WHEN regexp_full_match(lower($1), '(m|milli)?(s|secs?|seconds?)') "
+    "THEN 'microseconds' ELSE $1 END, $2) AS DOUBLE) / CASE WHEN regexp_full_match(lower($1), "
+    "'s|secs?|seconds?') THEN 1e6 WHEN regexp_full_match(lower($1), '(m|milli)(s|secs?|seconds?)') "
+    "THEN 1e3 ELSE 1e0 END)";
 
 // The columns are the members of FunctionInfo.
 constexpr FunctionInfo kFunctions[] = {

@@ -214,7 +214,11 @@ Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
 }
 
 Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
-  KDB_RETURN_IF_ERROR(TypeNeedle(&args));
+  // Between a date and a timestamp, a text gets the type of each in turn.
+  const auto is_typed = [](const ExprPtr& e) { return !IsUntyped(*e) && !IsBareNull(*e); };
+  if (!is_typed(args[1]) || !is_typed(args[2]) || args[1]->type().kind == args[2]->type().kind) {
+    KDB_RETURN_IF_ERROR(TypeNeedle(&args));
+  }
   ExprPtr needle = args[0];
   KDB_RETURN_IF_ERROR(UnifyForComparison(">=", false, &needle, &args[1]));
   ExprPtr again = args[0];

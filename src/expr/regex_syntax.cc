@@ -102,12 +102,15 @@ class Translator {
         TakeLiteral(1);
         return Status::Ok();
       case '(':
+        ++depth_;
         return Group();
       case ')':
+        least_depth_ = std::min(least_depth_, --depth_);
         Take(")", 1, true);
         return Status::Ok();
       case '|':
-        alternatives_ = true;
+        // Alternatives are greedy. They decide unless the first quantifier stands before their group.
+        alternatives_ = alternatives_ || !quantified_ || depth_ == least_depth_;
         [[fallthrough]];
       case '^':
       case '$':
@@ -143,7 +146,10 @@ class Translator {
     Take(p_.substr(0, bytes), bytes, false);
     const bool lazy = !p_.empty() && p_[0] == '?';
     // The first quantifier without a fixed count decides whether the whole pattern is lazy.
-    if (!counted && !std::exchange(quantified_, true)) lazy_ = lazy;
+    if (!counted && !std::exchange(quantified_, true)) {
+      lazy_ = lazy;
+      least_depth_ = depth_;
+    }
     if (lazy) Take("?", 1, false);
     return Status::Ok();
   }
@@ -357,6 +363,8 @@ class Translator {
   bool lazy_ = false;  // the first quantifier
   bool alternatives_ = false;
   int groups_ = 0;
+  int depth_ = 0;        // of parentheses
+  int least_depth_ = 0;  // since the first quantifier
 };
 
 }  // namespace

@@ -296,6 +296,10 @@ class History(unittest.TestCase):
         self.root.sql("CREATE NAMESPACE h2; CREATE TABLE h2.a (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h2.a VALUES (1)")
         self.assertIn("Storage flush started for 1 table(s) in namespace 'h2'. Job IDs: [FL-", self.root.sql("STORAGE FLUSH ALL IN h2")[0]["message"])
 
+    def test_a_parameter_keeps_what_follows_a_nul(self):
+        self.root.sql("CREATE TABLE h.nul (id INT PRIMARY KEY, s TEXT) WITH (TYPE = 'SHARED'); INSERT INTO h.nul VALUES (1, 'abc')")
+        self.assertEqual(self.root.rows("SELECT s LIKE $1, length($1 || left(s, 0)), length($1) FROM h.nul AS analytical(id)", ["abc\0x"]), [[False, 5, 5]])
+
     def test_the_statistics_count_the_segments(self):
         self.root.sql("CREATE TABLE counted (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         for flushed in range(2):

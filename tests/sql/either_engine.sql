@@ -386,3 +386,69 @@ query
 SELECT nextval('spent')
 ----
 1
+
+# DuckDB would take whatever lies in its memory for such an offset, also the values of others.
+
+statement error must not be null or negative
+SELECT count(*) OVER (ORDER BY id ROWS NULL PRECEDING) FROM t
+
+statement error must not be null or negative
+SELECT count(*) OVER (ORDER BY id GROUPS BETWEEN CURRENT ROW AND nullif(1, 1) FOLLOWING) FROM t
+
+statement error must not be null or negative
+SELECT count(*) OVER (ORDER BY now() RANGE NULL::interval PRECEDING) FROM t
+
+statement error must not be null or negative
+SELECT count(*) OVER (ORDER BY id ROWS -3 PRECEDING) FROM t
+
+query
+SELECT count(*) OVER (ORDER BY d RANGE 0.1 PRECEDING), count(*) OVER (ORDER BY d ROWS 3 - 2 PRECEDING)
+FROM (VALUES (0.7::decimal(4,2)), (0.8::decimal(4,2))) v(d) ORDER BY d
+----
+1|1
+2|2
+
+# A table hides an outer one of its name.
+
+statement error No field named t.id
+DELETE FROM t WHERE id IN (SELECT t.id FROM (SELECT 1 AS y) t)
+
+# A text takes the type in which all of its neighbours meet.
+
+statement ok
+CREATE TABLE meeting (id INT PRIMARY KEY, day DATE, at TIMESTAMP, y BYTES, d DECIMAL(4,2), wide DECIMAL(38,30), n BIGINT);
+INSERT INTO meeting VALUES (1, '2020-01-01', '2020-01-01 05:00', '\x6162', 12.5, 1.5, 9007199254740993)
+
+query
+SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100', n > wide,
+  date('0044-03-15 BC' || left(id::text, 0))::text FROM meeting
+----
+true|false|61624142|112.50|true|0044-03-15 BC
+
+query
+SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100', n > wide,
+  date('0044-03-15 BC' || left(id::text, 0))::text FROM meeting AS analytical(id)
+----
+true|false|61624142|112.50|true|0044-03-15 BC
+
+query
+SELECT ARRAY[id] || NULL::int[], NULL::text[] || '{a}', NULL::int[] || NULL::int[], '12.504' > ANY (ARRAY[d]), date_part('secs', interval '1.5 s') FROM meeting
+----
+[1]|["a"]|NULL|true|1.5
+
+query
+SELECT regexp_replace('<b>x</b> y <i>z</i>', '<.*?(b|i)>', '', 'g'), regexp_replace('abab', '(a.*?|x)b', '-'), regexp_replace('abab', 'a.*?b|x', '-')
+----
+x y z|-|-
+
+statement error takes no FILTER
+SELECT row_number() FILTER (WHERE id > 1) OVER (ORDER BY id) FROM t
+
+statement error takes no WITHIN GROUP
+SELECT sum(id) WITHIN GROUP (ORDER BY id) FROM t
+
+statement error takes no DISTINCT
+SELECT * FROM unnest(DISTINCT ARRAY[1, 1])
+
+statement error side that can be missing
+SELECT t.id FROM t LEFT JOIN meeting m ON m.id = t.id AND t.a IN (SELECT id FROM meeting)
