@@ -38,6 +38,8 @@ class MemoryShare {
 
   [[nodiscard]] size_t bytes() const { return bytes_; }
   [[nodiscard]] bool has_budget() const { return budget_ != nullptr; }
+  // Of all shares together. Requires has_budget().
+  [[nodiscard]] uint64_t limit() const { return budget_->limit(); }
   // Moves the bytes to a new share, and keeps the budget.
   MemoryShare Take() { return std::exchange(*this, MemoryShare(budget_, client_)); }
   // False: all together would hold too much; the share stays as it was.

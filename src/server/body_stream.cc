@@ -1,5 +1,6 @@
 #include "server/body_stream.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kalamdb::server {
@@ -36,7 +37,8 @@ void BodyStream::Append(std::string bytes) {
 
 bool BodyStream::IsFull() {
   const std::lock_guard lock(mutex_);
-  return waits_for_room_ = memory_.bytes() >= kWaitingBytes;
+  return waits_for_room_ =
+             memory_.bytes() >= std::min<uint64_t>(kWaitingBytes, memory_.limit() / kPartOfMemory);
 }
 
 std::optional<Response> BodyStream::TakeRefusal() {

@@ -29,8 +29,9 @@ class BodyReader {
 // All calls are for the loop's thread.
 class BodyStream final : public std::enable_shared_from_this<BodyStream> {
  public:
-  // The connection stops reading while this many bytes wait for a worker.
-  static constexpr size_t kWaitingBytes = 256 << 10;
+  // The connection stops reading while this many bytes wait for a worker, or this part of the memory
+  // for requests. The worker holds as much again.
+  static constexpr size_t kWaitingBytes = 256 << 10, kPartOfMemory = 16;
 
   // `workers` outlives the loop. `memory`: an empty share. `busy`: the answer when no memory or
   // no worker is to be had.

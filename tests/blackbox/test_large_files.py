@@ -77,6 +77,13 @@ class LargeFiles(unittest.TestCase):
         with Server(self.CONFIG) as server:
             self.passes_through(server, chunked=False)
 
+    def test_under_a_small_memory_budget(self):
+        with Server(GENEROUS + '[memory]\nbudget = "32MiB"\n') as server:
+            root = server.login()
+            root.sql("CREATE TABLE default.small (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED')")
+            for key, size in enumerate((600_000, 2 << 20, 20 << 20)):
+                self.assertEqual(json.loads(insert(root, "default.small", key, os.urandom(size)))["size"], size)
+
     def test_in_chunks_over_tls(self):
         with tempfile.TemporaryDirectory() as directory:
             authority = Authority(directory, "authority")
