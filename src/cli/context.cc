@@ -20,6 +20,9 @@
 namespace kalamdb::cli {
 namespace {
 
+// Stands for the id of a transaction whose BEGIN has failed. What follows was meant to be part of it.
+constexpr std::string_view kNotBegun = "not begun";
+
 struct RequiredSubscription {
   std::string sql;
   client::SubscribeOptions options;
@@ -142,6 +145,11 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
     KDB_RETURN_IF_ERROR(Send(context, "ROLLBACK").status());
     return ExecutionError("a statement of the transaction has failed, so nothing was committed");
   }
+  if (context->transaction == kNotBegun &&
+      client::TransactionEndIn(sql) == client::TransactionEnd::kRollback) {
+    context->transaction.clear();
+    return Send(context, fmt::format("BEGIN; {}", sql));
+  }
   if (AsciiLower(sql).find("file(") != std::string_view::npos) {
     const Result<client::FileCalls> files = client::TakeFileCalls(sql);
     if (!files.ok() || (!files->calls.empty() && !context->transaction.empty())) {
@@ -204,14 +212,18 @@ Status RunSql(Context* context, std::string_view sql) {
     return RunSql(context, parts->second);
   }
   Result<client::SqlReply> reply = Execute(context, sql);
-  if (LeavesGapInTransaction(sql, reply)) context->FailTransaction();
+  if (LeavesGapInTransaction(sql, reply)) {
+    if (context->transaction.empty() && client::OpensTransaction(sql))
+      context->transaction = kNotBegun;
+    context->FailTransaction();
+  }
   KDB_RETURN_IF_ERROR(reply.status());
   if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &*reply);
   return PrintReply(context, *reply);
 }
 
 Status EndTransaction(Context* context) {
-  if (context->transaction.empty()) return Status::Ok();
+  if (context->transaction.empty() || context->transaction == kNotBegun) return Status::Ok();
   const Result<client::SqlReply> reply = Execute(context, "ROLLBACK");
   const bool undone = reply.ok() && reply->ok();
   return {ErrorCode::kExecution,

@@ -172,8 +172,10 @@ Status Expanded(Context* context, std::string_view rest) {
 Status Include(Context* context, std::string_view rest) {
   const std::string path = ExpandHome(std::string(WithoutQuotes(WithoutSemicolon(rest))));
   if (path.empty()) return ParseError("\\i requires a file");
-  KDB_ASSIGN_OR_RETURN(client::ScriptReader script, client::ScriptReader::Open(path));
-  return RunScript(context, &script, path);
+  Result<client::ScriptReader> script = client::ScriptReader::Open(path);
+  if (script.ok()) return RunScript(context, &*script, path);
+  context->FailTransaction();
+  return script.status();
 }
 
 Status Describe(Context* context, std::string_view rest, Detail detail) {

@@ -85,6 +85,7 @@ class Lines {
     } else if (pending_.size() > kMaxPending) {
       context_->output.PrintTypedError(
           {ErrorCode::kInvalidInput, "Parse error: the statement is too long"});
+      gave_up_ = true;
       return false;  // the rest of it would be read as statements
     }
     return true;
@@ -97,11 +98,13 @@ class Lines {
   }
 
   [[nodiscard]] bool pending() const { return !pending_.empty(); }
+  [[nodiscard]] bool gave_up() const { return gave_up_; }
   void Cancel() { pending_.clear(); }
 
  private:
   Context* context_;
   std::string pending_;
+  bool gave_up_ = false;
 };
 
 std::string Place(const Context& context, std::string_view name) {
@@ -292,13 +295,14 @@ void RunPlainTerminal(Context* context) {
   context->output.PrintNote("Goodbye!");
 }
 
-void RunPiped(Context* context) {
+Status RunPiped(Context* context) {
   Lines lines(context);
   std::string line;
   while (std::getline(std::cin, line)) {
-    if (!lines.Take(line, false)) return;
+    if (!lines.Take(line, false)) return lines.gave_up() ? Output::Reported() : Status();
   }
   lines.Finish();
+  return {};
 }
 
 }  // namespace
@@ -307,8 +311,7 @@ Status RunShell(Context* context) {
   context->piped = !InputIsTerminal() || !OutputIsTerminal();
   if (context->piped) {
     KDB_RETURN_IF_ERROR(Probe(context));
-    RunPiped(context);
-    return Status::Ok();
+    return RunPiped(context);
   }
   context->output.PrintNote("Connecting and authenticating...");
   KDB_RETURN_IF_ERROR(Probe(context));

@@ -81,7 +81,10 @@ class TestKalamCommands(ServedCase):
         self.root.sql("CREATE TABLE default.whole (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
         begin = "BEGIN;\nINSERT INTO default.whole VALUES (1, '');\nINSERT INTO default.whole VALUES (2, '"
         self.assertIn("nothing was committed", self.kalam(text=begin + "x" * (3 << 20) + "');\nCOMMIT;\n").stderr)
-        self.assertIn("too long", self.kalam(text=begin + "x" * (17 << 20) + "\nCOMMIT;\n');\nCOMMIT;\n").stderr)
+        self.assertEqual(self.kalam(text=begin + "x" * (17 << 20) + "\nCOMMIT;\n');\nCOMMIT;\n").returncode, 1)
+        done = self.kalam(text=begin.replace("\n", " ") + "x" * (3 << 20) + "');\nINSERT INTO default.whole VALUES (3, '');\nROLLBACK;\nSELECT 'goes on';\n")
+        self.assertIn("goes on", done.stdout)
+        self.kalam(text="BEGIN;\nINSERT INTO default.whole VALUES (4, '');\n\\i /no/such.sql\nCOMMIT;\n")
         self.assertEqual(self.root.rows("SELECT id FROM default.whole"), [])
 
     def test_names_lists_and_files(self):
