@@ -117,6 +117,15 @@ Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& sto
                   health.deletable, health.latency_millis, health.error));
 }
 
+// It will hold the rows of all users. A directory that exists keeps the rights that somebody gave
+// it. If this fails, the check of the storage says why.
+void MakeNewDirectoryPrivate(const StorageInfo& storage) {
+  std::error_code error;
+  if (storage.type == kFilesystem && fs::create_directories(storage.base_directory, error)) {
+    fs::permissions(storage.base_directory, fs::perms::others_all, fs::perm_options::remove, error);
+  }
+}
+
 // Why the storage cannot be dropped; empty: it holds nothing, and nothing will be written to it.
 Result<std::string> UseOf(const Deps& deps, const std::string& id) {
   size_t tables = 0;
@@ -183,6 +192,7 @@ Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::Cr
     return known ? AlreadyExists(fmt::format("Storage '{}' already exists", s.id)) : Status();
   };
   KDB_RETURN_IF_ERROR(check_new());
+  MakeNewDirectoryPrivate(storage);
   KDB_RETURN_IF_ERROR(TryOut(deps, storage, stop));
   KDB_RETURN_IF_ERROR(deps.sources.storages->Claim(storage));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -252,6 +262,12 @@ Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToke
   } else if (files.ok()) {
     health = cold::CheckHealth(files->get(), ScratchFile(deps, s.id), *deps.clock, &stop);
     KDB_RETURN_IF_ERROR(stop.Check());
+    const bool has_owner = health.healthy() && s.id != catalog::kLocalStorage;
+    if (const Status own = has_owner ? deps.sources.storages->Claim(*storage) : Status();
+        !own.ok()) {
+      health.writable = health.deletable = false;
+      health.error = own.message();
+    }
   } else {
     health.error = files.status().message();
   }

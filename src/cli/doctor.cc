@@ -365,6 +365,27 @@ void LookAtCosts(Server* server, Report* report) {
 }
 
 // system.costs knows of a statement only when it has ended.
+// Whether the server can reach the rows that it has flushed.
+void LookAtStorages(Server* server, Report* report) {
+  const auto storages =
+      server->Ask("SELECT storage_id FROM system.storages WHERE storage_id <> 'local'");
+  for (size_t i = 0; storages && storages->rows() != nullptr && i < storages->rows()->size(); ++i) {
+    constexpr size_t kStatus = 1, kError = 9;
+    const std::string id = storages->Text(i, 0);
+    const auto check = server->Ask("STORAGE CHECK " + id);
+    if (!check || check->Text(0, kStatus) == "healthy") continue;
+    report->Bad(fmt::format("The storage '{}' is {}: {}", id, check->Text(0, kStatus),
+                            check->Text(0, kError)),
+                "Until it is back, flushes to it fail, and its rows may be unreadable.");
+  }
+  const auto flushed = server->Ask("SELECT 1 FROM system.manifest LIMIT 1");
+  if (!flushed || flushed->rows() == nullptr || flushed->rows()->empty()) return;
+  if (!server->Ask("SELECT 1 UNION SELECT 2")) {
+    report->Bad("The analytical engine does not answer, and flushed rows cannot be read without it",
+                "Is libduckdb.so beside the program? The server's log says more.");
+  }
+}
+
 void LookAtRunning(Server* server, Report* report) {
   const auto answer = server->Ask(fmt::format(
       "SELECT user_id, statement_id, seconds FROM system.running_statements WHERE seconds >= {} "
@@ -503,6 +524,7 @@ void LookAtServer(Context* context, Report* report) {
   Server server(context);
   LookAtStats(&server, report);
   LookAtNodes(&server, report);
+  LookAtStorages(&server, report);
   LookAtCosts(&server, report);
   LookAtRunning(&server, report);
   LookAtTransactions(&server, report);

@@ -105,7 +105,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   if (const Result<std::string> leader = FindLeader(options, {}, interrupt_fd); leader.ok()) {
     return InvalidOperation(
         fmt::format("the cluster '{}' is at work at {}, and this server has data of its own: move "
-                    "{} away to join it",
+                    "{} away to join it. If it was a member, its log is missing: is that mounted?",
                     options.cluster_id, *leader, data.root()));
   }
   if (was_member && !first) {

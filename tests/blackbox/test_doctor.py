@@ -9,6 +9,7 @@ import unittest
 from kalamcli import KALAM, KalamCase
 from kalamdb import GENEROUS, PASSWORD, Server, settable_clock
 from recipes import follow_recipe
+from test_history import flush
 from test_jobs import wait_for
 
 
@@ -54,6 +55,23 @@ class Doctor(KalamCase):
             code, text = self.examine(server, login=False)
             self.assertEqual(code, 1, text)
             self.assertIn("Is it running?", text)
+
+    def test_a_storage_that_is_not_mounted_or_belongs_to_another_server(self):
+        with Server(extra=GENEROUS) as server:
+            root, directory = server.login(), server.directory + "/archive"
+            root.sql("CREATE STORAGE archive TYPE filesystem PATH '%s'" % directory)
+            self.assertEqual(os.stat(directory).st_mode & 0o007, 0)
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', STORAGE_ID = 'archive'); INSERT INTO default.t VALUES (1)")
+            flush(root, "default.t")
+            self.assertEqual(self.examine(server)[0], 0)
+            mark, = (entry.path for entry in os.scandir(directory) if entry.is_file())
+            with open(mark, "w") as file:
+                file.write("another\n")
+            self.assertIn("belongs to another server", self.examine(server)[1])
+            os.rename(directory, directory + "-unmounted")
+            os.mkdir(directory)
+            code, text = self.examine(server)
+            self.assertEqual((code, "mount it again" in text), (1, True), text)
 
     def test_a_proxy_whose_server_is_down(self):
         class Proxy(http.server.BaseHTTPRequestHandler):
