@@ -79,8 +79,18 @@ Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
   std::erase_if(segments, [&](const Segment& s) {
     return s.storage_id != last.storage_id || s.directory() != last.directory();
   });
-  return deps.storages->WriteText(last.storage_id, last.directory() + "/" + kManifestName,
-                                  ManifestJson(table, owner, segments));
+  const std::string path = last.directory() + "/" + kManifestName;
+  // The part may have returned to a directory whose manifest waits to be deleted.
+  const std::string retired = catalog::OldFileKey(last.storage_id, path);
+  std::string nothing;
+  KDB_ASSIGN_OR_RETURN(const bool waits,
+                       deps.store->Get(storage::Family::kMeta, retired, nullptr, &nothing));
+  if (waits) {
+    catalog::MetaChange change;
+    change.batch.Delete(storage::Family::kMeta, retired);
+    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
+  }
+  return deps.storages->WriteText(last.storage_id, path, ManifestJson(table, owner, segments));
 }
 
 }  // namespace kalamdb::cold

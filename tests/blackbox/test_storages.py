@@ -124,6 +124,23 @@ class Storages(unittest.TestCase):
             status, body = root.post({"sql": "BEGIN; DROP SEQUENCE default.s; COMMIT", "transaction": "begin"})
             self.assertEqual(status, 200, body)
 
+    def test_a_part_that_returns_to_its_storage_keeps_its_manifest(self):
+        with Server() as server:
+            root, directory = server.login(), server.directory + "/old"
+            root.sql("CREATE STORAGE old TYPE filesystem PATH '%s'; ALTER USER root SET STORAGE 'old'" % directory)
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = TRUE)")
+            for key in (1, 2):
+                root.sql("INSERT INTO t VALUES (%d)" % key)
+                flush(root, "default.t")
+            reader = root.post({"sql": "BEGIN; SELECT id FROM default.t", "transaction": "begin"})[1]["transaction"]
+            root.sql("ALTER USER root SET STORAGE 'local'")
+            compact(root, "default.t")
+            root.sql("ALTER USER root SET STORAGE 'old'; INSERT INTO t VALUES (3)")
+            flush(root, "default.t")
+            root.post({"sql": "ROLLBACK", "transaction": reader})
+            wait_for(lambda: len(glob.glob(directory + "/**/*.parquet", recursive=True)) == 1)
+            self.assertEqual(len(glob.glob(directory + "/**/manifest.json", recursive=True)), 1)
+
     def test_an_outage_stops_nobody_else_and_ends_by_itself(self):
         self.bucket(self.root, "shaky", "history/shaky")
         self.table("away", "shaky", rows=50, more=", FLUSH_POLICY = 'rows:50'")
