@@ -125,17 +125,19 @@ class Writer(threading.Thread):
 
 
 def pause(nodes, how):
+    """`how`: the signal that the leader gets; None: it goes on, which shows the pauses that the machine causes."""
     leader = leader_of(nodes)
     writer = Writer([node for node in nodes if node is not leader], leader.token)
     time.sleep(0.5)
     begin = time.monotonic()
-    leader.end(how)
-    rest = [node for node in nodes if node is not leader]
-    while not any(answers_as_leader(node) for node in rest):
-        time.sleep(0.02)
+    if how:
+        leader.end(how)
+        while not any(answers_as_leader(node) for node in nodes if node is not leader):
+            time.sleep(0.02)
     time.sleep(0.5)
     writer.stop()
-    leader.start()
+    if how:
+        leader.start()
     return writer.longest_pause(begin)
 
 
@@ -147,12 +149,12 @@ def answers_as_leader(node):
 
 
 def wait_until_idle(nodes):
-    """Compactions of earlier inserts would otherwise count as the cost of what follows."""
+    """Compactions of earlier inserts, and files that were just moved, would otherwise count as the cost of what follows."""
     while True:
         before = sum(node.busy() for node in nodes)
         time.sleep(1)
         if sum(node.busy() for node in nodes) - before < 0.05:
-            return
+            return os.sync()
 
 
 def catch_up(away, load, writes, empty):
@@ -254,7 +256,8 @@ def main():
             with place:
                 returns += [("after %s inserts" % thousands(missed), where, *catch_up(away, sides[1], missed, False)),
                             ("empty", where, *catch_up(away, sides[1], 1000, True))]
-        pauses = {how: sorted(pause(nodes, how) for _ in range(2 if chosen.quick else 2 * rounds + 1)) for how in (signal.SIGTERM, signal.SIGKILL)}
+        wait_until_idle(nodes)
+        pauses = {how: sorted(pause(nodes, how) for _ in range(2 if chosen.quick else 2 * rounds + 1)) for how in (None, signal.SIGTERM, signal.SIGKILL)}
     finally:
         for server in [alone, *nodes]:
             server.stop()
@@ -281,7 +284,7 @@ what the other machines of a cluster would notice.
              [["the leader" if node is leader else "a follower", mib(m[0]), mib(m[1]), "%.2f %%" % busy] for node, m, busy in zip(nodes, memory, idle)]),
        table(["one writer waits, when the leader", "median", "at most"],
              [[name, "%.0f ms" % (1000 * statistics.median(pauses[how])), "%.0f ms" % (1000 * pauses[how][-1])]
-              for how, name in ((signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
+              for how, name in ((None, "goes on"), (signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
        table(["a node returns", "its core and disk", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
              [[name, where, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, where, took, during, after in returns]))
     print(text)

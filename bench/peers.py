@@ -252,6 +252,9 @@ keeps all data in memory and knows no SQL, PostgreSQL is asked over its own wire
 Reads are measured with warm caches. KalamDB alone empties its caches after four to eight idle seconds, so it reads the keys once before
 each measurement. That first pass runs at about half the speed.
 
+Memory includes the mapped pages of each program. KalamDB's are up to 16 MiB, and fewer if it was idle shortly before, because it then unmaps
+them. So its figure after the reads differs from run to run by some 10 MiB.
+
 %s, commit %s, %d cores. Medians of %d alternating rounds; multiples are medians of the rounds' ratios.
 
 %s
