@@ -608,6 +608,7 @@ class LiveQuery {
       const {results: [{schema, rows, truncated}]} = await ask(`${all} ORDER BY ${order} LIMIT ${this.#size}`);
       if (this.#missed !== missed || this.stopped) return;
       if (truncated) return this.fail(new KalamError('The server refuses so many rows', 'INVALID_OPTION'));
+      if (!this.#keys.length && !names(schema).includes('_seq')) return this.fail(new KalamError('The query has no key', 'INVALID_OPTION'));
       const told = this.#changes;  // what follows is no news
       this.#changes = [];
       this.#missed = undefined;

@@ -304,9 +304,13 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
-    Result<std::string> free_name = NameFor(catalog, scope.dialect, ns, table->name, s.index, {});
-    if (s.if_not_exists && free_name.code() == ErrorCode::kAlreadyExists) {
-      return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
+    if (s.if_not_exists) {
+      // The index of another table's foreign key has its name by chance.
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
+      if (table->FindIndex(s.index.name) != nullptr ||
+          (owner != nullptr && !owner->IsReferenceIndex(*owner->FindIndex(s.index.name)))) {
+        return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
+      }
     }
     if (s.index.primary) KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
     catalog::IndexInfo index;
@@ -320,7 +324,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
-    KDB_ASSIGN_OR_RETURN(index.name, std::move(free_name));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
     index.unique = s.index.unique;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;

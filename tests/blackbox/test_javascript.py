@@ -98,9 +98,9 @@ class Javascript(unittest.TestCase):
 
     def test_windows_of_every_source(self):
         self.root.sql("CREATE USER TABLE js.tasks (id INT PRIMARY KEY, title TEXT, weight DOUBLE); CREATE VIEW js.titles AS SELECT id, title FROM js.tasks;"
-                      "CREATE TABLE js.ticks (k TEXT PRIMARY KEY, title TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
+                      "CREATE VIEW js.bare AS SELECT title FROM js.tasks; CREATE TABLE js.ticks (k TEXT PRIMARY KEY, title TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
         self.assertEqual(self.run_script("windows.mjs", flags=["--experimental-websocket"]),
-                         {"elsewhere": ["a"], "view": ["b"], "events": ["new"], "weight": "-Infinity", "settles": True})
+                         {"elsewhere": ["a"], "view": ["b"], "keyless": "INVALID_OPTION", "events": ["new"], "weight": "-Infinity", "settles": True})
 
     def test_rows_are_ordered_as_by_sql_and_a_cut_answer_says_so(self):
         self.server.stop()

@@ -16,6 +16,7 @@ await db.sql("INSERT INTO js.ticks VALUES ('k', 'old'); INSERT INTO js.ticks VAL
 const seen = {
   elsewhere: await titles('SELECT * FROM tasks', {namespace: 'js', last: 5}),
   view: await titles('SELECT * FROM js.titles', {first: 5}, "UPDATE js.tasks SET title = 'b' WHERE id = 1"),
+  keyless: await titles('SELECT * FROM js.bare', {first: 5, orderBy: 'title'}).catch(error => error.code),
   events: await titles('SELECT * FROM js.ticks', {last: 2}),
   weight: (await db.sql('SELECT weight::text AS weight FROM js.tasks'))[0].weight,
 };

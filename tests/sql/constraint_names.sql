@@ -117,6 +117,9 @@ DELETE FROM guardians WHERE id = 70
 statement ok
 CREATE INDEX by_parent ON twice (p, id)
 
+statement error Index 'x' already exists
+CREATE UNIQUE INDEX IF NOT EXISTS x ON twice (p, id)
+
 statement ok
 CREATE INDEX IF NOT EXISTS by_parent ON aa (p, id)
 
