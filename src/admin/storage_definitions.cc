@@ -262,8 +262,8 @@ Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToke
   } else if (files.ok()) {
     health = cold::CheckHealth(files->get(), ScratchFile(deps, s.id), *deps.clock, &stop);
     KDB_RETURN_IF_ERROR(stop.Check());
-    const bool has_owner = health.healthy() && s.id != catalog::kLocalStorage;
-    if (const Status own = has_owner ? deps.sources.storages->Claim(*storage) : Status();
+    if (const Status own =
+            health.healthy() ? deps.sources.storages->CheckOwner(*storage) : Status();
         !own.ok()) {
       health.writable = health.deletable = false;
       health.error = own.message();

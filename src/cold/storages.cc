@@ -324,9 +324,8 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
 // It is kept beside the database and not in it: a copy of the database elsewhere is another server.
 std::string Storages::OwnerPath() const { return options_.data.Path(part::kOwner); }
 
-Status Storages::Claim(const catalog::StorageInfo& storage) {
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  std::lock_guard lock(claiming_);
+// False: the storage has no mark. Needs claiming_.
+Result<bool> Storages::HasOwnMark(const catalog::StorageInfo& storage, FileStore* files) {
   KDB_ASSIGN_OR_RETURN(const std::string mine, ReadOrCreateSecret(OwnerPath()));
   const std::string scratch = OwnerPath() + "." + storage.id;
   std::string theirs;
@@ -335,14 +334,25 @@ Status Storages::Claim(const catalog::StorageInfo& storage) {
   std::error_code ignored;
   fs::remove(scratch, ignored);
   if (!read.ok() && read.code() != ErrorCode::kNotFound) return read;
-  if (theirs == mine) return {};
-  if (!theirs.empty()) {
-    return InvalidOperation(
-        fmt::format("The storage '{}' belongs to another server, which this one must not disturb. "
-                    "If that one is gone, delete {} there",
-                    storage.id, kOwnerMark));
-  }
-  return files->Put(kOwnerMark, OwnerPath(), nullptr);
+  if (theirs.empty() || theirs == mine) return !theirs.empty();
+  return InvalidOperation(
+      fmt::format("The storage '{}' belongs to another server, which this one must not disturb. "
+                  "If that one is gone, delete {} there",
+                  storage.id, kOwnerMark));
+}
+
+Status Storages::CheckOwner(const catalog::StorageInfo& storage) {
+  if (storage.id == catalog::kLocalStorage) return {};
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
+  std::lock_guard lock(claiming_);
+  return HasOwnMark(storage, files.get()).status();
+}
+
+Status Storages::Claim(const catalog::StorageInfo& storage) {
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
+  std::lock_guard lock(claiming_);
+  KDB_ASSIGN_OR_RETURN(const bool marked, HasOwnMark(storage, files.get()));
+  return marked ? Status() : files->Put(kOwnerMark, OwnerPath(), nullptr);
 }
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {

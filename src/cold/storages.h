@@ -99,7 +99,9 @@ class Storages {
   // kStorage if the storage has segments, and its directory is empty. New files would be hidden
   // when the real directory is mounted again, and deleted ones would come back.
   [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
-  // Marks the storage as owned by this server. kInvalidOperation: another server owns it.
+  // kInvalidOperation: another server owns the storage.
+  Status CheckOwner(const catalog::StorageInfo& storage);
+  // Likewise, and then marks it as owned by this server.
   Status Claim(const catalog::StorageInfo& storage);
   // Removes the ownership mark and the local state of a storage that is dropped.
   void Release(const catalog::StorageInfo& storage);
@@ -115,6 +117,7 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The directory of this machine that has the file; empty: it is in an object store.
   Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
+  Result<bool> HasOwnMark(const catalog::StorageInfo& storage, FileStore* files);
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
   [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {

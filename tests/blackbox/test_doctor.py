@@ -68,6 +68,8 @@ class Doctor(KalamCase):
             with open(mark, "w") as file:
                 file.write("another\n")
             self.assertIn("belongs to another server", self.examine(server)[1])
+            os.remove(mark)
+            self.assertEqual((self.examine(server)[0], os.path.exists(mark)), (0, False))  # it is free for its next owner
             os.rename(directory, directory + "-unmounted")
             os.mkdir(directory)
             code, text = self.examine(server)
