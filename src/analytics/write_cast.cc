@@ -151,7 +151,7 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
         (target->kind == TypeKind::kDate && IsDateTimeKind(arg.type->kind))) {
       target = arg.type;
     } else if (IsNumeric(target->kind) && IsNumeric(arg.type->kind)) {
-      target = expr::PromoteNumeric(*target, *arg.type);
+      target = expr::CommonNumeric(*target, *arg.type);
     }
   }
   if (!target) return;

@@ -45,9 +45,6 @@ bool TooManyDigits(const std::vector<Fragment>& args) {
   int whole = 0, fraction = 0;
   bool decimals = false;
   for (const Fragment& arg : args) {
-    if (arg.type && IsInteger(arg.type->kind)) {
-      whole = std::max(whole, arg.Is(TypeKind::kBigInt) ? 19 : arg.Is(TypeKind::kInt) ? 10 : 5);
-    }
     if (!arg.Is(TypeKind::kDecimal)) continue;
     decimals = true;
     whole = std::max(whole, arg.type->precision - arg.type->scale);

@@ -90,16 +90,6 @@ int NumericRank(TypeKind k) {
   }
 }
 
-// The result type of CASE and similar constructs for two numeric types. Unlike in arithmetic, a
-// FLOAT stays a FLOAT beside integers and decimals.
-DataType CommonNumeric(const DataType& a, const DataType& b) {
-  if (a.kind == TypeKind::kDouble || b.kind == TypeKind::kDouble) {
-    return DataType::Of(TypeKind::kDouble);
-  }
-  if (IsFloating(a.kind) || IsFloating(b.kind)) return DataType::Of(TypeKind::kFloat);
-  return PromoteNumeric(a, b);
-}
-
 // The number of a request is the decimal that was written; a DOUBLE that was computed is not.
 ExprPtr AsWritten(ExprPtr arg, const DataType& to) {
   const bool written =
@@ -136,6 +126,17 @@ constexpr int kSurePlaces = 10;
 // The scale that an untyped text needs as a DECIMAL.
 uint8_t PlacesOf(const Expr& text) {
   return IsConstant(text) ? PlacesOfValue(text.constant().datum()) : text.places();
+}
+
+// The digits before the point. 0: the text is no number, or a parameter, whose plan serves all sizes.
+int WholeDigitsOf(const Expr& text) {
+  Int128 rounded = 0;
+  if (!IsConstant(text) || text.constant().null() ||
+      !ParseDecimal(text.constant().datum().text(), 0, &rounded))
+    return 0;
+  int digits = 0;
+  for (; rounded != 0; rounded /= 10) ++digits;
+  return digits;
 }
 
 // A text that is compared with a value of `type` keeps all its digits, whatever the scale of `type`
@@ -230,12 +231,13 @@ uint8_t PlacesOfValue(const Datum& value) {
 
 DataType TypeOfText(const Expr& text, DataType beside) {
   if (beside.kind != TypeKind::kDecimal || !IsUntyped(text)) return beside;
-  const int whole = beside.precision - beside.scale;
-  const int places =
-      std::min<int>(PlacesOf(text), std::max(kMaxDecimalPrecision - whole, kSurePlaces));
-  // As an integer does, the text may have more whole digits than its neighbour.
-  return DataType::Decimal(kMaxDecimalPrecision,
-                           static_cast<uint8_t>(std::max<int>(places, beside.scale)));
+  const int whole = std::max(beside.precision - beside.scale, WholeDigitsOf(text));
+  const int places = std::max<int>(
+      beside.scale,
+      std::min<int>(PlacesOf(text), std::max(kMaxDecimalPrecision - whole, kSurePlaces)));
+  return DataType::Decimal(
+      static_cast<uint8_t>(std::min<int>(whole + places, kMaxDecimalPrecision)),
+      static_cast<uint8_t>(places));
 }
 
 DataType TypeOfFactor(const Expr& text, const DataType& beside) {
@@ -263,6 +265,14 @@ DataType PromoteNumeric(const DataType& a, const DataType& b) {
   const DataType& wider = NumericRank(a.kind) > NumericRank(b.kind) ? a : b;
   // FLOAT with anything else meets in DOUBLE: integers and decimals do not fit in 24 bits.
   return wider.kind == TypeKind::kFloat ? DataType::Of(TypeKind::kDouble) : wider;
+}
+
+DataType CommonNumeric(const DataType& a, const DataType& b) {
+  if (a.kind == TypeKind::kDouble || b.kind == TypeKind::kDouble) {
+    return DataType::Of(TypeKind::kDouble);
+  }
+  if (IsFloating(a.kind) || IsFloating(b.kind)) return DataType::Of(TypeKind::kFloat);
+  return PromoteNumeric(a, b);
 }
 
 Status UnifyForComparison(std::string_view name, bool equality, ExprPtr* a, ExprPtr* b) {

@@ -117,11 +117,14 @@ Status UnifyForComparison(std::string_view name, bool equality, ExprPtr* a, Expr
 // construct.
 Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operands);
 // The type as which an untyped text is read beside a value of the type `beside`. A DECIMAL gets
-// more places if the text needs them.
+// more places if the text needs them, and for a literal also more digits before the point.
 DataType TypeOfText(const Expr& text, DataType beside);
 // The same in a product. Scales add up there, so the text gets only the places that it needs.
 DataType TypeOfFactor(const Expr& text, const DataType& beside);
 // The common type of two numeric types.
 DataType PromoteNumeric(const DataType& a, const DataType& b);
+// The result type of CASE and similar constructs for two numeric types. Unlike in arithmetic, a
+// FLOAT stays a FLOAT beside integers and decimals.
+DataType CommonNumeric(const DataType& a, const DataType& b);
 
 }  // namespace kalamdb::expr

@@ -105,8 +105,11 @@ class Translator {
         ++depth_;
         return Group();
       case ')':
-        least_depth_ = std::min(least_depth_, --depth_);
         Take(")", 1, true);
+        if (--depth_ < least_depth_) {
+          least_depth_ = depth_;
+          first_group_end_ = out_.size();
+        }
         return Status::Ok();
       case '|':
         // Alternatives are greedy. They decide unless the first quantifier stands before their group.
@@ -143,10 +146,12 @@ class Translator {
   Status Quantifier(size_t bytes) {
     if (!repeatable_) return BadRegex("quantifier operand invalid");
     const bool counted = p_[0] == '{' && p_.substr(0, bytes).find(',') == std::string_view::npos;
+    const bool encloses_first = out_.size() == first_group_end_;
     Take(p_.substr(0, bytes), bytes, false);
     const bool lazy = !p_.empty() && p_[0] == '?';
-    // The first quantifier without a fixed count decides whether the whole pattern is lazy.
-    if (!counted && !std::exchange(quantified_, true)) {
+    // The first quantifier without a fixed count decides whether the whole pattern is lazy, or
+    // that of a group around it.
+    if (!counted && (!std::exchange(quantified_, true) || encloses_first)) {
       lazy_ = lazy;
       least_depth_ = depth_;
     }
@@ -362,6 +367,7 @@ class Translator {
   bool quantified_ = false;
   bool lazy_ = false;  // the first quantifier
   bool alternatives_ = false;
+  size_t first_group_end_ = 0;  // in out_, of the last group around the first quantifier
   int groups_ = 0;
   int depth_ = 0;        // of parentheses
   int least_depth_ = 0;  // since the first quantifier

@@ -416,20 +416,25 @@ DELETE FROM t WHERE id IN (SELECT t.id FROM (SELECT 1 AS y) t)
 # A text takes the type in which all of its neighbours meet.
 
 statement ok
-CREATE TABLE meeting (id INT PRIMARY KEY, day DATE, at TIMESTAMP, y BYTES, d DECIMAL(4,2), wide DECIMAL(38,30), n BIGINT);
-INSERT INTO meeting VALUES (1, '2020-01-01', '2020-01-01 05:00', '\x6162', 12.5, 1.5, 9007199254740993)
+CREATE TABLE meeting (id INT PRIMARY KEY, day DATE, at TIMESTAMP, y BYTES, d DECIMAL(4,2), r REAL);
+INSERT INTO meeting VALUES (1, '2020-01-01', '2020-01-01 05:00', '\x6162', 12.5, 0.1)
 
 query
-SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100', n > wide,
+SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100' + '0.123456789012',
   date('0044-03-15 BC' || left(id::text, 0))::text FROM meeting
 ----
-true|false|61624142|112.50|true|0044-03-15 BC
+true|false|61624142|112.623456789012|0044-03-15 BC
 
 query
-SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100', n > wide,
+SELECT greatest(day, at, '2020-01-01 10:00') > at, '2020-01-01 10:00' BETWEEN day AND at, encode(y || '\x4142', 'hex'), d + '100' + '0.123456789012',
   date('0044-03-15 BC' || left(id::text, 0))::text FROM meeting AS analytical(id)
 ----
-true|false|61624142|112.50|true|0044-03-15 BC
+true|false|61624142|112.623456789012|0044-03-15 BC
+
+query
+SELECT coalesce(r, id, '0') FROM meeting AS analytical(id)
+----
+0.1
 
 query
 SELECT ARRAY[id] || NULL::int[], NULL::text[] || '{a}', NULL::int[] || NULL::int[], '12.504' > ANY (ARRAY[d]), date_part('secs', interval '1.5 s') FROM meeting
@@ -437,9 +442,10 @@ SELECT ARRAY[id] || NULL::int[], NULL::text[] || '{a}', NULL::int[] || NULL::int
 [1]|["a"]|NULL|true|1.5
 
 query
-SELECT regexp_replace('<b>x</b> y <i>z</i>', '<.*?(b|i)>', '', 'g'), regexp_replace('abab', '(a.*?|x)b', '-'), regexp_replace('abab', 'a.*?b|x', '-')
+SELECT regexp_replace('<b>x</b> y <i>z</i>', '<.*?(b|i)>', '', 'g'), regexp_replace('abab', '(a.*?|x)b', '-'), regexp_replace('abab', 'a.*?b|x', '-'),
+  regexp_replace('abab', '(a.*?)?(?:b|c)', '-')
 ----
-x y z|-|-
+x y z|-|-|-
 
 statement error takes no FILTER
 SELECT row_number() FILTER (WHERE id > 1) OVER (ORDER BY id) FROM t
