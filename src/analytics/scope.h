@@ -23,12 +23,13 @@ enum class OrderRole : uint8_t { kNone, kKey, kSeqWithoutKey };
 // The size of the type of a nested value (rows and arrays). DuckDB expands such a type during
 // planning, which nothing can interrupt.
 struct ValueShape {
-  size_t parts = 1;  // in total
-  int levels = 0;    // of nesting
+  size_t parts = 1;         // in total
+  int levels = 0;           // of nesting
+  bool embeddings = false;  // it is an EMBEDDING, or may have one among its parts
 };
 
 inline ValueShape Larger(const ValueShape& a, const ValueShape& b) {
-  return {std::max(a.parts, b.parts), std::max(a.levels, b.levels)};
+  return {std::max(a.parts, b.parts), std::max(a.levels, b.levels), a.embeddings || b.embeddings};
 }
 
 struct ScopeColumn {

@@ -263,6 +263,8 @@ class SqlWriter {
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
+  // The one column of `query` as a value, or as an array of all its values.
+  Result<Fragment> WriteSubqueryValue(const Query& query, bool as_array, bool correlated);
   Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
                                       const Scope& scope);
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);

@@ -103,13 +103,19 @@ Result<Fragment> SqlWriter::WriteExpr(const sql::Expr& e, const Scope& scope) {
 }
 
 ValueShape SqlWriter::ShapeOf(const sql::Expr& e, const Fragment& written) const {
-  if (e.kind == sql::ExprKind::kRow || e.kind == sql::ExprKind::kArray) {
-    return {operands_.parts + 1, operands_.largest.levels + 1};
-  }
   const bool plain = written.type && written.type->kind != TypeKind::kList;
-  if (plain || (e.kind == sql::ExprKind::kOperator && e.name != "||")) return {};
-  ValueShape shape = Larger(written.shape, operands_.largest);
-  if (e.kind == sql::ExprKind::kCall) ++shape.levels;  // ARRAY_AGG and the like
+  ValueShape shape;
+  if (e.kind == sql::ExprKind::kRow || e.kind == sql::ExprKind::kArray) {
+    shape = {operands_.parts + 1, operands_.largest.levels + 1};
+  } else if (!plain && (e.kind != sql::ExprKind::kOperator || e.name == "||")) {
+    shape = Larger(written.shape, operands_.largest);
+    if (e.kind == sql::ExprKind::kCall) ++shape.levels;  // ARRAY_AGG and the like
+  }
+  const bool of_unknown_parts = !plain && !written.interval && !ElementType(written);
+  const bool gets_embeddings =
+      written.shape.embeddings || operands_.largest.embeddings ||
+      (e.kind == sql::ExprKind::kCast && e.type.kind == TypeKind::kEmbedding);
+  shape.embeddings = written.Is(TypeKind::kEmbedding) || (of_unknown_parts && gets_embeddings);
   return shape;
 }
 

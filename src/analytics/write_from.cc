@@ -165,6 +165,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
     column.not_null = !c.nullable;
     column.masked = IsSecretColumn(c.name);
     column.scan = relation.scan;
+    column.shape.embeddings = c.type.kind == TypeKind::kEmbedding;
     column.system = stored && c.is_system();
     if (stored && c.primary_key) column.order = OrderRole::kKey;
     if (stored && !schema.primary_key() && c.name == kSeqColumn) {

@@ -43,6 +43,30 @@ Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_v
       DataType::Of(TypeKind::kBoolean));
 }
 
+// DuckDB 1.4.4 joins a correlated subquery to rows of which some may have no match. It then reads
+// uninitialised memory for arrays of a fixed size, which is its form of an EMBEDDING. So a single
+// one passes that join as a list, and one within another value is refused.
+Result<Fragment> SqlWriter::WriteSubqueryValue(const Query& query, bool as_array, bool correlated) {
+  const ScopeColumn& column = query.columns[0];
+  Fragment value = Fragment::Of(column.sql, column.type);
+  if (correlated && column.shape.embeddings) {
+    if (as_array || !value.Is(TypeKind::kEmbedding)) {
+      return NotImplemented(
+          "a correlated subquery cannot give an EMBEDDING within an array or a row: cast it to "
+          "REAL[]");
+    }
+    value.sql = OfBranches(fmt::format("(SELECT {} FROM ({}) AS {})", AsBranch(value), query.sql,
+                                       QuoteIdentifier(UniqueName("values"))),
+                           value.type);
+    return value;
+  }
+  if (as_array)
+    return Fragment::Of("ARRAY(" + query.sql + ")",
+                        DataType::ListOf(column.type.value_or(DataType())));
+  if (column.interval) return Fragment::Interval("(" + query.sql + ")");
+  return Fragment::Of("(" + query.sql + ")", column.type);
+}
+
 Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope) {
   std::optional<Fragment> needle;
   if (!e.args.empty() && e.args[0] != nullptr) {
@@ -54,7 +78,9 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   const bool tainted = tainted_;
   if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
   const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
+  const ColumnUses before = CountColumnUses(scope);
   KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(*e.subquery, &scope, rows));
+  const ColumnUses after = CountColumnUses(scope);
   --subquery_depth_;
   ordered_ = ordered;
   tainted_ = tainted;
@@ -65,12 +91,11 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
     case sql::SubLink::kArray: {
       if (query.columns.size() != 1) return InvalidSql("subquery must return only one column");
       tainted_ = tainted_ || query.columns[0].masked;
-      if (e.sublink == sql::SubLink::kArray) {
-        return Fragment::Of("ARRAY(" + query.sql + ")",
-                            DataType::ListOf(query.columns[0].type.value_or(DataType())));
-      }
-      if (query.columns[0].interval) return Fragment::Interval("(" + query.sql + ")");
-      return Fragment::Of("(" + query.sql + ")", query.columns[0].type);
+      const bool correlated = after.own != before.own || after.outer != before.outer;
+      KDB_ASSIGN_OR_RETURN(
+          Fragment value, WriteSubqueryValue(query, e.sublink == sql::SubLink::kArray, correlated));
+      value.shape.embeddings = query.columns[0].shape.embeddings;
+      return value;
     }
     case sql::SubLink::kAny:
     case sql::SubLink::kAll: {

@@ -165,3 +165,16 @@ query
 SELECT count(*), (SELECT count(*) FROM t WHERE _seq >= 1) FROM t WHERE _seq > 9223372036854775806
 ----
 0|4
+
+# So is that of an EMBEDDING for which a correlated subquery has no row.
+query
+SELECT (SELECT ARRAY[x, 2, 3]::embedding(3) WHERE x > 1)::text, (SELECT ARRAY[ARRAY[x, 2]::embedding(2)::real[]] WHERE x > 1) IS NULL FROM (VALUES (1), (2)) v(x) ORDER BY x
+----
+NULL|true
+[2,2,3]|false
+
+statement error cast it to REAL[]
+SELECT (SELECT ARRAY[ARRAY[x, 2, 3]::embedding(3)] WHERE x > 1) FROM (VALUES (1), (2)) v(x)
+
+statement error cast it to REAL[]
+WITH nested AS (SELECT id, ROW(ARRAY[id]::embedding(1), 1) AS r FROM t) SELECT (SELECT r FROM nested WHERE id = x) FROM (VALUES (0), (2)) v(x)
