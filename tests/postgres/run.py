@@ -24,7 +24,7 @@ import differences  # noqa: E402
 import queries  # noqa: E402
 import shapes  # noqa: E402
 from judge import Judge  # noqa: E402
-from kalamdb import GENEROUS  # noqa: E402
+from kalamdb import GENEROUS, JUNK_MEMORY  # noqa: E402
 from pgwire import PgServer  # noqa: E402
 from postgres import Postgres  # noqa: E402
 
@@ -118,7 +118,7 @@ def main():
     findings = []
     seen = collections.Counter()
 
-    with Postgres() as postgres, PgServer(extra=GENEROUS + SETTINGS) as server:
+    with Postgres() as postgres, PgServer(extra=GENEROUS + SETTINGS, env=JUNK_MEMORY) as server:
         root = server.login()
         with postgres.connect().cursor() as cursor:
             cursor.execute("CREATE EXTENSION fuzzystrmatch")

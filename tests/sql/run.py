@@ -29,7 +29,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "blackbox"))
-from kalamdb import Server, SqlError  # noqa: E402
+from kalamdb import JUNK_MEMORY, Server, SqlError  # noqa: E402
 
 
 def blocks(path):
@@ -144,7 +144,7 @@ def main():
     here = os.path.dirname(os.path.abspath(__file__))
     wanted = sys.argv[1:]
     passed = failed = 0
-    with Server() as server:
+    with Server(env=JUNK_MEMORY) as server:
         root = server.login()
         for path in sorted(glob.glob(os.path.join(here, "*.sql"))):
             if wanted and not any(w in path for w in wanted):
