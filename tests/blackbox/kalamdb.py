@@ -53,9 +53,9 @@ max_subscriptions_per_user = 1000000
 max_auth_requests_per_ip_per_sec = 1000000
 """
 
-# Files of a certificate, its key and its issuer, separated by commas: every server then speaks TLS.
 # An environment in which the server and DuckDB fill new memory with junk. An answer that depends on such memory is then wrong every time.
 JUNK_MEMORY = {"MALLOC_PERTURB_": "190", "DUCKDB_JE_MALLOC_CONF": "junk:true"}
+# Files of a certificate, its key and its issuer, separated by commas: every server then speaks TLS.
 TLS = os.environ["KALAMDB_TEST_TLS"].split(",") if "KALAMDB_TEST_TLS" in os.environ else None
 
 
