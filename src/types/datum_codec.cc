@@ -1,6 +1,14 @@
 #include "types/datum_codec.h"
 
 namespace kalamdb {
+namespace {
+
+// Unlike KindIn, it takes any byte: a damaged record may name a kind that does not exist.
+bool HoldsInteger(TypeKind k) {
+  return IsInteger(k) || IsDateTimeKind(k) || k == TypeKind::kDate || k == TypeKind::kTime;
+}
+
+}  // namespace
 
 void AppendDatum(std::string* out, const Datum& d) {
   out->push_back(static_cast<char>(d.kind));
@@ -8,7 +16,7 @@ void AppendDatum(std::string* out, const Datum& d) {
   if (d.null) return;
   if (d.kind == TypeKind::kBoolean) {
     out->push_back(d.b ? 1 : 0);
-  } else if (KindIn(d.kind, kInt64Kinds)) {
+  } else if (HoldsInteger(d.kind)) {
     AppendVarint(out, ZigZag(d.i));
   } else if (IsFloating(d.kind)) {
     AppendFixed<double>(out, d.d);
@@ -25,7 +33,7 @@ Datum ReadDatum(ByteReader* in) {
   const auto kind = static_cast<TypeKind>(in->Byte());
   if (in->Byte() != 0) return Datum::Null(kind);
   if (kind == TypeKind::kBoolean) return Datum::Bool(in->Byte() != 0);
-  if (KindIn(kind, kInt64Kinds)) return Datum::Int(kind, UnZigZag(in->Varint()));
+  if (HoldsInteger(kind)) return Datum::Int(kind, UnZigZag(in->Varint()));
   if (IsFloating(kind)) return Datum::Real(kind, in->Fixed<double>());
   if (kind == TypeKind::kDecimal) {
     Datum d = Datum::Decimal(0, in->Byte());
