@@ -364,7 +364,6 @@ void LookAtCosts(Server* server, Report* report) {
   }
 }
 
-// system.costs knows of a statement only when it has ended.
 // Whether the server can reach the rows that it has flushed.
 void LookAtStorages(Server* server, Report* report) {
   const auto storages =
@@ -386,6 +385,7 @@ void LookAtStorages(Server* server, Report* report) {
   }
 }
 
+// system.costs knows of a statement only when it has ended.
 void LookAtRunning(Server* server, Report* report) {
   const auto answer = server->Ask(fmt::format(
       "SELECT user_id, statement_id, seconds FROM system.running_statements WHERE seconds >= {} "

@@ -511,6 +511,13 @@ class TestKalamSubscribe(ServedCase):
         p.send_signal(signal.SIGINT)
         self.assertEqual(p.wait(30), 0)
 
+    def test_subscribe_to_takes_a_table(self):
+        self.root.sql("CREATE TABLE s.named (id INT PRIMARY KEY); INSERT INTO s.named VALUES (1), (2)")
+        p = self.start("--subscribe", "SUBSCRIBE TO s.named WHERE id > 1")
+        self.assertIn("1 rows (complete)", self.line(p, "BATCH 1"))
+        p.send_signal(signal.SIGINT)
+        self.assertEqual(p.wait(30), 0)
+
     def test_listing_and_ending_subscriptions_is_explained(self):
         for args in (("--list-subscriptions",), ("--unsubscribe", "x")):
             self.assertIn("Ctrl+C", self.ok(*args, login=False, url="http://127.0.0.1:1"))

@@ -135,3 +135,21 @@ query
 SELECT d::text FROM prices
 ----
 1.50
+
+# Words that would have no effect are refused.
+user root
+
+statement ok
+CREATE TABLE unaffected (id INT PRIMARY KEY, n INT)
+
+statement error OR REPLACE INDEX
+CREATE OR REPLACE INDEX by_n ON unaffected (n)
+
+statement error SERIAL is for new columns
+ALTER TABLE unaffected ALTER COLUMN n TYPE BIGSERIAL
+
+statement error TRY_CAST to TSQUERY
+SELECT TRY_CAST('a b' AS tsquery)
+
+statement error sensitive directory
+BACKUP DATABASE TO '//./etc/backup'
