@@ -10,6 +10,7 @@
 //   write_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
 //   write_expr.cc       columns, literals, operators, CASE
 //   write_arithmetic.cc arithmetic
+//   write_array.cc      operators on arrays
 //   write_subquery.cc   subqueries in expressions
 //   write_cast.cc       types: casts, operands that take the type of what they meet
 //   write_call.cc       functions

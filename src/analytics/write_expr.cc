@@ -486,63 +486,6 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   return WriteArithmetic(op, e, std::move(args));
 }
 
-// An array that is NULL adds nothing. DuckDB's operator would give NULL.
-Fragment SqlWriter::WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
-                                      RepeatedOperands operands) {
-  Unify(asts, &args);
-  const DataType type = ListType(args);
-  if (!args[0].Is(TypeKind::kList) || !args[1].Is(TypeKind::kList)) {
-    return Fragment::Of(fmt::format("({} || {})", args[0].sql, args[1].sql), type);
-  }
-  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
-  const std::string a = operands.Add(args[0].sql, *asts[0]);
-  const std::string b = operands.Add(args[1].sql, *asts[1]);
-  return Fragment::Of(
-      operands.Wrap(fmt::format(
-          "(CASE WHEN {0} IS NOT NULL OR {1} IS NOT NULL THEN list_concat({0}, {1}) END)", a, b)),
-      type);
-}
-
-Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
-                                 RepeatedOperands operands) {
-  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
-  const std::string a = operands.Add(args[0].sql, *asts[0]);
-  const std::string b = operands.Add(args[1].sql, *asts[1]);
-  // DuckDB's list_has_all leaves NULL out, which equals nothing.
-  const std::string test =
-      all ? fmt::format("list_has_all({0}, {1}) AND len({1}) = list_count({1})", a, b)
-          : fmt::format("list_has_any({}, {})", a, b);
-  return Fragment::Of(
-      operands.Wrap(fmt::format("(CASE WHEN kdb_few({}, 400) AND kdb_few({}, 400) THEN {} END)",
-                                ForAnything(a), ForAnything(b), test)),
-      Bool());
-}
-
-// DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
-// least and greatest elements are known answers everything.
-Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
-                             const Scope& scope) {
-  if (const auto element = ElementType(args[1]);
-      element && args[0].text_value && !IsTextual(element->kind)) {
-    args[0] = Cast(args[0], expr::TypeOfText(*Probe(*e.args[0], args[0], 0), *element), false);
-  }
-  RepeatedOperands operands(e, scope);
-  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *e.args[i]);
-  const std::string x = operands.Add(args[0].sql, *e.args[0]);
-  const std::string array = operands.Add(args[1].sql, *e.args[1]);
-  std::string found = fmt::format("{} {} list_{}({})", x, comparison,
-                                  comparison.front() == '>' ? "min" : "max", array);
-  if (comparison == "=") found = fmt::format("list_contains({}, {})", array, x);
-  if (comparison == "<>") found += fmt::format(" OR {} <> list_min({})", x, array);
-  return Fragment::Of(
-      operands.Wrap(fmt::format(
-          "(CASE WHEN {0} IS NULL OR NOT kdb_few({3}, 4) THEN NULL WHEN len({0}) = 0 THEN false "
-          "WHEN {1} THEN true WHEN {2} IS NULL OR list_count({0}) < len({0}) THEN NULL ELSE false "
-          "END)",
-          array, found, x, ForAnything(array))),
-      Bool());
-}
-
 // The result has the type of the first operand, which DuckDB computes twice.
 Result<Fragment> SqlWriter::WriteNullIf(const sql::Expr& e, Args args, const Scope& scope) {
   const std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
