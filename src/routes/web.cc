@@ -41,17 +41,29 @@ class SharedBodies {
   using Body = std::shared_ptr<const std::string>;
 
   // `gzip`: Asset::gzip.
-  Body Packed(std::string_view gzip) { return Share({gzip.data(), false}, std::string(gzip)); }
+  Body Packed(std::string_view gzip) {
+    const Key key{gzip.data(), false};
+    if (Body body = Find(key)) return body;
+    return Share(key, std::string(gzip));
+  }
   // Null: the asset is damaged.
   Body Unpacked(std::string_view gzip) {
+    const Key key{gzip.data(), true};
+    if (Body body = Find(key)) return body;
     std::string bytes;
     if (InflateGzip(gzip, kMostUnpacked, &bytes) != InflateOutcome::kOk) return nullptr;
-    return Share({gzip.data(), true}, std::move(bytes));
+    return Share(key, std::move(bytes));
   }
 
  private:
   using Key = std::pair<const char*, bool>;  // the asset, and whether it is unpacked
 
+  Body Find(Key key) {
+    const std::lock_guard lock(mutex_);
+    return bodies_[key].lock();
+  }
+
+  // Another thread may have made the same body since Find: the first one stays.
   Body Share(Key key, std::string bytes) {
     const std::lock_guard lock(mutex_);
     Body body = bodies_[key].lock();
