@@ -23,6 +23,10 @@ constexpr int64_t kWarningPauseMicros = 10'000'000;
 // After an exception, which may have come from a lack of memory.
 constexpr int64_t kDrainAgainMillis = 10;
 
+bool IsLateAt(int64_t now_micros, int64_t committed_micros) {
+  return now_micros > committed_micros + kLateMicros;
+}
+
 }  // namespace
 
 LoopHub::LoopHub(Hub* hub, Loop* loop)
@@ -112,7 +116,7 @@ bool LoopHub::TakeItem() {
     RequestReload(feeds_.sight().AffectedBy(*current_));
     answers().OnCommit(this, current_);
   } else if (auto* change = std::get_if<Inbox::TableChange>(&*item)) {
-    const bool late = slice_end_micros_ > change->committed_micros + kLateMicros;
+    const bool late = IsLateAt(slice_end_micros_, change->committed_micros);
     rebinder_.Begin(std::move(*change), late);
     answers().OnDefinitionChanged(this);
   } else if (std::holds_alternative<Inbox::ViewChange>(*item)) {
@@ -137,7 +141,7 @@ bool LoopHub::SliceOver() const {
 }
 
 bool LoopHub::IsLate() const {
-  return current_ != nullptr && slice_end_micros_ > current_->committed_micros + kLateMicros;
+  return current_ != nullptr && IsLateAt(slice_end_micros_, current_->committed_micros);
 }
 
 void LoopHub::Distribute() {
