@@ -9,6 +9,7 @@
 
 #include "base/process_memory.h"
 #include "catalog/postings.h"
+#include "shard/commit_delay.h"
 #include "shard/local_executor.h"
 #include "shard/shard_writer.h"
 
@@ -97,6 +98,7 @@ struct LocalExecutor::Impl {
   uint64_t submitted = 0;
   bool holds_oversized = false;  // one that weighs more than max_queued_bytes; not in held_bytes
   bool sleeping = false;
+  size_t awaited = 0;  // while the thread waits for so many commands in `queue`
   std::optional<std::promise<void>> releasing;  // of the thread that waits in ReleaseMemory
   bool stopping = false;
 
@@ -108,14 +110,20 @@ struct LocalExecutor::Impl {
   int64_t clock_monotonic_millis = 0;
   bool clock_was_watched = false;  // since the start
   bool commits_fail = false;
+  CommitDelay delay;
+  CommitDelay::Wait next_wait;
 
   std::thread thread;  // last: it uses the rest
 
   [[nodiscard]] bool IsIdle() const {
     return queue.empty() && long_queue.empty() && refused.empty() && !stopping;
   }
+  [[nodiscard]] bool NeedsNoDelay() const {
+    return queue.size() >= awaited || !long_queue.empty() || !refused.empty() || stopping;
+  }
   void Submit(Command&& command);
   void Run();
+  void AwaitSenders(std::unique_lock<std::mutex>* lock);
   bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
   bool WaitsForEarlier(const Pending& p);
@@ -124,7 +132,7 @@ struct LocalExecutor::Impl {
   void Finish(Pending* p);
   void Answer(const Done& done, CommandOutcome&& outcome);
   void Postpone(Pending* p);
-  void Release(std::vector<Pending>* taken, size_t begin, size_t end);
+  size_t Release(std::vector<Pending>* taken, size_t begin, size_t end);
   void WatchClock();
 };
 
@@ -152,7 +160,8 @@ void LocalExecutor::Impl::Submit(Command&& command) {
         command.done = nullptr;
         (oversized ? holds_oversized = true : held_bytes += bytes);
       }
-      wake_up = std::exchange(sleeping, false);
+      wake_up = std::exchange(sleeping, false) || (awaited != 0 && NeedsNoDelay());
+      if (wake_up) awaited = 0;
     }
   }
   if (wake_up) wake.notify_one();
@@ -174,7 +183,8 @@ void LocalExecutor::Impl::Postpone(Pending* p) {
   }
 }
 
-void LocalExecutor::Impl::Release(std::vector<Pending>* taken, size_t begin, size_t end) {
+// Returns how many commands wait in `queue`.
+size_t LocalExecutor::Impl::Release(std::vector<Pending>* taken, size_t begin, size_t end) {
   std::lock_guard lock(mutex);
   for (size_t i = begin; i < end; ++i) {
     Pending& p = (*taken)[i];
@@ -186,6 +196,7 @@ void LocalExecutor::Impl::Release(std::vector<Pending>* taken, size_t begin, siz
       held_bytes -= p.bytes;
     }
   }
+  return queue.size();
 }
 
 bool LocalExecutor::Impl::WaitsForEarlier(const Pending& p) {
@@ -194,8 +205,18 @@ bool LocalExecutor::Impl::WaitsForEarlier(const Pending& p) {
   return std::ranges::any_of(long_queue, [&](const Pending& o) { return o.number < p.number; });
 }
 
+void LocalExecutor::Impl::AwaitSenders(std::unique_lock<std::mutex>* lock) {
+  const CommitDelay::Wait wait = std::exchange(next_wait, {});
+  awaited = wait.commands;
+  if (!NeedsNoDelay()) {
+    delay.AfterWait(wake.wait_for(*lock, wait.longest, [this] { return NeedsNoDelay(); }));
+  }
+  awaited = 0;
+}
+
 bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* turned_away) {
   std::unique_lock lock(mutex);
+  AwaitSenders(&lock);
   if (IsIdle()) {
     lock.unlock();
     writer->Shrink(kKeptBytes);
@@ -254,7 +275,9 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
   }
 
   const bool wrote = writer->bytes() != 0;
+  const int64_t began = clock->MonotonicMicros();
   const Status committed = Apply();
+  const CommitDelay::Micros duration(clock->MonotonicMicros() - began);
   if (!committed.ok()) {
     // The next ones most likely fail for the same reason.
     const bool handed_over = options.log != nullptr && committed.code() == ErrorCode::kUnavailable;
@@ -289,7 +312,9 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
     }
   }
   WatchClock();
-  Release(taken, begin, end);  // first, so that an answered sender may submit again
+  // First, so that an answered sender may submit again.
+  const size_t queued = Release(taken, begin, end);
+  if (wrote && end == taken->size()) next_wait = delay.AfterBatch(duration, end, queued);
   for (size_t i = begin; i < end; ++i) Finish(&(*taken)[i]);
   writer->Clear(committed.ok());
   return end;
