@@ -4,9 +4,9 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "binder/stored_view.h"
 #include "expr/functions.h"
 #include "sql/lexer.h"
-#include "sql/parser.h"
 
 namespace kalamdb::query {
 
@@ -138,9 +138,8 @@ class Inference {
     const auto view = sources_.catalog->FindView(ns, name);
     if (!view.ok() || !*view || views_ == kMostNestedViews || !Spend((*view)->text.size()))
       return {alias, {}};
-    const Result<sql::Statement> parsed = sql::ParseStatement((*view)->text, Role::kSystem);
-    const auto* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
-    if (select == nullptr) return {alias, {}};
+    const Result<sql::SelectPtr> select = ParseView(**view);
+    if (!select.ok()) return {alias, {}};
     std::vector<DataType> no_parameters;
     Inference inner(sources_, (*view)->default_ns, &no_parameters);
     inner.steps_left_ = steps_left_;

@@ -170,14 +170,6 @@ class Merger {
   std::vector<Column> columns_;
 };
 
-Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view) {
-  Result<sql::Statement> parsed = sql::ParseStatement(view.text, Role::kSystem);
-  sql::SelectPtr* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
-  if (select != nullptr) return std::move(*select);
-  if (parsed.code() == ErrorCode::kUnavailable) return parsed.status();
-  return Corruption(fmt::format("view {}.{} is damaged", view.ns, view.name));
-}
-
 // Collects the names in FROM clauses that are not those of a WITH query.
 class RelationNames final : public sql::TreeWalk {
  public:
@@ -233,15 +225,6 @@ ViewVersion VersionOf(const catalog::ViewInfo& view) {
 std::optional<uint64_t> CurrentDigest(const Sources& sources, const ViewVersion& view) {
   const auto found = sources.catalog->FindView(view.ns, view.name);
   return found.ok() && *found ? std::optional(VersionOf(**found).digest) : std::nullopt;
-}
-
-Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
-                                     std::string_view name, std::string_view default_ns) {
-  KDB_ASSIGN_OR_RETURN(std::optional<catalog::ViewInfo> info,
-                       sources.catalog->FindView(schema.empty() ? default_ns : schema, name));
-  if (!info) return std::optional<View>();
-  KDB_ASSIGN_OR_RETURN(sql::SelectPtr select, ParseView(*info));
-  return std::optional<View>(View{std::move(*info), std::move(select)});
 }
 
 Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select& select,

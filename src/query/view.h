@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "binder/context.h"
+#include "binder/stored_view.h"
 #include "query/select.h"
 #include "sql/statement.h"
 
@@ -14,15 +15,6 @@ namespace kalamdb::query {
 
 // How deeply views may be nested.
 inline constexpr int kMaxViewDepth = 16;
-
-struct View {
-  catalog::ViewInfo info;
-  sql::SelectPtr select;
-};
-
-// None: no view has the name.
-Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
-                                     std::string_view name, std::string_view default_ns);
 
 // The tables and views that the view's query names, each with its namespace.
 Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& view);
