@@ -22,6 +22,9 @@ Status CheckRules(const TableInfo* old, const TableInfo& wanted);
 // The rule for names, for a foreign key that the table is about to get.
 Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table);
 
+// The name of a primary key that a statement has not named.
+inline std::string PrimaryKeyName(const std::string& table) { return table + "_pkey"; }
+
 // Whether a check, foreign key or index of the table has the name.
 bool HasConstraint(const TableInfo& table, const std::string& name);
 

@@ -11,7 +11,9 @@
 #include "base/withheld_errors.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
+#include "catalog/table_rules.h"
 #include "ddl/existing_rows.h"
+#include "ddl/free_name.h"
 #include "ddl/reference_statements.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
@@ -50,7 +52,7 @@ bool HasDeclaredStorageKey(const catalog::TableInfo& table) {
 }
 
 std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
-  if (spec.primary) return table + "_pkey";
+  if (spec.primary) return catalog::PrimaryKeyName(table);
   if (spec.method == IndexMethod::kVector)
     return fmt::format("{}_{}_vector", table, spec.columns[0]);
   std::vector<std::string> columns = spec.columns;
@@ -72,18 +74,16 @@ Result<std::string> NameFor(catalog::Catalog& catalog, sql::Dialect dialect, con
     for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
     return true;
   }));
-  const std::string wanted = spec.name.empty() ? DefaultName(table, spec) : spec.name;
-  if (!spec.name.empty() && !spec.of_reference) {
-    if (std::string reason = sql::BadTableNameReason(wanted, dialect); !reason.empty()) {
+  const auto is_taken = [&](const std::string& name) { return names.contains(name); };
+  if (spec.name.empty()) return FreeName(DefaultName(table, spec), is_taken);
+  if (!spec.of_reference) {
+    if (std::string reason = sql::BadTableNameReason(spec.name, dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
   }
-  std::string name = wanted;
-  for (int i = 1;; ++i) {
-    if (!names.contains(name)) return name;
-    if (!spec.name.empty()) return AlreadyExists(fmt::format("Index '{}' already exists", name));
-    name = fmt::format("{}{}", wanted, i);
-  }
+  if (is_taken(spec.name))
+    return AlreadyExists(fmt::format("Index '{}' already exists", spec.name));
+  return spec.name;
 }
 
 Status CheckColumn(const std::string& name, const DataType& type) {
@@ -483,7 +483,8 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
       return Report{fmt::format("Constraint {}.{} dropped successfully", s.table, s.name)};
   }
   if (table == nullptr || table->FindIndex(s.name) == nullptr) {
-    if (table != nullptr && s.name == table->name + "_pkey" && HasDeclaredStorageKey(*table)) {
+    if (table != nullptr && s.name == catalog::PrimaryKeyName(table->name) &&
+        HasDeclaredStorageKey(*table)) {
       return NotImplemented(
           fmt::format("The PRIMARY KEY of {} cannot be dropped, because its rows are stored by it; "
                       "copy them into a new table",

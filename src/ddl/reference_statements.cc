@@ -12,6 +12,7 @@
 #include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
+#include "ddl/free_name.h"
 #include "ddl/index_statements.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
@@ -150,10 +151,10 @@ Status NameReference(const sql::ReferenceSpec& spec, const TableInfo& table,
     return AlreadyExists(fmt::format("Constraint '{}' already exists", spec.name));
   }
   const std::string stem = fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"));
-  reference->name = stem;
-  for (int i = 1; of_other_key() || !catalog::CheckNameOf(*reference, table).ok(); ++i) {
-    reference->name = stem + std::to_string(i);
-  }
+  reference->name = FreeName(stem, [&](const std::string& name) {
+    reference->name = name;
+    return of_other_key() || !catalog::CheckNameOf(*reference, table).ok();
+  });
   return {};
 }
 

@@ -9,6 +9,7 @@
 #include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
+#include "ddl/free_name.h"
 #include "ddl/table_access.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
@@ -140,13 +141,6 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
 Status CheckText(const std::string& text) {
   if (text.size() <= kMaxConditionBytes) return {};
   return InvalidSql(fmt::format("A condition may have {} bytes", kMaxConditionBytes));
-}
-
-// `wanted`, with a number behind it if a check, foreign key or index of `table` has that name.
-std::string FreeName(const std::string& wanted, const catalog::TableInfo& table) {
-  std::string name = wanted;
-  for (int i = 1; catalog::HasConstraint(table, name); ++i) name = wanted + std::to_string(i);
-  return name;
 }
 
 }  // namespace
@@ -283,6 +277,9 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
 }
 
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table) {
+  const auto is_taken = [&](const std::string& name) {
+    return catalog::HasConstraint(*table, name);
+  };
   for (const sql::CheckSpec& spec : specs) {
     const bool given = !spec.name.empty() && spec.type.empty();
     std::string wanted = spec.name;
@@ -292,7 +289,7 @@ void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* tab
       wanted = fmt::format("{}{}{}_check", table->name, subject.empty() ? "" : "_", subject);
     }
     table->checks.push_back(
-        {given ? wanted : FreeName(wanted, *table), spec.text, spec.type, spec.column});
+        {given ? wanted : FreeName(wanted, is_taken), spec.text, spec.type, spec.column});
     if (table->checks.size() > catalog::kMaxChecks) break;  // the catalog refuses the table
   }
 }

@@ -8,6 +8,7 @@
 #include "binder/binder.h"
 #include "binder/sequences.h"
 #include "catalog/index_key.h"
+#include "catalog/table_rules.h"
 #include "system/table_families.h"
 
 namespace kalamdb::system {
@@ -140,7 +141,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     if (!column.primary_key || column.is_system()) continue;
     PgIndex key;
     key.oid = PgIndexOid(table.id, 0);
-    key.name = table.name + "_pkey";
+    key.name = catalog::PrimaryKeyName(table.name);
     key.unique = key.primary = key.constraint = true;
     key.columns = {i + 1};
     key.parts = {column.name};
