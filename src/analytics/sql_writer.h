@@ -274,7 +274,10 @@ class SqlWriter {
                        bool try_cast);
   // If one is a bare text and the other a date or timestamp, casts the text to that type.
   void TypeTextBesideInstant(Fragment* a, Fragment* b);
-  // Casts a bare text that a function takes beside an array to the type of its elements.
+  // If `operand`, the operand at `position`, is a bare text, casts it to the type of the elements of `array`.
+  void TypeTextAsElement(const sql::Expr& ast, size_t position, const Fragment& array,
+                         Fragment* operand);
+  // The same for the arguments of a function that takes an array.
   void TypeTextBesideArray(const expr::FunctionInfo& function,
                            const std::vector<const sql::Expr*>& asts, Args* args);
   // Brings texts, whole numbers and written decimals to the type of what they meet.

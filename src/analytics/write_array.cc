@@ -43,10 +43,7 @@ Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& 
 // least and greatest elements are known answers everything.
 Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
                              const Scope& scope) {
-  if (const auto element = ElementType(args[1]);
-      element && args[0].text_value && !IsTextual(element->kind)) {
-    args[0] = Cast(args[0], expr::TypeOfText(*Probe(*e.args[0], args[0], 0), *element), false);
-  }
+  TypeTextAsElement(*e.args[0], 0, args[1], &args[0]);
   RepeatedOperands operands(e, scope);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *e.args[i]);
   const std::string x = operands.Add(args[0].sql, *e.args[0]);

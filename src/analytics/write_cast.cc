@@ -171,18 +171,22 @@ void SqlWriter::Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
   }
 }
 
+void SqlWriter::TypeTextAsElement(const sql::Expr& ast, size_t position, const Fragment& array,
+                                  Fragment* operand) {
+  const std::optional<DataType> element = ElementType(array);
+  if (!operand->text_value || !element || IsTextual(element->kind)) return;
+  *operand = Cast(*operand, expr::TypeOfText(*Probe(ast, *operand, position), *element), false);
+}
+
 void SqlWriter::TypeTextBesideArray(const expr::FunctionInfo& function,
                                     const std::vector<const sql::Expr*>& asts, Args* args) {
   const bool first = function.array == expr::ArrayArgument::kFirst;
   if (args->size() != 2 || (!first && function.array != expr::ArrayArgument::kSecond)) return;
   const size_t i = first ? 1 : 0;
-  Fragment& text = (*args)[i];
-  const std::optional<DataType> element = ElementType((*args)[1 - i]);
-  if (!text.text_value || !element) return;
-  if (function.name.ends_with("cat")) {  // it joins two arrays
-    Unify(asts, args);
-  } else if (!IsTextual(element->kind)) {
-    text = Cast(text, expr::TypeOfText(*Probe(*asts[i], text, i), *element), false);
+  if (!function.name.ends_with("cat")) {
+    TypeTextAsElement(*asts[i], i, (*args)[1 - i], &(*args)[i]);
+  } else if ((*args)[i].text_value && ElementType((*args)[1 - i])) {
+    Unify(asts, args);  // it joins two arrays
   }
 }
 
