@@ -22,6 +22,8 @@ class AskerIndex {
   // The news is for those who subscribe now. Later ones begin with an answer that includes it.
   void Begin(AnswerNewsPtr news);
   [[nodiscard]] bool busy() const { return news_ != nullptr; }
+  // Requires busy().
+  [[nodiscard]] const AnswerNews& news() const { return *news_; }
   // Requires busy(). Returns the changes that one subscriber got, until the next call.
   [[nodiscard]] std::span<const EncodedChange> Step();
   // Drops the steps that are left.

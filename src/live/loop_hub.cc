@@ -141,6 +141,7 @@ bool LoopHub::SliceOver() const {
 }
 
 bool LoopHub::IsLate() const {
+  if (askers_.busy()) return IsLateAt(slice_end_micros_, askers_.news().published_micros);
   return current_ != nullptr && IsLateAt(slice_end_micros_, current_->committed_micros);
 }
 

@@ -127,8 +127,9 @@ AnswerPtr AnswerBook::Current(const SharedAnswer& shared) const {
   return holds ? shared.current : nullptr;
 }
 
-void AnswerBook::Publish(const SharedAnswer& shared, AnswerNews news) {
+void AnswerBook::Publish(const SharedAnswer& shared, AnswerNews news) const {
   news.answer = shared.id;
+  news.published_micros = deps_.clock->MonotonicMicros();
   const auto told = std::make_shared<const AnswerNews>(std::move(news));
   for (const auto& [loop, subscribers] : shared.loops) loop->Tell(told);
 }

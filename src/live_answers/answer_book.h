@@ -89,7 +89,7 @@ class AnswerBook {
                 Result<std::optional<AnswerRunner::Outcome>> outcome);
   void Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome);
   void DueAt(SharedAnswer& shared, int64_t unix_millis);
-  static void Publish(const SharedAnswer& shared, AnswerNews news);
+  void Publish(const SharedAnswer& shared, AnswerNews news) const;
   void Fail(SharedAnswer& shared, const Status& why);
   // Ends an answer after an exception. It throws none itself.
   void Abandon(SharedAnswer& shared, const std::exception& why);

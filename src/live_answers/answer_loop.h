@@ -27,6 +27,7 @@ struct AnswerNews {
   uint64_t number = 0;
   std::vector<EncodedChange> changes;
   Refusal failure;
+  int64_t published_micros = 0;  // monotonic clock
 };
 using AnswerNewsPtr = std::shared_ptr<const AnswerNews>;
 

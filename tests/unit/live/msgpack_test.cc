@@ -236,6 +236,27 @@ TEST_F(MsgpackTest, LargeMessagesAreCompressedWhereThatWasNegotiated) {
   EXPECT_EQ(compressed, 2u);
 }
 
+TEST_F(MsgpackTest, LateDifferencesOfAnAnswerAreNotCompressed) {
+  Peer* peer = OpenPacked({.encoding = kPackedGzip});
+  Say(peer,
+      R"({"type":"subscribe","subscription":{"id":"s","sql":"SELECT v, count(*) FROM app.t GROUP BY v"}})");
+  const auto compressed_after = [&](int id, int64_t micros_in_inbox) {
+    peer->outbox.Take();
+    Change(fmt::format("INSERT INTO t (id, v) VALUES ({0}, repeat('{0}', 2000))", id));
+    loop_.Run();
+    loop_.PassTime();
+    for (const auto& run : std::exchange(jobs_, {})) run();
+    clock_.Advance(micros_in_inbox);
+    loop_.Run();
+    return peer->outbox.Take().at(0).starts_with(kGzipMagic);
+  };
+  loop_.PassTime();
+  RunJobs();
+  peer->session->OnDrained();
+  EXPECT_TRUE(compressed_after(1, 0));
+  EXPECT_FALSE(compressed_after(2, 1'000'000));
+}
+
 TEST_F(MsgpackTest, ClientsSpeakEitherWay) {
   Peer* peer = OpenPacked();
   // A subscription is a map within the message.
