@@ -1,5 +1,6 @@
 #include "assembly/service_layer.h"
 
+#include "auth/password.h"
 #include "backup/restore.h"
 #include "base/secret_file.h"
 #include "catalog/counter_record.h"
@@ -134,7 +135,18 @@ Status ServiceLayer::Open() {
 }
 
 Status ServiceLayer::EnsureRecords() {
-  KDB_RETURN_IF_ERROR(authenticator->EnsureRoot(runtime_.config.auth.root_password));
+  const auto& settings = runtime_.config.auth;
+  KDB_ASSIGN_OR_RETURN(const auth::UserPtr root, users->Find(auth::kRootUser));
+  if (root == nullptr && !settings.root_password.empty()) {
+    const Status strong =
+        auth::CheckPassword(settings.root_password, settings.enforce_password_complexity);
+    if (!strong.ok()) {
+      runtime_.log->Warn("auth",
+                         "root is created with a weak password; change it with ALTER USER: {}",
+                         strong.message());
+    }
+  }
+  KDB_RETURN_IF_ERROR(authenticator->EnsureRoot(settings.root_password));
   KDB_RETURN_IF_ERROR(users->LinkOldAccounts());
   if (data_.restored) {
     // The entry of the statement went away with the former data.

@@ -205,6 +205,12 @@ class TestAccounts(unittest.TestCase):
 
 
 class TestSetup(unittest.TestCase):
+    def test_a_weak_first_password_of_root_is_reported(self):
+        for password, warnings in (("x", 1), ("long enough 1", 0)):
+            with Server(extra=GENEROUS, env={"KALAMDB_ROOT_PASSWORD": password}) as server:
+                found = server.login("root", password).rows("SELECT message FROM system.server_logs WHERE message LIKE 'root is created%'")
+                self.assertEqual(len(found), warnings)
+
     def test_a_server_without_root_password_is_set_up_once(self):
         with Server(extra=GENEROUS, env={"KALAMDB_ROOT_PASSWORD": ""}) as server:
             status, _, body = server.request("GET", "/v1/api/auth/status")
