@@ -232,6 +232,21 @@ class ColdTable {
   int64_t until_ = 0;
 };
 
+// A column of a Parquet file brings its dictionary along, which also has the values of the rows
+// that were left out. DuckDB computes some functions for all of them, and an error would then tell
+// of such a value. A function of two columns gives plain values. Files have no dictionaries of
+// floating numbers.
+std::string WithoutDictionaries(const Schema& schema) {
+  std::string list;
+  for (const Column& column : schema.columns()) {
+    const std::string name = QuoteIdentifier(column.name);
+    const bool plain = IsFloating(column.type.kind) || column.type.kind == TypeKind::kEmbedding;
+    if (!list.empty()) list += ", ";
+    list += plain ? name : fmt::format("greatest({0}, {0}) AS {0}", name);
+  }
+  return list;
+}
+
 // What stands in the place of kdb_scan(n) and may add scans; nothing: the scan itself reads all.
 Result<std::optional<std::string>> Expand(size_t n, const query::Sources& sources,
                                           const query::RunContext& context,
@@ -278,8 +293,10 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   for (const Column& column : table->schema->columns()) {
     columns += (columns.empty() ? "" : ", ") + QuoteIdentifier(column.name);
   }
-  return std::optional<std::string>(fmt::format("(SELECT {} FROM kdb_scan({}){}{})", columns, n,
-                                                *rest, fenced ? " OFFSET 0" : ""));
+  std::string rows = fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest);
+  if (fenced)
+    rows = fmt::format("(SELECT {} FROM {} OFFSET 0)", WithoutDictionaries(*table->schema), rows);
+  return std::optional(std::move(rows));
 }
 
 }  // namespace

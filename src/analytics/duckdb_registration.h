@@ -28,6 +28,11 @@ void AnswerForRun(duckdb_function_info info, const Body& body) noexcept {
 // is the DuckDbDatabase.
 void BindRun(duckdb_bind_info info);
 
+// DuckDB takes a function of the C API for one that cannot fail. It would compute it for the whole
+// dictionary of a Parquet column, also for values of rows that were filtered out or deleted. It
+// does not do that for a function that is consistent only within a query, like now().
+void MarkConsistentWithinQuery(const DuckDbApi& api, duckdb_scalar_function function);
+
 // One function under construction.
 class Registration {
  public:
@@ -36,6 +41,7 @@ class Registration {
       : api_(api),
         name_(name),
         function_(api.destroy_scalar_function, api.create_scalar_function()) {
+    MarkConsistentWithinQuery(api, function_.get());
     api.scalar_function_set_name(function_.get(), name);
     DuckDbType type(api.destroy_logical_type, api.create_logical_type(result));
     api.scalar_function_set_return_type(function_.get(), type.get());

@@ -499,6 +499,22 @@ class History(unittest.TestCase):
         plan = self.root.rows("EXPLAIN SELECT count(*) FROM h.former WHERE id >= 3 AND body::int > 0")[-1][1]
         self.assertIn("id>=3", plan[plan.index("READ_PARQUET"):], "a plain comparison reaches the file")
 
+    def test_no_function_meets_a_value_that_only_the_dictionary_of_a_file_has(self):
+        # Few values in many rows, and no floating numbers: the file gets dictionaries.
+        self.root.sql("CREATE TABLE h.coded (id INT PRIMARY KEY, good BOOLEAN, body TEXT, n INT) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO h.coded SELECT i, i > 1, CASE i WHEN 1 THEN 'secret(' ELSE (i % 9)::text END, CASE i WHEN 1 THEN 0 ELSE i % 9 + 1 END "
+                      "FROM generate_series(1, 3000) g(i)")
+        forms = ["body::int", "body::numeric(5, 1)", "body::json::text", "(body || ' days')::interval", "'x' ~ body", "chr(n)", "make_date(2020, 1, n)",
+                 "split_part('a', ',', n)", "100 / n", "ln(n)", "CASE WHEN body ~ '^[0-9]$' THEN body::int END"]
+
+        def ask(where=""):
+            return [self.root.rows("SELECT DISTINCT %s FROM h.coded %s ORDER BY 1" % (form, where)) for form in forms]
+        hot = ask("WHERE good")
+        flush(self.root, "h.coded")
+        self.assertEqual(ask("WHERE good"), hot)
+        self.root.sql("DELETE FROM h.coded WHERE id = 1")
+        self.assertEqual(ask(), hot)
+
     def test_added_defaults_cannot_make_a_flush_endless(self):
         self.root.sql("CREATE TABLE h.wide (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h.wide VALUES (1)")
         add = "ALTER TABLE h.wide ADD %s TEXT DEFAULT '" + "x" * 10_000 + "'"
