@@ -31,7 +31,9 @@ Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterCha
         AsciiUpper(change.action)));
   }
   // First, because a node that has handed over its lead writes nothing.
-  RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action), "CLUSTER");
+  const std::string asked =
+      change.node == 0 ? "requested" : fmt::format("requested for node {}", change.node);
+  RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action, asked), "CLUSTER");
   (void)deps.executor->Execute(shard::Command());  // waits until the entry is committed
   const Result<uint64_t> done = deps.change_cluster(change);
   const Status status = done.status();

@@ -1,4 +1,5 @@
 #include "assembly/cluster_control.h"
+#include "assembly/features.h"
 
 namespace kalamdb::server {
 
@@ -12,6 +13,7 @@ cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
   }
   o.heartbeat_millis = config.cluster.heartbeat_interval_ms;
   o.key = cluster::ClusterKey(config.auth.jwt_secret, config.cluster.cluster_id);
+  o.program = kVersion;
   o.zone = config.cluster.zone;
   o.voters = config.cluster.voters;
   o.data = storage::DataDirectory(config.storage.data_path);
@@ -32,7 +34,7 @@ system::ClusterState ClusterStateOf(const cluster::Gate& gate) {
   for (const cluster::NodeStatus::Other& other : status.members) {
     out.members.push_back({static_cast<int64_t>(other.member.id), other.member.address, other.role,
                            other.status, static_cast<int64_t>(other.match),
-                           static_cast<int64_t>(other.applied)});
+                           static_cast<int64_t>(other.applied), other.program});
   }
   return out;
 }

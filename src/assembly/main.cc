@@ -111,7 +111,8 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
     KDB_ASSIGN_OR_RETURN(node,
                          cluster::Enter(membership, options.first_node, signals, &clock, log));
   } else {
-    KDB_RETURN_IF_ERROR(cluster::CheckNotMember(storage::DataDirectory(config.storage.data_path)));
+    KDB_RETURN_IF_ERROR(
+        cluster::PrepareToRunAlone(storage::DataDirectory(config.storage.data_path)));
   }
   Succession succession{.started_micros = started_micros};
   for (bool ready = false;;) {

@@ -109,10 +109,7 @@ Status RunAction(Context* context, std::string_view sql) {
   } else {
     KDB_RETURN_IF_ERROR(context->output.Print(reply));
   }
-  for (size_t i = 0; table.Has("success") && i < table.rows(); ++i) {
-    if (!table.True(i, "success")) return Output::Reported();
-  }
-  return Status::Ok();
+  return ClusterChangeFailed(reply) ? Output::Reported() : Status();
 }
 
 bool Replicates(const Table& nodes, size_t row) {
@@ -238,6 +235,20 @@ Result<ClusterView> AskCluster(Context* context) {
   // Not a statement of the person: it belongs to no transaction that is open.
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, context->session->Query(kNodesQuery));
   return ViewOf(Table(reply));
+}
+
+bool ClusterChangeFailed(const client::SqlReply& reply) {
+  return std::ranges::any_of(reply.results, [](const client::SqlResult& result) {
+    const auto has = [&](std::string_view name) {
+      return result.Find(name) < result.columns.size();
+    };
+    if (result.rows() == nullptr || !has("action") || !has("group_id") || !has("target_node_id"))
+      return false;
+    for (size_t i = 0; i < result.rows()->size(); ++i) {
+      if (result.TextOf(i, "success") == "false") return true;
+    }
+    return false;
+  });
 }
 
 Status RunClusterCommand(Context* context, std::string_view rest) {

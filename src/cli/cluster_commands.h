@@ -12,6 +12,9 @@ namespace kalamdb::cli {
 // answer is printed as it is. A refusal of the server is an error, and so is a group that failed.
 Status RunClusterCommand(Context* context, std::string_view arguments);
 
+// A CLUSTER statement that has failed answers with a row that says so, and not with an error.
+bool ClusterChangeFailed(const client::SqlReply& reply);
+
 // What system.cluster tells about the cluster as a whole.
 struct ClusterView {
   std::string id;

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "base/error_words.h"
+#include "cli/cluster_commands.h"
 #include "cli/spinner.h"
 #include "cli/subscribe.h"
 #include "cli/table_description.h"
@@ -235,7 +236,8 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
   if (const std::optional<RequiredSubscription> live = SubscriptionRequiredBy(reply)) {
     return RunSubscription(context, live->sql, live->options, {});
   }
-  return context->output.Print(reply, context->login->name());
+  KDB_RETURN_IF_ERROR(context->output.Print(reply, context->login->name()));
+  return ClusterChangeFailed(reply) ? Output::Reported() : Status();
 }
 
 Status WithDiagnostics(const Context& context, const Status& status) {

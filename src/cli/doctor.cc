@@ -323,11 +323,16 @@ void LookAtLeader(Context* context, Report* report) {
   if (!health.ok() || health->status != 200) return;
   const Result<boost::json::value> document = client::ParseJson(health->body);
   if (!document.ok() || !document->is_object()) return;
-  if (client::StringMember(document->get_object(), "status") != "degraded") return;
+  if (client::StringMember(document->get_object(), "status") != "degraded") {
+    const boost::json::value* const leads = document->get_object().if_contains("is_leader");
+    if (leads == nullptr || *leads != false) return;
+    return report->Note("This node follows, so the figures below are those of its leader",
+                        "/metrics and /metrics/memory of this node have its own.");
+  }
   report->IsNew("no leader");
   report->Bad("This node knows no leader of its cluster, and answers no SQL",
-              "More than half of the nodes must run and reach each other. Its log names those that "
-              "it does not reach.");
+              "More than half of the voters must run and reach each other; standbys do not count. "
+              "Its log names the nodes that it does not reach.");
 }
 
 void LookAtNodes(Server* server, Report* report) {
@@ -515,9 +520,9 @@ void LookAtServer(Context* context, Report* report) {
   if (!login.ok()) {
     if (login.message().find(error_words::kForwardFailed) != std::string_view::npos &&
         report->IsNew("no leader")) {
-      return report->Bad(
-          login.message(),
-          "The node reaches no leader. More than half of the nodes must run and reach each other.");
+      return report->Bad(login.message(),
+                         "The node reaches no leader. More than half of the voters must run and "
+                         "reach each other.");
     }
     return report->Note(login.message(), "Without a login there is no more to see.");
   }

@@ -9,6 +9,7 @@
 
 #include "base/status.h"
 #include "cluster/consensus.h"
+#include "cluster/node_traits.h"
 #include "cluster/progress.h"
 
 namespace kalamdb::cluster {
@@ -30,8 +31,7 @@ class Contacts {
     uint64_t committed = 0;  // entries, as far as it said
     int64_t stamp = 0;       // of the newest request that was worked on, by its clock
     int64_t confirms = 0;    // when this leader sent the newest request that it answered
-    unsigned version = 0;    // of the entries that it understands; 0: it has not answered yet
-    std::string zone;
+    NodeTraits traits;
     Progress progress;  // as it has told this node as its leader
   };
 

@@ -1,5 +1,7 @@
 #include "cluster/formation.h"
 
+#include <cerrno>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -23,16 +25,20 @@ Result<bool> HasStoredLog(const storage::DataDirectory& data) {
   return FileExists(data.Path(part::kLog, "CURRENT"));
 }
 
+Status MakeMark(const std::filesystem::path& path) {
+  KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
+  if (is_there) return {};
+  if (!std::ofstream(path)) return ErrnoError("write", path);
+  return SyncPath(path.parent_path());
+}
+
 Status MarkAsMember(const storage::DataDirectory& data) {
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(part::kLocalStorage)));
-  for (const std::filesystem::path path :
-       {data.Path(part::kLocalStorage, kStorageMark), data.Path(part::kMember)}) {
-    KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
-    if (is_there) continue;
-    if (!std::ofstream(path)) return ErrnoError("write", path);
-    KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
-  }
-  return {};
+  KDB_RETURN_IF_ERROR(MakeMark(data.Path(part::kLocalStorage, kStorageMark)));
+  KDB_RETURN_IF_ERROR(MakeMark(data.Path(part::kMember)));
+  const std::string left = data.Path(part::kLeft);
+  if (std::remove(left.c_str()) == 0) return SyncPath(data.root());
+  return errno == ENOENT ? Status() : ErrnoError("remove", left);
 }
 
 uint64_t DrawHistory() {
@@ -82,6 +88,14 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (has_log) {
+    KDB_ASSIGN_OR_RETURN(const bool has_left, FileExists(data.Path(part::kLeft)));
+    if (has_left) {
+      return InvalidOperation(fmt::format(
+          "this server has run without its cluster, so its data may differ from that of the "
+          "others. To join them again, move {0} away. To begin a new cluster with this data, move "
+          "{0}/log away and start once with --first-node",
+          data.root()));
+    }
     KDB_ASSIGN_OR_RETURN(const bool has_files,
                          FileExists(data.Path(part::kLocalStorage, kStorageMark)));
     if (!was_member || has_files) return Open(options, clock, log);
@@ -118,9 +132,12 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   return Open(options, clock, log);
 }
 
-Status CheckNotMember(const storage::DataDirectory& data) {
+Status PrepareToRunAlone(const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
-  if (!has_log) return {};
+  if (!has_log) {
+    KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
+    return was_member ? MakeMark(data.Path(part::kLeft)) : Status();
+  }
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
 namespace kalamdb::cluster {
 namespace {
@@ -97,6 +96,8 @@ NodeStatus Gate::status() const {
     const bool heard =
         other.member.id == options_.id ||
         (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
+    if (contact != nullptr) other.program = contact->traits.program;
+    if (other.member.id == options_.id) other.program = options_.program;
     const bool leads = other.member.id == out.leader;
     other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
     if (!heard) {
@@ -119,7 +120,9 @@ void Gate::OnForeignMember() {
   wakeup_->Wake();
 }
 
-std::string Gate::traits() const { return fmt::format("{} {}", kLogVersion, options_.zone); }
+std::string Gate::traits() const {
+  return EncodeTraits({kLogVersion, options_.voters, options_.program, options_.zone});
+}
 
 Status Gate::Receive(std::string_view body, Reply reply) {
   KDB_RETURN_IF_ERROR(Enqueue(body, std::move(reply)));
@@ -127,14 +130,10 @@ Status Gate::Receive(std::string_view body, Reply reply) {
   return {};
 }
 
-Status Gate::ReceiveAnswer(uint64_t id, std::string_view traits, std::string_view body) {
+Status Gate::ReceiveAnswer(uint64_t id, NodeTraits traits, std::string_view body) {
   {
     const std::lock_guard lock(mutex_);
-    Contacts::Contact& contact = contacts_[id];
-    contact.version = 1;  // a node of version 1 sends no traits
-    std::from_chars(traits.data(), traits.data() + traits.size(), contact.version);
-    const size_t blank = traits.find(' ');
-    contact.zone = blank == std::string_view::npos ? "" : traits.substr(blank + 1);
+    contacts_[id].traits = std::move(traits);
   }
   return Enqueue(body, nullptr);
 }

@@ -35,6 +35,7 @@ struct NodeStatus {
     uint64_t match = 0;
     uint64_t applied = 0;  // the leader knows it of all nodes, the others of themselves
     std::string_view role = "leader", status = "active";  // as system.cluster shows them
+    std::string program = {};                             // its version; empty: not known
   };
   std::vector<Other> members;  // includes this node
 };
@@ -88,7 +89,7 @@ class Gate {
   // The body of a request to node `to`, or of an answer to it.
   std::string Wrap(uint64_t to, std::vector<std::string> messages);
   // As Receive, for the answer of node `id`. It wakes nobody: the caller sees to the arrival.
-  Status ReceiveAnswer(uint64_t id, std::string_view traits, std::string_view body);
+  Status ReceiveAnswer(uint64_t id, NodeTraits traits, std::string_view body);
 
   // --- the node, while it holds the node's lock
   std::vector<Arrival> TakeArrivals();

@@ -64,10 +64,11 @@ std::vector<Replica> Membership::Judge(const Consensus& replica, uint64_t commit
     // Replacing a lost voter takes priority over a request to drain a node.
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
-    const bool ready = contact.version != 0 && now < contact.confirms + options_.election_millis &&
+    const bool ready = contact.traits.log_version != 0 &&
+                       now < contact.confirms + options_.election_millis &&
                        HasLog(replica.match(member.id), committed) &&
                        replica.KnowsMembers(member.id) && !contact.progress.stalled();
-    replicas.push_back({member.id, contact.zone, member.votes,
+    replicas.push_back({member.id, contact.traits.zone, member.votes,
                         gone || drained_.contains(member.id) ? Replica::State::kLeaving
                         : ready                              ? Replica::State::kReady
                                                              : Replica::State::kLate});

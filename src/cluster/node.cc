@@ -240,7 +240,14 @@ std::unique_ptr<PeerLink> Node::OpenLink(uint64_t id, client::Endpoint endpoint)
 }
 
 void Node::OnAnswer(uint64_t id, std::string_view traits, std::string_view body) {
-  if (!gate_.ReceiveAnswer(id, traits, body).ok()) return;
+  NodeTraits other = DecodeTraits(traits);
+  if (other.voters != 0 && other.voters != options_.voters) {
+    logger_->Repeated(LogLevel::kWarn, "cluster",
+                      "node {} has cluster.voters = {}, and this node has {}: the number of voters "
+                      "will change with the leader",
+                      id, other.voters, options_.voters);
+  }
+  if (!gate_.ReceiveAnswer(id, std::move(other), body).ok()) return;
   // Doing the work here saves a switch of threads in every commit. It must not wait for the lock,
   // because the holder may be waiting for the end of this thread.
   std::unique_lock lock(mutex_, std::try_to_lock);
@@ -276,7 +283,7 @@ TicketOutcome Node::Outcome(const LeaderWatch::Attempt& attempt) {
   // An older server ignores tickets, and may have sent the request on.
   const bool takes_tickets = gate_.WithContacts([&](const Contacts& contacts) {
     const Contacts::Contact* const leader = contacts.Find(attempt.leader);
-    return leader != nullptr && leader->version >= 2;
+    return leader != nullptr && leader->traits.log_version >= 2;
   });
   if (!takes_tickets) return TicketOutcome::kMayBeDone;
   return OutcomeOf(attempt.ticket, attempt.issued, committed_,

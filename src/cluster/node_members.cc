@@ -10,6 +10,24 @@ namespace {
 // Running requests get this long to end before the lead is handed over.
 constexpr std::chrono::milliseconds kDrainTime{1'000};
 
+void LogChanges(const std::vector<Member>& before, const std::vector<Member>& after, Logger* log) {
+  for (const Member& member : after) {
+    const auto old = std::ranges::find(before, member.id, &Member::id);
+    if (old == before.end()) {
+      log->Info("cluster", "node {} joins at {}", member.id, member.address);
+    } else if (old->address != member.address) {
+      log->Info("cluster", "node {} has moved to {}", member.id, member.address);
+    } else if (old->votes != member.votes) {
+      log->Info("cluster", "node {} {}", member.id, member.votes ? "votes" : "is a standby");
+    }
+  }
+  for (const Member& member : before) {
+    if (std::ranges::count(after, member.id, &Member::id) == 0) {
+      log->Info("cluster", "node {} is removed", member.id);
+    }
+  }
+}
+
 }  // namespace
 
 std::vector<Replica> Node::Replicas(int64_t now) {
@@ -25,13 +43,13 @@ void Node::UpdateMembers(int64_t now) {
   if (!changed && id == 0) return;
   const auto placed = std::ranges::find(members, id, &Member::id);
   if (id != 0) placed->votes = !placed->votes;
-  if (ChangeMembers(members, now).ok() && id != 0) {
-    logger_->Info("cluster", "node {} {}", id, placed->votes ? "votes" : "is a standby");
-  }
+  (void)ChangeMembers(members, now);  // a later turn tries again
 }
 
 Status Node::ChangeMembers(const std::vector<Member>& members, int64_t now) {
+  const std::vector<Member> before = replica_->members();
   Status status = replica_->ChangeMembers(members, now);
+  if (status.ok()) LogChanges(before, members, logger_);
   if (status.code() != ErrorCode::kUnavailable) (void)KeepRunningAfter(status);
   return status;
 }

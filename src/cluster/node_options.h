@@ -16,7 +16,8 @@ struct NodeOptions {
   std::string address;  // URL of this node's API, as others reach it
   std::vector<Peer> peers;
   unsigned election_millis = 500, heartbeat_millis = 100;
-  std::string key;  // what nodes show each other
+  std::string key;      // what nodes show each other
+  std::string program;  // the version of this server
   std::string zone;
   unsigned voters = 3;
   storage::DataDirectory data;

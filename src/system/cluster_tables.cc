@@ -62,8 +62,10 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Number(cluster.last)
         .Number(cluster.base)
         .Null()
-        .Number(cluster.last - m.match);
-    for (int i = 0; i < 9; ++i) rows.Null();  // a node knows these figures only of itself
+        .Number(cluster.last - m.match)
+        .Null()
+        .TextOrNull(m.version);
+    for (int i = 0; i < 7; ++i) rows.Null();  // a node knows these figures only of itself
     if (!rows.Emit()) break;
   }
   return {};

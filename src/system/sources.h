@@ -95,6 +95,7 @@ struct ClusterState {
     std::string_view role, status;  // static texts
     int64_t match;                  // how far its log is known to agree
     int64_t applied;                // how far its store is known to be
+    std::string version = {};       // of its program; empty: not known
   };
   std::string id;
   int64_t term = 0, leader = 0, last = 0, committed = 0, applied = 0, base = 0;

@@ -1,5 +1,7 @@
 """A cluster of real servers on this machine."""
+import glob
 import json
+import pathlib
 import time
 
 from kalamdb import GENEROUS, Server
@@ -31,6 +33,10 @@ def until(condition, what):
 
 def health(node):
     return json.loads(node.request("GET", "/v1/api/cluster/health")[2])
+
+
+def log_of(node):
+    return "".join(pathlib.Path(path).read_text() for path in glob.glob(node.directory + "/logs/*.log"))
 
 
 class Cluster:

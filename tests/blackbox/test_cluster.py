@@ -2,11 +2,14 @@
 import hmac
 import shutil
 import socket
+import subprocess
+import tempfile
 import threading
 import time
 import unittest
 
-from clusters import Cluster, until
+from clusters import Cluster, health, log_of, until
+from kalamcli import KALAM
 from kalamdb import PASSWORD, Live, SqlError, free_port
 
 
@@ -110,6 +113,7 @@ class TestCluster(unittest.TestCase):
         gone.kill()
         until(lambda: client.dicts(remove)[0]["success"], "it is removed")
         self.assertEqual(client.value("SELECT COUNT(*) FROM system.cluster"), "2")
+        self.assertIn("node %d is removed" % cluster.number(gone), log_of(leader))
         client.sql("INSERT INTO c.t VALUES (1, 'meanwhile')")
         gone.start()
         cluster.settle()
@@ -142,6 +146,27 @@ class TestCluster(unittest.TestCase):
                 connection.sendall(("POST /v1/api/cluster/join HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s"
                                     % (key, len(body), body)).encode())
             until(lambda: len(cluster.members()) == 2 + pair, "one of them is a member")
+
+    def test_nodes_tell_their_version_and_warn_of_another_number_of_voters(self):
+        cluster = self.enterContext(Cluster(3, settings=["", "", "voters = 5"]))
+        cluster.settle()
+        leader = cluster.leader()
+        until(lambda: "has cluster.voters = " in log_of(leader), "the leader warns")
+        self.assertEqual(leader.login().rows("SELECT version FROM system.cluster"), [[health(leader)["version"]]] * 3)
+
+    def test_the_shell_fails_when_a_change_is_refused_and_its_doctor_knows_a_follower(self):
+        cluster = self.serve()
+        follower = next(node for node in cluster.nodes if node is not cluster.leader())
+
+        def kalam(*args):
+            home = self.enterContext(tempfile.TemporaryDirectory())
+            return subprocess.run([KALAM, "--url", "http://127.0.0.1:%d" % follower.port, "--user", "root", "--password", PASSWORD, *args],
+                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, env={"HOME": home})
+        refused = kalam("-c", "CLUSTER DRAIN %d" % cluster.number(follower))
+        self.assertEqual(refused.returncode, 1)
+        self.assertIn("no standby", refused.stdout)
+        self.assertEqual(kalam("-c", "CLUSTER SNAPSHOT").returncode, 0)
+        self.assertIn("those of its leader", kalam("doctor").stdout)
 
     def test_votes_spread_over_zones_and_a_standby_replaces_a_lost_voter(self):
         cluster = self.enterContext(Cluster(5, settings=['zone = "%s"' % zone for zone in "aabcc"]))

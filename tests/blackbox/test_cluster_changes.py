@@ -479,7 +479,9 @@ class TestHistory(ClusterTest):
         first.stop()
         first.start().stop()  # the backup takes the place of the data
         first.extra, first.options = as_member, ["--first-node"]
-        first.start()
+        first.start().stop()
+        first.options = []
+        first.start()  # as a member of the new cluster
         for node in others:
             shutil.rmtree(node.directory + "/data")
             node.start()

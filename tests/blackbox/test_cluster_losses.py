@@ -1,22 +1,18 @@
 """A node that has lost a part of its data, or was started by mistake, harms no other node."""
-import glob
 import os
 import shutil
 import signal
 import time
 import unittest
 
-from clusters import Cluster, until
+from clusters import Cluster, health, log_of, until
+from kalamdb import GENEROUS
 from test_cluster_changes import ClusterTest, files
 from test_history import flush
 from test_jobs import ended, job_of
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True
-
-
-def log_of(node):
-    return "".join(open(path).read() for path in glob.glob(node.directory + "/logs/*.log"))
 
 
 class TestLosses(ClusterTest):
@@ -64,6 +60,35 @@ class TestLosses(ClusterTest):
         self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
         os.mkdir(log)  # a disk that is not mounted
         self.assertRaisesRegex(RuntimeError, "its log is gone", nodes[2].start)
+
+    def test_a_node_that_has_run_alone_cannot_return_with_its_old_log(self):
+        node = self.serve()[2]
+        node.stop()
+        data, aside = node.directory + "/data", node.directory + "/old-log"
+        as_member, node.extra = node.extra, GENEROUS
+        os.rename(data + "/log", aside)
+        node.start().login().sql("CREATE TABLE only_here (id INT PRIMARY KEY)")
+        node.stop()
+        node.extra = as_member
+        os.rename(aside, data + "/log")
+        self.assertRaisesRegex(RuntimeError, "has run without its cluster", node.start)
+        shutil.rmtree(data)
+        node.start()
+        self.cluster.settle()
+
+    def test_a_survivor_begins_a_new_cluster_when_most_voters_are_lost(self):
+        survivor, *lost = self.serve()
+        for node in lost:
+            node.kill()
+        self.assertGreater(health(survivor)["last_applied"], 0)
+        survivor.stop()
+        shutil.rmtree(survivor.directory + "/data/log")
+        survivor.options = ["--first-node"]
+        survivor.start()
+        for node in lost:
+            shutil.rmtree(node.directory + "/data")
+            node.start()
+        self.assert_all_have_the_rows()
 
     def test_a_copy_has_the_files_that_the_leader_keeps_behind_a_link(self):
         first, second, _ = self.serve()

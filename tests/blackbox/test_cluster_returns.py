@@ -3,10 +3,9 @@ import shutil
 import threading
 import unittest
 
-from clusters import PEER, SECTION, Cluster, until
+from clusters import PEER, SECTION, Cluster, log_of, until
 from kalamdb import Server, free_port
 from test_cluster_changes import TABLE, ClusterTest
-from test_cluster_losses import log_of
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True

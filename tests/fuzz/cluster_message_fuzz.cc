@@ -7,6 +7,7 @@
 #include "cluster/envelope.h"
 #include "cluster/file_entry.h"
 #include "cluster/message.h"
+#include "cluster/node_traits.h"
 #include "cluster/reclaim_order.h"
 #include "cluster/ticket.h"
 
@@ -20,6 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     const auto again = DecodeEnvelope(EncodeEnvelope(*envelope));
     if (!again.ok() || *again != *envelope) std::abort();
   }
+  if (const NodeTraits t = DecodeTraits(bytes); DecodeTraits(EncodeTraits(t)) != t) std::abort();
   (void)ParseTicket(bytes, "k");
   if (const auto changes = ParseFileEntry(bytes); changes.ok()) {
     for (const FileChange& change : *changes) {

@@ -28,7 +28,7 @@ class MembershipTest : public testing::Test {
     Hear(b_, kStart);
   }
   void Hear(uint64_t id, int64_t now) {
-    contacts_[id].version = 2;
+    contacts_[id].traits.log_version = 2;
     contacts_[id].heard = contacts_[id].confirms = now;
   }
   std::vector<Replica> Judge(int64_t now) {
