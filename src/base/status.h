@@ -62,6 +62,13 @@ constexpr bool IsOurFault(ErrorCode code) {
   return code >= ErrorCode::kStorage && code <= ErrorCode::kInternal;
 }
 
+// Which constraint a row has violated, for programs that must not read messages. Empty: not known.
+struct Violation {
+  std::string ns = {}, table = {}, constraint = {};
+  std::string column = {};  // for NOT NULL
+  std::string detail = {};  // the key that exists already, in PostgreSQL's words
+};
+
 class [[nodiscard]] Status {
  public:
   Status() = default;
@@ -92,6 +99,13 @@ class [[nodiscard]] Status {
   // The same error, with `prefix` before its message.
   [[nodiscard, gnu::cold]] Status Prefixed(std::string_view prefix) const;
 
+  // The same error, with the constraint that it is about.
+  [[nodiscard, gnu::cold]] Status About(Violation violation) &&;
+  // Null: the error is about no constraint.
+  [[nodiscard]] const Violation* violation() const {
+    return rep_ ? rep_->violation.get() : nullptr;
+  }
+
   // The byte offset of the error in the input text; -1 if it is unknown.
   [[nodiscard]] int64_t position() const { return rep_ ? rep_->position : -1; }
   // Sets the position of the error, unless it already has one. A negative `position` is ignored.
@@ -111,6 +125,7 @@ class [[nodiscard]] Status {
     Reason reason;
     std::string message;
     int64_t position = -1;
+    std::shared_ptr<const Violation> violation = {};
   };
   [[gnu::cold]] static Rep* Copy(const Rep& rep);
   [[gnu::cold]] static void Free(Rep* rep) noexcept;

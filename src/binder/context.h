@@ -12,6 +12,7 @@
 #include "base/memory_budget.h"
 #include "base/stop_token.h"
 #include "base/work_meter.h"
+#include "binder/taken_values.h"
 #include "binder/virtual_table.h"
 #include "catalog/catalog.h"
 #include "storage/read_view.h"
@@ -86,6 +87,7 @@ struct RunContext {
   // The row engine reads segments itself, however many rows they have.
   bool walks_segments = false;
   const expr::SequenceSource* sequences = nullptr;  // as in expr::EvalFrame
+  TakenValues* taken_values = nullptr;              // of the request; may be null
   // The catalog that virtual tables show in a transaction with DDL; null: use Sources::catalog.
   catalog::Catalog* catalog = nullptr;
 

@@ -75,6 +75,14 @@ Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table) {
   return Meanings(table, planned.name, &planned) <= 1 ? Status() : NameIsTaken(table, planned.name);
 }
 
+Violation DuplicateIn(const TableInfo& table, std::string constraint, std::string_view columns,
+                      std::string_view values) {
+  return {.ns = table.ns,
+          .table = table.name,
+          .constraint = std::move(constraint),
+          .detail = fmt::format("Key ({})=({}) already exists.", columns, values)};
+}
+
 bool HasConstraint(const TableInfo& table, const std::string& name) {
   return Meanings(table, name) != 0;
 }

@@ -25,6 +25,10 @@ Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table);
 // The name of a primary key that a statement has not named.
 inline std::string PrimaryKeyName(const std::string& table) { return table + "_pkey"; }
 
+// For the error of a row whose `values` in `columns` exist already. Both are lists with commas.
+Violation DuplicateIn(const TableInfo& table, std::string constraint, std::string_view columns,
+                      std::string_view values);
+
 // Whether a check, foreign key or index of the table has the name.
 bool HasConstraint(const TableInfo& table, const std::string& name);
 

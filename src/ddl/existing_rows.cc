@@ -14,9 +14,10 @@ namespace kalamdb::ddl {
 namespace {
 
 Status HasNullRows(const Column& column) {
-  return {ErrorCode::kConstraintViolation,
-          fmt::format("column '{}' has rows that are NULL", column.name),
-          Reason::kNotNullViolation};
+  return Status(ErrorCode::kConstraintViolation,
+                fmt::format("column '{}' has rows that are NULL", column.name),
+                Reason::kNotNullViolation)
+      .About({.column = column.name});
 }
 
 }  // namespace

@@ -135,7 +135,8 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
       stays && (HasNewReferences(table) || std::ranges::any_of(table.now->indexes, is_new));
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
-  const bool relies = relied_on_.contains(id) || (work_.rows() > 0 && DropsValues(table));
+  const bool relies =
+      relied_on_.contains(id) || (work_.may_have_copied_rows() && DropsValues(table));
   const std::set<std::string>& sole_users = sole_users_[id];
   if (!presents && !judges && !relies && sole_users.empty()) return {};
   shard::RowCommand& unwritten = rows->emplace_back();

@@ -52,10 +52,11 @@ Status CheckTakesValues(const catalog::TableInfo& table, size_t ordinal) {
 }
 
 Status NotNullViolation(const Column& column, size_t row) {
-  return {ErrorCode::kConstraintViolation,
-          fmt::format("NOT NULL constraint violation: column '{}' cannot be NULL (row {})",
-                      column.name, row),
-          Reason::kNotNullViolation};
+  return Status(ErrorCode::kConstraintViolation,
+                fmt::format("NOT NULL constraint violation: column '{}' cannot be NULL (row {})",
+                            column.name, row),
+                Reason::kNotNullViolation)
+      .About({.column = column.name});
 }
 
 Status CheckRowBytes(std::span<const Datum> values) {

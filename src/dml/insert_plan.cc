@@ -5,6 +5,7 @@
 #include "binder/assigned_literals.h"
 #include "binder/expr_binder.h"
 #include "catalog/index_key.h"
+#include "catalog/table_rules.h"
 #include "dml/decided_mutation.h"
 #include "dml/default_value.h"
 #include "dml/dml_target.h"
@@ -148,11 +149,12 @@ class InsertPlan::Builder final : public ResultSink {
   }
 
   Result<Datum> DefaultOf(const Column& column) {
-    // A statement that moved to a worker half-way would leave a gap in the sequence.
+    // Several rows would often use up the reserve of the sequence half-way.
     if (!single_ && column.default_value.counts() && context_.must_be_short()) {
       return Status(ErrorCode::kNeedsPool, "several rows take values of a sequence");
     }
-    return EvalDefault(*plan_.table_, column, plan_.sources_.counters, frame_);
+    return EvalDefault(*plan_.table_, column, plan_.sources_.counters, frame_,
+                       context_.taken_values);
   }
 
   Status FinishRow() {
@@ -168,12 +170,13 @@ class InsertPlan::Builder final : public ResultSink {
           if (column.default_value.kind != ColumnDefault::Kind::kNone) {
             return NotNullViolation(column, row_number_);
           }
-          return {
-              ErrorCode::kConstraintViolation,
-              fmt::format("NOT NULL constraint violation: column '{}' is missing in row {} (row "
-                          "index {})",
-                          column.name, row_number_, row_number_ - 1),
-              Reason::kNotNullViolation};
+          return Status(ErrorCode::kConstraintViolation,
+                        fmt::format(
+                            "NOT NULL constraint violation: column '{}' is missing in row {} (row "
+                            "index {})",
+                            column.name, row_number_, row_number_ - 1),
+                        Reason::kNotNullViolation)
+              .About({.column = column.name});
         }
       } else if (slots_[slot].null && !column.nullable) {
         return NotNullViolation(column, row_number_);
@@ -212,7 +215,9 @@ class InsertPlan::Builder final : public ResultSink {
       return AlreadyExists(fmt::format("Primary key violation: value '{}' appears multiple times "
                                        "in the insert batch for column '{}'",
                                        text, key.name),
-                           Reason::kUniqueViolation);
+                           Reason::kUniqueViolation)
+          .About(catalog::DuplicateIn(*plan_.table_, catalog::PrimaryKeyName(plan_.table_->name),
+                                      key.name, text));
     }
     // Later rows give way to this row's unique values, so the writer must not skip it.
     const bool must_be_new = on_key && may_repeat && !taken_.empty();

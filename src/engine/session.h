@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "binder/taken_values.h"
 #include "engine/deps.h"
 #include "engine/sql_service.h"
 #include "engine/transactions.h"
@@ -30,6 +31,7 @@ struct Session {
   TransactionLease transaction;  // none: each statement commits by itself
   // Something was committed, or may have been, so the client must not simply retry.
   bool took_effect = false;
+  query::TakenValues taken_values;
 };
 
 // Parses a statement of the request, and translates it if the request's wire has a translator.

@@ -114,6 +114,7 @@ query::RunContext StatementSteps::Context() const {
   context.work = work_;
   context.stop = work_->stop();
   context.sequences = &sequences_;
+  context.taken_values = &session_.taken_values;
   context.max_write_bytes = committed_.config->execution.max_write_bytes;
   context.max_writes = MostWritesOf(committed_, scope());
   if (session_.transaction) {
@@ -140,6 +141,7 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   KDB_RETURN_IF_ERROR(CheckWriteTarget(scope(), *plan.table(), in_transaction));
   // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_before_submit |= in_transaction;
+  if (in_transaction) session_.transaction->work->NoteWritingStatement();
   FixView(plan.needs_snapshot(), &context);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   // The writer checks the table of rows that are submitted.

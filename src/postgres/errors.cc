@@ -175,6 +175,15 @@ void AppendError(std::string* out, const ErrorFields& fields) {
   if (fields.message == kStalePlan) message.Byte('R').Text("RevalidateCachedQuery");
   if (!fields.hint.empty()) message.Byte('H').Text(fields.hint);
   if (fields.position != 0) message.Byte('P').Text(std::to_string(fields.position));
+  if (const Violation* const v = fields.violation) {
+    for (const auto& [code, value] : {std::pair{'D', &v->detail},
+                                      {'s', &v->ns},
+                                      {'t', &v->table},
+                                      {'c', &v->column},
+                                      {'n', &v->constraint}}) {
+      if (!value->empty()) message.Byte(code).Text(CutAtCharacter(*value, kLongestMessage));
+    }
+  }
   message.Byte('\0');
 }
 
@@ -186,6 +195,7 @@ void AppendError(std::string* out, const Status& status, Role reader, std::strin
   fields.message = WithheldAs(status, reader);
   if (fields.message.empty()) {
     fields.message = status.message();
+    fields.violation = status.violation();
     if (status.code() == ErrorCode::kTableNotFound) {
       worded = fmt::format("relation \"{}\" does not exist", status.message());
       fields.message = worded;

@@ -45,6 +45,7 @@ struct ErrorFields {
   std::string_view message;
   std::string_view hint = {};
   size_t position = 0;  // in characters of the query, from 1; 0: not known
+  const Violation* violation = nullptr;
 };
 // 'E', or 'N' for severities below.
 void AppendError(std::string* out, const ErrorFields& fields);

@@ -234,10 +234,11 @@ Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
     if (!frame.error.ok()) {
       failed = std::exchange(frame.error, Status());
     } else if (!d.null && !d.b) {
-      failed = {ErrorCode::kConstraintViolation,
-                fmt::format("CHECK constraint violation: new row of {} violates '{}'",
-                            table.qualified(), check.name),
-                Reason::kCheckViolation};
+      failed = Status(ErrorCode::kConstraintViolation,
+                      fmt::format("CHECK constraint violation: new row of {} violates '{}'",
+                                  table.qualified(), check.name),
+                      Reason::kCheckViolation)
+                   .About({table.ns, table.name, check.name});
     }
     if (!failed.ok()) break;
   }

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "catalog/index_key.h"
+#include "catalog/table_rules.h"
 #include "types/convert.h"
 
 namespace kalamdb::shard {
@@ -42,9 +43,11 @@ bool ReachesHiddenRows(const catalog::TableInfo& table, OnDelete action) {
 Status PrimaryKeyViolation(const catalog::TableInfo& table, std::string_view row) {
   const NamedKey key = KeyOf(table, row);
   return AlreadyExists(
-      fmt::format("Primary key violation: value '{}' already exists in column '{}'", key.value,
-                  key.column),
-      Reason::kUniqueViolation);
+             fmt::format("Primary key violation: value '{}' already exists in column '{}'",
+                         key.value, key.column),
+             Reason::kUniqueViolation)
+      .About(
+          catalog::DuplicateIn(table, catalog::PrimaryKeyName(table.name), key.column, key.value));
 }
 
 Status Retry(const catalog::TableInfo& table, std::string_view why) {
@@ -128,10 +131,11 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
   if (ReachesHiddenRows(table, OnDelete::kSetNull) || (index.building && table.owned())) {
     values = "...";
   }
-  return AlreadyExists(
-      fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
-                  fmt::join(catalog::IndexParts(table, index), ", "), values, index.name),
-      Reason::kUniqueViolation);
+  const std::string columns = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+  return AlreadyExists(fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
+                                   columns, values, index.name),
+                       Reason::kUniqueViolation)
+      .About(catalog::DuplicateIn(table, index.name, columns, values));
 }
 
 }  // namespace kalamdb::shard

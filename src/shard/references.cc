@@ -41,6 +41,13 @@ bool AppendValues(const std::vector<Datum>& values, std::string* key) {
 
 }  // namespace
 
+std::string References::Demand::Message() const {
+  const bool of_referrer = referrers.empty();
+  return fmt::format(R"({} on table "{}" violates foreign key constraint "{}"{})",
+                     of_referrer ? "insert or update" : "update or delete", table, constraint,
+                     of_referrer ? "" : ": rows refer to it");
+}
+
 Status References::Change(const catalog::TableInfo& table, const IndexedRow& row) {
   StoredRow before(table), after(table);
   if (!row.before.empty()) KDB_RETURN_IF_ERROR(before.Set(row.before));
@@ -53,9 +60,8 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (old && SameValues(*old, *values)) continue;
     const TableId other = r.table == 0 ? table.id : r.table;
     Demand& demand = demands_.emplace_back();
-    demand.violation =
-        fmt::format("insert or update on table \"{}\" violates foreign key constraint \"{}\"",
-                    table.name, r.name);
+    demand.table = table.name;
+    demand.constraint = r.name;
     demand.key.is_entry = r.key != 0;
     demand.key.key = r.key == 0 ? storage::OwnerPrefix(other, row.owner)
                                 : storage::IndexPrefix(other, r.key, row.owner);
@@ -74,9 +80,8 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (row.after.empty() && r.on_delete != OnDelete::kNothing) {
       demand.code = ErrorCode::kRetry;
     }
-    demand.violation = fmt::format(
-        "update or delete on table \"{}\" violates foreign key constraint \"{}\": rows refer to it",
-        table.name, r.name);
+    demand.table = table.name;
+    demand.constraint = r.name;
     demand.referrers =
         storage::IndexPrefix(r.table == 0 ? table.id : r.table, r.entries, row.owner);
     if (!AppendValues(*values, &demand.referrers)) continue;
@@ -136,8 +141,9 @@ Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSear
     }
     // Report first the violations that no retry can fix.
     if (demand.code != ErrorCode::kRetry)
-      return {demand.code, demand.violation, Reason::kForeignKeyViolation};
-    retry = {demand.code, demand.violation};
+      return Status(demand.code, demand.Message(), Reason::kForeignKeyViolation)
+          .About({.constraint = demand.constraint});
+    retry = {demand.code, demand.Message()};
   }
   return retry.ok() && unknown ? Status(ErrorCode::kPostponed, "") : retry;
 }

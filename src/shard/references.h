@@ -40,8 +40,11 @@ class References {
     Key key;
     std::string
         referrers;  // prefix of the entries of those that name the key; empty: it has to be there
-    std::string violation;
+    std::string table, constraint;  // names: of the table that is written, and of the foreign key
     ErrorCode code = ErrorCode::kConstraintViolation;
+
+    // For the client, if the demand is not met.
+    [[nodiscard]] std::string Message() const;
   };
   // Whether each parent row exists, by key. Many rows may name one, and it is read once.
   using KnownRows = std::unordered_map<std::string_view, bool>;

@@ -76,6 +76,10 @@ class Transaction {
   // write to it.
   Command TakeWrites();
 
+  // An INSERT, UPDATE or DELETE runs. It counts even if it finds no row to write.
+  void NoteWritingStatement() { has_writing_statement_ = true; }
+  [[nodiscard]] bool may_have_copied_rows() const { return has_writing_statement_ || rows() > 0; }
+
   [[nodiscard]] size_t rows() const { return staged_.size(); }
   [[nodiscard]] size_t bytes() const { return staged_.bytes(); }
   [[nodiscard]] size_t tables() const { return parts_.size(); }
@@ -132,6 +136,7 @@ class Transaction {
   std::vector<int64_t> last_seqs_;
   std::vector<TopicWrite> topic_writes_;
   std::vector<Savepoint> savepoints_;
+  bool has_writing_statement_ = false;
   struct Claim {
     const storage::StagedRow* row;
     size_t entry;  // of its entries

@@ -150,6 +150,10 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
   for (const catalog::IndexInfo& info : table.indexes) {
     if (info.method == IndexMethod::kVector)
       continue;  // PostgreSQL's tools could not make it again
+    // PostgreSQL makes no index for a foreign key, so tools for migrations would try to drop it.
+    if (!info.unique &&
+        std::ranges::count(table.references, info.name, &catalog::ReferenceInfo::name) != 0)
+      continue;
     PgIndex index;
     index.oid = PgIndexOid(table.id, info.number);
     index.name = info.name;

@@ -26,6 +26,50 @@ class TestTransactionalDdl(PgTest):
         self.assertIn("by_n", str(self.rows("EXPLAIN " + by_index)))
         self.assertEqual(sorted(self.rows(by_index)), sorted(self.rows("SELECT id, n FROM t")))
 
+    def test_a_copy_that_found_no_rows_conflicts_with_a_row_that_arrives(self):
+        for steps in (("ALTER TABLE z ADD m bigint", "UPDATE z SET m = n", "ALTER TABLE z DROP n", "ALTER TABLE z RENAME m TO n"),
+                      ("ALTER TABLE z RENAME TO old", "CREATE TABLE z (id int PRIMARY KEY, n bigint)", "INSERT INTO z SELECT * FROM old", "DROP TABLE old")):
+            self.db.execute("CREATE TABLE z (id int PRIMARY KEY, n int)")
+            self.begin(*steps)
+            self.other.execute("INSERT INTO z VALUES (2, 42)")
+            self.assertEqual(self.state("COMMIT"), "40001")
+            self.assertEqual(self.rows("SELECT * FROM z"), [(2, 42)])
+            self.db.execute("DROP TABLE z")
+
+    def test_an_insert_that_moves_to_a_worker_leaves_no_gap_in_its_sequences(self):
+        self.db.execute("CREATE TABLE s (id serial PRIMARY KEY, n bigserial, v text); CREATE INDEX ON s (lower(v)); SELECT nextval('s_n_seq')")
+        insert = "INSERT INTO s (v) VALUES ('x')"
+        for _ in range(20):
+            self.db.execute(insert + " RETURNING id::text")
+            self.begin(insert, "COMMIT")
+            self.db.execute("INSERT INTO s (v) VALUES (%s) RETURNING id", ["x"])
+            self.root.sql("BEGIN; %s; %s; COMMIT" % (insert, insert), ns="m")
+        self.assertEqual(self.rows("SELECT id, n FROM s ORDER BY id"), [(i, i + 1) for i in range(1, 101)])
+
+    def test_an_error_names_its_constraint(self):
+        self.db.execute("CREATE TABLE c (id int PRIMARY KEY, mail text NOT NULL UNIQUE, n int CHECK (n > 0), p int REFERENCES p);"
+                        "INSERT INTO c VALUES (1, 'a', 1, 1)")
+        for sql, wanted in (
+                ("INSERT INTO c VALUES (1, 'b')", {"constraint_name": "c_pkey", "message_detail": "Key (id)=(1) already exists."}),
+                ("INSERT INTO c VALUES (2, 'b'), (2, 'c')", {"constraint_name": "c_pkey"}),
+                ("INSERT INTO c VALUES (2, 'a')", {"constraint_name": "c_mail_key", "schema_name": "m", "table_name": "c",
+                                                   "message_detail": "Key (mail)=(a) already exists."}),
+                ("INSERT INTO c VALUES (2)", {"column_name": "mail"}),
+                ("UPDATE c SET mail = NULL", {"column_name": "mail"}),
+                ("UPDATE c SET n = 0 WHERE id = 1", {"constraint_name": "c_n_check", "table_name": "c"}),
+                ("UPDATE c SET p = 9", {"constraint_name": "c_p_fkey"}),
+                ("DELETE FROM p", {"constraint_name": "c_p_fkey"})):
+            for in_transaction in (False, True):
+                with self.subTest(sql=sql, in_transaction=in_transaction), self.assertRaises(psycopg.IntegrityError) as caught:
+                    self.begin(sql, "COMMIT") if in_transaction else self.db.execute(sql)
+                self.db.execute("ROLLBACK")
+                self.assertEqual({field: getattr(caught.exception.diag, field) for field in wanted}, wanted, sql)
+
+    def test_the_catalog_leaves_out_the_index_that_a_foreign_key_has_made(self):
+        self.db.execute("CREATE TABLE c (id int PRIMARY KEY, a int REFERENCES p, b int); CREATE INDEX by_b ON c (b);"
+                        "ALTER TABLE c ADD FOREIGN KEY (b) REFERENCES p")
+        self.assertEqual(self.rows("SELECT indexname FROM pg_indexes WHERE schemaname = 'm' AND tablename = 'c' ORDER BY 1"), [("by_b",), ("c_pkey",)])
+
     def test_nobody_else_sees_it_before_commit(self):
         names = "SELECT relname FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = 'fresh' ORDER BY 1"
         for end in ("ROLLBACK", "COMMIT"):
