@@ -1,4 +1,5 @@
 #include "assembly/cluster_control.h"
+
 #include "assembly/features.h"
 
 namespace kalamdb::server {

@@ -1,7 +1,5 @@
 #include "cluster/formation.h"
 
-#include <cerrno>
-#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -25,20 +23,49 @@ Result<bool> HasStoredLog(const storage::DataDirectory& data) {
   return FileExists(data.Path(part::kLog, "CURRENT"));
 }
 
-Status MakeMark(const std::filesystem::path& path) {
+// MEMBER names the history of the log that belongs to the store, so that no other log is applied
+// to it. It is empty while the history changes, and earlier versions left it empty.
+constexpr std::string_view kAnyHistory;
+constexpr std::string_view kNoHistory = "left";  // the store has had writes that are in no log
+
+Result<std::string> ReadMember(const storage::DataDirectory& data) {
+  const std::string path = data.Path(part::kMember);
   KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
-  if (is_there) return {};
-  if (!std::ofstream(path)) return ErrnoError("write", path);
-  return SyncPath(path.parent_path());
+  std::string history;
+  if (!is_there) return history;
+  std::ifstream file(path);
+  if (!file.is_open() || std::getline(file, history).bad()) return ErrnoError("read", path);
+  return history;
 }
 
-Status MarkAsMember(const storage::DataDirectory& data) {
+// Does nothing for a server that was never a member.
+Status ChangeMember(const storage::DataDirectory& data, std::string_view history) {
+  KDB_ASSIGN_OR_RETURN(const bool is_member, FileExists(data.Path(part::kMember)));
+  KDB_ASSIGN_OR_RETURN(const std::string before, ReadMember(data));
+  if (!is_member || before == history) return {};
+  return WriteFileDurably(data.Path(part::kMember), history, 0644);
+}
+
+Status MarkAsMember(const storage::DataDirectory& data, uint64_t history) {
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(part::kLocalStorage)));
-  KDB_RETURN_IF_ERROR(MakeMark(data.Path(part::kLocalStorage, kStorageMark)));
-  KDB_RETURN_IF_ERROR(MakeMark(data.Path(part::kMember)));
-  const std::string left = data.Path(part::kLeft);
-  if (std::remove(left.c_str()) == 0) return SyncPath(data.root());
-  return errno == ENOENT ? Status() : ErrnoError("remove", left);
+  for (const std::filesystem::path path :
+       {data.Path(part::kLocalStorage, kStorageMark), data.Path(part::kMember)}) {
+    KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
+    if (is_there) continue;
+    if (!std::ofstream(path)) return ErrnoError("write", path);
+    KDB_RETURN_IF_ERROR(SyncPath(path.parent_path()));
+  }
+  return ChangeMember(data, std::to_string(history));
+}
+
+Status CheckLogBelongs(const storage::DataDirectory& data, uint64_t history) {
+  KDB_ASSIGN_OR_RETURN(const std::string named, ReadMember(data));
+  if (named == kAnyHistory || named == std::to_string(history)) return {};
+  return InvalidOperation(fmt::format(
+      "this server has run without the log in {0}/log, so its data may differ from that of the "
+      "other nodes. To join them again, move {0} away. To begin a new cluster with this data, move "
+      "{0}/log away and start once with --first-node",
+      data.root()));
 }
 
 uint64_t DrawHistory() {
@@ -67,15 +94,20 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* cloc
     base.index = base.members_index = kFirstIndex;
     base.term = kFirstTerm;
     KDB_ASSIGN_OR_RETURN(base.members, EncodeMembers({{options.id, options.address, true}}));
+    KDB_RETURN_IF_ERROR(ChangeMember(options.data, kAnyHistory));
     KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id, DrawHistory()));
     log->Info("cluster", "node {} is the first of cluster '{}'", options.id, options.cluster_id);
   } else {
+    KDB_RETURN_IF_ERROR(CheckLogBelongs(options.data, stored->state().history));
     // This may be an old copy of the directory, and others may have joined since. The node leads at
     // once, and would give their terms and indexes to other entries.
     KDB_ASSIGN_OR_RETURN(const bool alone, WasAlwaysAlone(*stored, options.id));
-    if (alone) KDB_RETURN_IF_ERROR(stored->SetHistory(DrawHistory()));
+    if (alone) {
+      KDB_RETURN_IF_ERROR(ChangeMember(options.data, kAnyHistory));
+      KDB_RETURN_IF_ERROR(stored->SetHistory(DrawHistory()));
+    }
   }
-  KDB_RETURN_IF_ERROR(MarkAsMember(options.data));
+  KDB_RETURN_IF_ERROR(MarkAsMember(options.data, stored->state().history));
   return Node::Start(options, std::move(stored), clock, log);
 }
 
@@ -88,14 +120,6 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (has_log) {
-    KDB_ASSIGN_OR_RETURN(const bool has_left, FileExists(data.Path(part::kLeft)));
-    if (has_left) {
-      return InvalidOperation(fmt::format(
-          "this server has run without its cluster, so its data may differ from that of the "
-          "others. To join them again, move {0} away. To begin a new cluster with this data, move "
-          "{0}/log away and start once with --first-node",
-          data.root()));
-    }
     KDB_ASSIGN_OR_RETURN(const bool has_files,
                          FileExists(data.Path(part::kLocalStorage, kStorageMark)));
     if (!was_member || has_files) return Open(options, clock, log);
@@ -112,6 +136,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
       FileExists(has_format ? data.Path(part::kStore) : data.Path(part::kStore, "CURRENT")));
   if (!first && !has_data) {
     KDB_RETURN_IF_ERROR(MakeDirectory(data.root()));
+    KDB_RETURN_IF_ERROR(ChangeMember(data, kAnyHistory));
     KDB_RETURN_IF_ERROR(FetchCopy(options, {}, interrupt_fd, log));
     KDB_RETURN_IF_ERROR(AdoptCopy(options.data));
     return Open(options, clock, log);
@@ -134,10 +159,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
 
 Status PrepareToRunAlone(const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
-  if (!has_log) {
-    KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
-    return was_member ? MakeMark(data.Path(part::kLeft)) : Status();
-  }
+  if (!has_log) return ChangeMember(data, kNoHistory);
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",

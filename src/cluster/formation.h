@@ -17,7 +17,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
                                     const Clock* clock, Logger* log);
 // For a server without a cluster. kInvalidOperation if its data belongs to a member of one: what it
 // wrote alone would be in no log, and the member would return with data that differs from the
-// others'. A former member gets a mark, for which Enter refuses its old log.
+// others'. Enter afterwards refuses the old log of a former member.
 Status PrepareToRunAlone(const storage::DataDirectory& data);
 // The same as Enter for a node whose duty is Duty::kCopy, and which has ended.
 Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, int interrupt_fd,

@@ -37,10 +37,8 @@ inline constexpr DataPart kFirstSegment{"FIRST_SEGMENT", true, true};
 inline constexpr DataPart kOwner{"OWNER", false, true};
 // The archives of EXPORT USER DATA.
 inline constexpr DataPart kExports{"exports", false, true};
-// Marks the directory of a node of a cluster.
+// Marks the directory of a node of a cluster, and names its log (cluster/formation.cc).
 inline constexpr DataPart kMember{"MEMBER"};
-// Marks the directory of a former node that has run without its cluster.
-inline constexpr DataPart kLeft{"LEFT"};
 // The key of tokens, if none is configured.
 inline constexpr DataPart kSigningKey{"signing-key"};
 // Copies of files in object stores.
@@ -55,10 +53,9 @@ inline constexpr DataPart kStagedCopy{"copy"};
 inline constexpr DataPart kTemporary{"tmp"};
 
 // Parts are put in place in this order. FORMAT comes first: see backup::AdoptRestored.
-inline constexpr DataPart kAll[] = {kFormat,        kLog,           kStore,      kLocalStorage,
-                                    kRestoredFiles, kFirstSegment,  kOwner,      kExports,
-                                    kMember,        kLeft,          kSigningKey, kCache,
-                                    kMounts,        kStagedRestore, kStagedCopy, kTemporary};
+inline constexpr DataPart kAll[] = {
+    kFormat, kLog,        kStore, kLocalStorage, kRestoredFiles, kFirstSegment, kOwner,    kExports,
+    kMember, kSigningKey, kCache, kMounts,       kStagedRestore, kStagedCopy,   kTemporary};
 
 // Those of kAll that have `flag`.
 inline std::vector<DataPart> AllWith(bool DataPart::*flag) {

@@ -71,10 +71,23 @@ class TestLosses(ClusterTest):
         node.stop()
         node.extra = as_member
         os.rename(aside, data + "/log")
-        self.assertRaisesRegex(RuntimeError, "has run without its cluster", node.start)
+        self.assertRaisesRegex(RuntimeError, "has run without the log", node.start)
         shutil.rmtree(data)
         node.start()
         self.cluster.settle()
+
+    def test_a_node_that_has_begun_a_new_cluster_cannot_return_with_its_old_log(self):
+        nodes = self.serve()
+        for node in nodes:
+            node.stop()
+        log, aside = node.directory + "/data/log", node.directory + "/old-log"
+        os.rename(log, aside)
+        node.options = ["--first-node"]
+        node.start().stop()
+        node.options = []
+        shutil.rmtree(log)
+        os.rename(aside, log)
+        self.assertRaisesRegex(RuntimeError, "has run without the log", node.start)
 
     def test_a_survivor_begins_a_new_cluster_when_most_voters_are_lost(self):
         survivor, *lost = self.serve()
