@@ -136,7 +136,13 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
     table->sequences = rules->sequences;
     KDB_RETURN_IF_ERROR(CheckRules(old.get(), *table));
   }
-  if (options.access_level != old->options.access_level) ++table->policy_version;
+  if (options.access_level != old->options.access_level) {
+    ++table->policy_version;
+    // New readers must not resume from before, or they would learn the keys of deleted rows.
+    if (old->options.access_level != AccessLevel::kPublic) {
+      table->policies_millis = std::max(now_millis, old->policies_millis) + 1;
+    }
+  }
   if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {
     // The columns that an unbound expression reads are unknown.
     KDB_RETURN_IF_ERROR(old->CheckBound());

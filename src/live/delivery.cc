@@ -26,7 +26,7 @@ int64_t ResumableSince(const RowSubscription& s, int64_t restored_millis) {
     since = std::max(since, table.version_millis[version - 1]);
   }
   // Under other policies the client saw other rows.
-  return s.query->guard == nullptr ? since : std::max(since, table.policies_millis);
+  return IsAdmin(s.session->role()) ? since : std::max(since, table.policies_millis);
 }
 
 // A _seq below all changes that follow the boundary. The boundary itself is too old for a resume

@@ -125,6 +125,17 @@ class TestSight(unittest.TestCase):
         self.root.sql("INSERT INTO r.staff SELECT 'new' || i, 0, repeat('x', 600000) FROM generate_series(1, 3) s(i)")
         self.assertTrue(self.told_at_resume("memos", seen))
 
+    def test_a_resume_names_no_row_that_was_deleted_before_the_table_was_opened(self):
+        self.root.sql("CREATE TABLE r.mails (mail TEXT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO r.mails VALUES ('secret'), ('ok')")
+        seen = self.newest("mails")
+        self.root.sql("DELETE FROM r.mails WHERE mail = 'secret'; ALTER TABLE r.mails SET ACCESS LEVEL PUBLIC")
+        live = Live(self.server, self.ann.token)
+        s = live.subscribe("SELECT * FROM r.mails", {"from": seen})
+        self.assertEqual(s.next().get("code"), RELOAD)
+        live.subscribe("SELECT * FROM r.mails")
+        live.close()
+        self.assertNotIn("secret", str(s.queue.queue))
+
     def test_a_row_that_passes_to_somebody_else(self):
         self.root.sql("CREATE TABLE r.cards (id INT PRIMARY KEY, who TEXT, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.cards VALUES (0, 'ann', 0);"
                       "CREATE POLICY read ON r.cards FOR SELECT TO user USING (who = CURRENT_USER())")
