@@ -109,7 +109,7 @@ Status RunAction(Context* context, std::string_view sql) {
   } else {
     KDB_RETURN_IF_ERROR(context->output.Print(reply));
   }
-  return ClusterChangeFailed(reply) ? Output::Reported() : Status();
+  return CheckClusterChanges(reply).ok() ? Status() : Output::Reported();
 }
 
 bool Replicates(const Table& nodes, size_t row) {
@@ -237,18 +237,20 @@ Result<ClusterView> AskCluster(Context* context) {
   return ViewOf(Table(reply));
 }
 
-bool ClusterChangeFailed(const client::SqlReply& reply) {
-  return std::ranges::any_of(reply.results, [](const client::SqlResult& result) {
+Status CheckClusterChanges(const client::SqlReply& reply) {
+  constexpr std::string_view kColumns[] = {"action",         "group_id",       "success", "error",
+                                           "snapshot_index", "target_node_id", "upto"};
+  for (const client::SqlResult& result : reply.results) {
     const auto has = [&](std::string_view name) {
       return result.Find(name) < result.columns.size();
     };
-    if (result.rows() == nullptr || !has("action") || !has("group_id") || !has("target_node_id"))
-      return false;
+    if (result.rows() == nullptr || !std::ranges::all_of(kColumns, has)) continue;
     for (size_t i = 0; i < result.rows()->size(); ++i) {
-      if (result.TextOf(i, "success") == "false") return true;
+      if (result.TextOf(i, "success") == "false")
+        return InvalidOperation(result.TextOf(i, "error"));
     }
-    return false;
-  });
+  }
+  return {};
 }
 
 Status RunClusterCommand(Context* context, std::string_view rest) {

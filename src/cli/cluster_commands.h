@@ -13,7 +13,8 @@ namespace kalamdb::cli {
 Status RunClusterCommand(Context* context, std::string_view arguments);
 
 // A CLUSTER statement that has failed answers with a row that says so, and not with an error.
-bool ClusterChangeFailed(const client::SqlReply& reply);
+// This returns the error of the first such row.
+Status CheckClusterChanges(const client::SqlReply& reply);
 
 // What system.cluster tells about the cluster as a whole.
 struct ClusterView {

@@ -237,7 +237,7 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
     return RunSubscription(context, live->sql, live->options, {});
   }
   KDB_RETURN_IF_ERROR(context->output.Print(reply, context->login->name()));
-  return ClusterChangeFailed(reply) ? Output::Reported() : Status();
+  return CheckClusterChanges(reply);
 }
 
 Status WithDiagnostics(const Context& context, const Status& status) {

@@ -164,7 +164,7 @@ class TestCluster(unittest.TestCase):
                                   stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, env={"HOME": home})
         refused = kalam("-c", "CLUSTER DRAIN %d" % cluster.number(follower))
         self.assertEqual(refused.returncode, 1)
-        self.assertIn("no standby", refused.stdout)
+        self.assertIn("no standby", refused.stderr)
         self.assertEqual(kalam("-c", "CLUSTER SNAPSHOT").returncode, 0)
         self.assertIn("those of its leader", kalam("doctor").stdout)
 
