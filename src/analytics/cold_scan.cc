@@ -235,12 +235,13 @@ class ColdTable {
 // A column of a Parquet file brings its dictionary along, which also has the values of the rows
 // that were left out. DuckDB computes some functions for all of them, and an error would then tell
 // of such a value. A function of two columns gives plain values. Files have no dictionaries of
-// floating numbers.
+// floating numbers or of unique values. These stay bare, so that a join's filters still reach them.
 std::string WithoutDictionaries(const Schema& schema) {
   std::string list;
   for (const Column& column : schema.columns()) {
     const std::string name = QuoteIdentifier(column.name);
-    const bool plain = IsFloating(column.type.kind) || column.type.kind == TypeKind::kEmbedding;
+    const bool plain = column.primary_key || column.is_system() || IsFloating(column.type.kind) ||
+                       column.type.kind == TypeKind::kEmbedding;
     if (!list.empty()) list += ", ";
     list += plain ? name : fmt::format("greatest({0}, {0}) AS {0}", name);
   }

@@ -464,9 +464,15 @@ void VectorWriter::WriteNull(uint64_t row) {
   }
   validity_[row >> 6] &= ~(uint64_t{1} << (row & 63));
   // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
-  if (type_.kind == TypeKind::kEmbedding) {
-    std::fill_n(static_cast<float*>(data_) + row * type_.dimension, type_.dimension, 0.0F);
-  }
+  if (type_.kind != TypeKind::kEmbedding) return;
+  const uint64_t first = row * type_.dimension;
+  std::fill_n(static_cast<float*>(data_) + first, type_.dimension, 0.0F);
+  // Its sorts read them too. They are NULL as in its own arrays, so that all NULL arrays are equal.
+  duckdb_vector elements = api_->array_vector_get_child(vector_);
+  api_->vector_ensure_validity_writable(elements);
+  uint64_t* const valid = api_->vector_get_validity(elements);
+  for (uint64_t i = first; i < first + type_.dimension; ++i)
+    valid[i >> 6] &= ~(uint64_t{1} << (i & 63));
 }
 
 void VectorWriter::Write(uint64_t row, const Datum& value) {

@@ -274,7 +274,7 @@ class SqlWriter {
                        bool try_cast);
   // If one is a bare text and the other a date or timestamp, casts the text to that type.
   void TypeTextBesideInstant(Fragment* a, Fragment* b);
-  // If `operand`, the operand at `position`, is a bare text, casts it to the type of the elements of `array`.
+  // Casts a bare text to the type of the elements of `array`. `position`: as for Probe.
   void TypeTextAsElement(const sql::Expr& ast, size_t position, const Fragment& array,
                          Fragment* operand);
   // The same for the arguments of a function that takes an array.

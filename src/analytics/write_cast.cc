@@ -369,6 +369,9 @@ Fragment SqlWriter::CastToArray(const sql::Expr& operand, Fragment arg, const Da
     element.type = ElementType(arg);
   }
   if (element.type == to) return Fragment::Of(native(arg.sql, to), type);
+  // DuckDB does not see that a lambda can fail, and would compute it for a file's whole dictionary.
+  // It knows that of a slice.
+  if (NamesColumns(operand)) arg.sql = fmt::format("({})[:]", arg.sql);
   std::string sql = Cast(element, to, try_cast).sql;
   for (int level = depth; level-- > 0;) {
     sql = fmt::format("list_transform({}, lambda {}: {})", level == 0 ? arg.sql : element.sql,

@@ -505,7 +505,7 @@ class History(unittest.TestCase):
                       "INSERT INTO h.coded SELECT i, i > 1, CASE i WHEN 1 THEN 'secret(' ELSE (i % 9)::text END, CASE i WHEN 1 THEN 0 ELSE i % 9 + 1 END "
                       "FROM generate_series(1, 3000) g(i)")
         forms = ["body::int", "body::numeric(5, 1)", "body::json::text", "(body || ' days')::interval", "'x' ~ body", "chr(n)", "make_date(2020, 1, n)",
-                 "split_part('a', ',', n)", "100 / n", "ln(n)", "CASE WHEN body ~ '^[0-9]$' THEN body::int END"]
+                 "split_part('a', ',', n)", "100 / n", "ln(n)", "ARRAY[body]::int[]", "CASE WHEN body ~ '^[0-9]$' THEN body::int END"]
 
         def ask(where=""):
             return [self.root.rows("SELECT DISTINCT %s FROM h.coded %s ORDER BY 1" % (form, where)) for form in forms]
@@ -514,6 +514,14 @@ class History(unittest.TestCase):
         self.assertEqual(ask("WHERE good"), hot)
         self.root.sql("DELETE FROM h.coded WHERE id = 1")
         self.assertEqual(ask(), hot)
+
+    def test_null_embeddings_of_files_and_of_hot_rows_sort_as_equals(self):
+        self.root.sql("CREATE TABLE h.nulls (id INT PRIMARY KEY, e EMBEDDING(300), n INT) WITH (TYPE = 'SHARED');"
+                      "INSERT INTO h.nulls (id) SELECT i FROM generate_series(1, 5000) g(i)")
+        flush(self.root, "h.nulls")
+        self.root.sql("UPDATE h.nulls SET n = 1 WHERE id > 2; UPDATE h.nulls SET e = '%s' WHERE id = 4000" % ([1] * 300))
+        self.assertEqual(self.root.rows("SELECT id FROM (SELECT id, e FROM h.nulls ORDER BY e NULLS FIRST, id LIMIT 4) t ORDER BY id"), [[1], [2], [3], [4]])
+        self.assertEqual(self.root.rows("SELECT id FROM h.nulls WHERE e IS NOT NULL GROUP BY id"), [[4000]])
 
     def test_added_defaults_cannot_make_a_flush_endless(self):
         self.root.sql("CREATE TABLE h.wide (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO h.wide VALUES (1)")
