@@ -1,8 +1,7 @@
-// Values of sequences that a request has taken on an I/O thread. If it starts again on a worker,
-// nothing of it was written, and the worker uses these values first. So the move leaves no gap.
+// Values of sequences that a request has taken on an I/O thread. If it starts again, there or on a
+// worker, it uses these values first, and so leaves no gap.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -13,19 +12,25 @@ namespace kalamdb::query {
 class TakenValues {
  public:
   // `counter`: as in catalog::SequenceInfo.
-  void Keep(int64_t counter, int64_t value) { taken_.push_back({counter, value}); }
-  // Gives out the oldest value of that counter, once.
+  void Keep(int64_t counter, int64_t value) { taken_.push_back({counter, value, /*in_use=*/true}); }
+  // Call it only when no row with these values was written or staged, and none will be.
+  void StartOver() {
+    for (Taken& taken : taken_) taken.in_use = false;
+  }
+  // The oldest value of that counter which this attempt has not used.
   std::optional<int64_t> Reuse(int64_t counter) {
-    const auto found = std::ranges::find(taken_, counter, &Taken::counter);
-    if (found == taken_.end()) return std::nullopt;
-    const int64_t value = found->value;
-    taken_.erase(found);
-    return value;
+    for (Taken& taken : taken_) {
+      if (taken.counter != counter || taken.in_use) continue;
+      taken.in_use = true;
+      return taken.value;
+    }
+    return std::nullopt;
   }
 
  private:
   struct Taken {
     int64_t counter, value;
+    bool in_use;
   };
   std::vector<Taken> taken_;
 };

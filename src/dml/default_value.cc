@@ -6,10 +6,10 @@
 namespace kalamdb::query {
 namespace {
 
-// Only a worker may wait.
+// Only a worker may wait, and a request that has reached one does not start over.
 Result<int64_t> NextValue(const catalog::SequenceInfo& sequence, shard::Counters* counters,
                           bool may_wait, TakenValues* taken) {
-  if (taken != nullptr && may_wait) {
+  if (taken != nullptr) {
     if (const std::optional<int64_t> value = taken->Reuse(sequence.counter)) return *value;
   }
   KDB_ASSIGN_OR_RETURN(const int64_t value, counters->Next(sequence, may_wait));

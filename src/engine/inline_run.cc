@@ -288,6 +288,7 @@ template <typename Run>
 Status ShortTransaction::RunEach(const Run& run) {
   Call& call = *call_;
   counts_ = {};
+  session_.taken_values.StartOver();
   call.ForgetTables();
   call.answer->Start(Pace::kAtOnce, nullptr);
   if (!call.request.atomic) call.answer->Message(TransactionStarted(id_), session_.caller.user);

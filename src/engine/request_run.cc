@@ -221,6 +221,7 @@ Status RequestRun::DescribeAndAnswer(const StatementSteps& steps, const sql::Sta
 }  // namespace
 
 void RunOnWorker(const CallPtr& call) {
+  call->session.taken_values.StartOver();
   call->queued_micros = call->deps.clock->MonotonicMicros();
   if (!call->HasRoom(call->queued_micros, MemoryGuard::Room::kPlenty)) return;
   workers::Workers& workers = *call->deps.workers;
