@@ -165,6 +165,12 @@ Identity TableInfo::IdentityOf(uint32_t column) const {
   return its == nullptr ? Identity::kNone : its->identity;
 }
 
+bool TableInfo::BelongsToReference(const IndexInfo& index) const {
+  return !index.unique && std::ranges::any_of(references, [&](const ReferenceInfo& r) {
+    return r.name == index.name && r.entries == index.number;
+  });
+}
+
 bool TableInfo::IsReferenceIndex(const IndexInfo& index) const {
   const auto needs = [&](const ReferenceInfo& r) {
     return r.entries == index.number || (r.table == 0 && r.key == index.number);

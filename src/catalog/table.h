@@ -235,7 +235,8 @@ struct TableInfo {
   // Set for good by the table's first policy. Users and services then see only the rows that a
   // policy allows, so dropping the last policy hides all rows.
   bool row_security = false;
-  int64_t policies_millis = 0;  // when the policies were changed last; rises with each change
+  // When the policies were changed last, or the table may have got new readers. It rises each time.
+  int64_t policies_millis = 0;
   std::vector<uint32_t> policy_columns;  // ids of the columns that the policies read
   mutable ExtensionSlot row_rules;       // scan/row_rules.h
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
@@ -267,6 +268,8 @@ struct TableInfo {
   [[nodiscard]] Identity IdentityOf(uint32_t column) const;
   // Whether a FOREIGN KEY needs the index, of this table or of one that refers to it.
   [[nodiscard]] bool IsReferenceIndex(const IndexInfo& index) const;
+  // Whether it belongs to a foreign key: it serves that key, and has its name.
+  [[nodiscard]] bool BelongsToReference(const IndexInfo& index) const;
   // Ids of the columns of a unique index, by its number, or of the storage key (0).
   [[nodiscard]] std::vector<uint32_t> KeyColumns(uint32_t index_number) const;
   // Null: the PRIMARY KEY is the column that the storage goes by, or there is none.

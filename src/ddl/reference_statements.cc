@@ -305,8 +305,8 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   if (std::erase_if(wanted.references, is_it) == 0) return false;
   // Its index goes with it, where that was made for it.
   const IndexInfo* const index = table->FindIndex(name);
-  const bool with_index = index != nullptr && !index->unique && !wanted.IsReferenceIndex(*index) &&
-                          std::ranges::find_if(table->references, is_it)->entries == index->number;
+  const bool with_index =
+      index != nullptr && table->BelongsToReference(*index) && !wanted.IsReferenceIndex(*index);
   std::optional<jobs::JobTicket> rebuild;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

@@ -151,9 +151,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     if (info.method == IndexMethod::kVector)
       continue;  // PostgreSQL's tools could not make it again
     // PostgreSQL makes no index for a foreign key, so tools for migrations would try to drop it.
-    if (!info.unique &&
-        std::ranges::count(table.references, info.name, &catalog::ReferenceInfo::name) != 0)
-      continue;
+    if (table.BelongsToReference(info)) continue;
     PgIndex index;
     index.oid = PgIndexOid(table.id, info.number);
     index.name = info.name;
