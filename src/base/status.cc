@@ -12,6 +12,11 @@ Status Status::Prefixed(std::string_view prefix) const {
   return longer;
 }
 
+Status Status::As(ErrorCode code) && {
+  if (!ok()) rep_->code = code;
+  return std::move(*this);
+}
+
 Status Status::About(Violation violation) && {
   if (!ok()) rep_->violation = std::make_shared<const Violation>(std::move(violation));
   return std::move(*this);

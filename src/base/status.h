@@ -99,6 +99,8 @@ class [[nodiscard]] Status {
   // The same error, with `prefix` before its message.
   [[nodiscard, gnu::cold]] Status Prefixed(std::string_view prefix) const;
 
+  // The same error in another class.
+  [[nodiscard, gnu::cold]] Status As(ErrorCode code) &&;
   // The same error, with the constraint that it is about.
   [[nodiscard, gnu::cold]] Status About(Violation violation) &&;
   // Null: the error is about no constraint.

@@ -109,9 +109,8 @@ Result<Report> EndCommit(Session* session, std::string_view id, const Status& ou
                   fmt::format("{} since the transaction began; retry", outcome.message()));
   }
   if (outcome.code() == ErrorCode::kAlreadyExists) {
-    return InvalidOperation(
-        fmt::format("failed to commit transaction '{}': Already exists: {}", id, outcome.message()),
-        outcome.reason());
+    return outcome.Prefixed(fmt::format("failed to commit transaction '{}': Already exists: ", id))
+        .As(ErrorCode::kInvalidOperation);
   }
   KDB_RETURN_IF_ERROR(outcome);
   session->took_effect = true;

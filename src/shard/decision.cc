@@ -128,14 +128,14 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
     AppendText(&values, value.datum());
   }
   // The account that builds an index is not the owner of the rows.
-  if (ReachesHiddenRows(table, OnDelete::kSetNull) || (index.building && table.owned())) {
-    values = "...";
-  }
+  const bool hidden = ReachesHiddenRows(table, OnDelete::kSetNull);
+  if (hidden || (index.building && table.owned())) values = "...";
   const std::string columns = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
   return AlreadyExists(fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
                                    columns, values, index.name),
                        Reason::kUniqueViolation)
-      .About(catalog::DuplicateIn(table, index.name, columns, values));
+      .About(hidden ? Violation{.constraint = index.name}
+                    : catalog::DuplicateIn(table, index.name, columns, values));
 }
 
 }  // namespace kalamdb::shard

@@ -44,7 +44,8 @@ class TestTransactionalDdl(PgTest):
             self.begin(insert, "COMMIT")
             self.db.execute("INSERT INTO s (v) VALUES (%s) RETURNING id", ["x"])
             self.root.sql("BEGIN; %s; %s; COMMIT" % (insert, insert), ns="m")
-        self.assertEqual(self.rows("SELECT id, n FROM s ORDER BY id"), [(i, i + 1) for i in range(1, 101)])
+            self.root.sql("BEGIN; %s; %s, ('y'); COMMIT" % (insert, insert), ns="m")
+        self.assertEqual(self.rows("SELECT id, n FROM s ORDER BY id"), [(i, i + 1) for i in range(1, 161)])
 
     def test_an_error_names_its_constraint(self):
         self.db.execute("CREATE TABLE c (id int PRIMARY KEY, mail text NOT NULL UNIQUE, n int CHECK (n > 0), p int REFERENCES p);"
@@ -64,6 +65,13 @@ class TestTransactionalDdl(PgTest):
                     self.begin(sql, "COMMIT") if in_transaction else self.db.execute(sql)
                 self.db.execute("ROLLBACK")
                 self.assertEqual({field: getattr(caught.exception.diag, field) for field in wanted}, wanted, sql)
+
+    def test_a_duplicate_that_commit_finds_names_its_constraint(self):
+        self.begin("INSERT INTO t VALUES (3, 3)")
+        self.other.execute("INSERT INTO t VALUES (3, 4)")
+        with self.assertRaises(psycopg.IntegrityError) as caught:
+            self.db.execute("COMMIT")
+        self.assertEqual(caught.exception.diag.constraint_name, "t_pkey")
 
     def test_the_catalog_leaves_out_the_index_that_a_foreign_key_has_made(self):
         self.db.execute("CREATE TABLE c (id int PRIMARY KEY, a int REFERENCES p, b int); CREATE INDEX by_b ON c (b);"
