@@ -223,7 +223,7 @@ def takes_live_queries(node):
 
 
 def main():
-    chosen = options(__doc__, 5)
+    chosen = options(__doc__, 7)
     rounds, requests = (1, 5_000) if chosen.quick else (chosen.rounds, 40_000)
     alone = Server()
     nodes = start_cluster()
@@ -241,6 +241,7 @@ def main():
         sides = Load(alone, [alone]), Load(leader, nodes)
         rows = []
         for kind, in_flight in (("insert", 16), ("insert", 64), ("read", 16)):
+            wait_until_idle([alone, *nodes])
             found = []
             for r in range(rounds):
                 found.append([side.run(kind, in_flight, requests) for side in (sides if r % 2 else sides[::-1])][::1 if r % 2 else -1])
