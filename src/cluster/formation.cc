@@ -58,16 +58,6 @@ Status MarkAsMember(const storage::DataDirectory& data, uint64_t history) {
   return ChangeMember(data, std::to_string(history));
 }
 
-Status CheckLogBelongs(const storage::DataDirectory& data, uint64_t history) {
-  KDB_ASSIGN_OR_RETURN(const std::string named, ReadMember(data));
-  if (named == kAnyHistory || named == std::to_string(history)) return {};
-  return InvalidOperation(fmt::format(
-      "this server has run without the log in {0}/log, so its data may differ from that of the "
-      "other nodes. To join them again, move {0} away. To begin a new cluster with this data, move "
-      "{0}/log away and start once with --first-node",
-      data.root()));
-}
-
 uint64_t DrawHistory() {
   std::random_device random;
   return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
@@ -86,6 +76,19 @@ Result<bool> WasAlwaysAlone(const StoredLog& log, uint64_t id) {
   return alone;
 }
 
+Status CheckLogBelongs(const storage::DataDirectory& data, const StoredLog& log, uint64_t id) {
+  KDB_ASSIGN_OR_RETURN(const std::string named, ReadMember(data));
+  if (named == kAnyHistory || named == std::to_string(log.state().history)) return {};
+  // An earlier version draws a new history for such a node, and leaves MEMBER as it is.
+  KDB_ASSIGN_OR_RETURN(const bool alone, WasAlwaysAlone(log, id));
+  if (alone && named != kNoHistory) return {};
+  return InvalidOperation(fmt::format(
+      "this server has run without the log in {0}/log, so its data may differ from that of the "
+      "other nodes. To join them again, move {0} away. To begin a new cluster with this data, move "
+      "{0}/log away and start once with --first-node",
+      data.root()));
+}
+
 Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* clock, Logger* log) {
   KDB_ASSIGN_OR_RETURN(std::unique_ptr<StoredLog> stored,
                        StoredLog::Open(options.data.Path(part::kLog), log));
@@ -98,7 +101,7 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* cloc
     KDB_RETURN_IF_ERROR(stored->Begin(base, kFirstTerm, options.id, DrawHistory()));
     log->Info("cluster", "node {} is the first of cluster '{}'", options.id, options.cluster_id);
   } else {
-    KDB_RETURN_IF_ERROR(CheckLogBelongs(options.data, stored->state().history));
+    KDB_RETURN_IF_ERROR(CheckLogBelongs(options.data, *stored, options.id));
     // This may be an old copy of the directory, and others may have joined since. The node leads at
     // once, and would give their terms and indexes to other entries.
     KDB_ASSIGN_OR_RETURN(const bool alone, WasAlwaysAlone(*stored, options.id));
@@ -123,6 +126,9 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
     KDB_ASSIGN_OR_RETURN(const bool has_files,
                          FileExists(data.Path(part::kLocalStorage, kStorageMark)));
     if (!was_member || has_files) return Open(options, clock, log);
+    // First, because a restore also removes the mark, and the advice below would hide a wrong log.
+    KDB_ASSIGN_OR_RETURN(const auto stored, StoredLog::Open(data.Path(part::kLog), log));
+    if (stored->state().term != 0) KDB_RETURN_IF_ERROR(CheckLogBelongs(data, *stored, options.id));
     // A copy is not taken unasked: the disk may only be unmounted.
     return InvalidOperation(
         fmt::format("the files of {0}/storage are missing. Put them back, or empty {0} so that "
@@ -136,8 +142,8 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
       FileExists(has_format ? data.Path(part::kStore) : data.Path(part::kStore, "CURRENT")));
   if (!first && !has_data) {
     KDB_RETURN_IF_ERROR(MakeDirectory(data.root()));
-    KDB_RETURN_IF_ERROR(ChangeMember(data, kAnyHistory));
     KDB_RETURN_IF_ERROR(FetchCopy(options, {}, interrupt_fd, log));
+    KDB_RETURN_IF_ERROR(ChangeMember(data, kAnyHistory));
     KDB_RETURN_IF_ERROR(AdoptCopy(options.data));
     return Open(options, clock, log);
   }

@@ -72,6 +72,8 @@ class TestLosses(ClusterTest):
         node.extra = as_member
         os.rename(aside, data + "/log")
         self.assertRaisesRegex(RuntimeError, "has run without the log", node.start)
+        os.remove(data + "/storage/.member")  # as a restore does
+        self.assertRaisesRegex(RuntimeError, "has run without the log", node.start)
         shutil.rmtree(data)
         node.start()
         self.cluster.settle()
