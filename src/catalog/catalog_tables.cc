@@ -139,7 +139,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   if (options.access_level != old->options.access_level) {
     ++table->policy_version;
     // New readers must not resume from before, or they would learn the keys of deleted rows.
-    if (old->options.access_level != AccessLevel::kPublic) {
+    if (old->options.access_level != AccessLevel::kPublic && !old->row_security) {
       table->policies_millis = std::max(now_millis, old->policies_millis) + 1;
     }
   }

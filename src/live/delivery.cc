@@ -25,7 +25,7 @@ int64_t ResumableSince(const RowSubscription& s, int64_t restored_millis) {
   if (const uint32_t version = s.query->meaning_version; version != 0) {
     since = std::max(since, table.version_millis[version - 1]);
   }
-  // Under other policies the client saw other rows.
+  // Under other policies, or another access level, the client saw other rows.
   return IsAdmin(s.session->role()) ? since : std::max(since, table.policies_millis);
 }
 

@@ -150,8 +150,10 @@ void Rebinder::Rebind(RowSubscription* s) {
   SubscriptionQueryPtr query = BindAnew(s);
   if (query == nullptr) return;
   const bool told = s->query->ShownColumns() != query->ShownColumns();
-  const bool sees_others = s->query->table->policies_millis != table()->policies_millis ||
-                           query->meaning_version > s->query->table->schema->version();
+  const bool guarded = s->query->guard != nullptr || query->guard != nullptr;
+  const bool sees_others =
+      (guarded && s->query->table->policies_millis != table()->policies_millis) ||
+      query->meaning_version > s->query->table->schema->version();
   feeds_.Replace(s, std::move(query));
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
