@@ -6,14 +6,9 @@
 #include <string_view>
 #include <vector>
 
-namespace kalamdb::postgres {
+#include "base/take_word.h"
 
-// Takes the first word off `list`.
-inline std::string_view TakeWord(std::string_view* list, char separator = ' ') {
-  const std::string_view word = list->substr(0, list->find(separator));
-  list->remove_prefix(std::min(word.size() + 1, list->size()));
-  return word;
-}
+namespace kalamdb::postgres {
 
 inline std::vector<std::string_view> WordsOf(std::string_view list, char separator = ' ') {
   std::vector<std::string_view> words;
