@@ -28,21 +28,21 @@ Result<bool> HasStoredLog(const storage::DataDirectory& data) {
 constexpr std::string_view kAnyHistory;
 constexpr std::string_view kNoHistory = "left";  // the store has had writes that are in no log
 
-Result<std::string> ReadMember(const storage::DataDirectory& data) {
+// None: the server was never a member.
+Result<std::optional<std::string>> ReadMember(const storage::DataDirectory& data) {
   const std::string path = data.Path(part::kMember);
   KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
+  if (!is_there) return std::optional<std::string>();
   std::string history;
-  if (!is_there) return history;
   std::ifstream file(path);
   if (!file.is_open() || std::getline(file, history).bad()) return ErrnoError("read", path);
-  return history;
+  return std::optional(std::move(history));
 }
 
 // Does nothing for a server that was never a member.
 Status ChangeMember(const storage::DataDirectory& data, std::string_view history) {
-  KDB_ASSIGN_OR_RETURN(const bool is_member, FileExists(data.Path(part::kMember)));
-  KDB_ASSIGN_OR_RETURN(const std::string before, ReadMember(data));
-  if (!is_member || before == history) return {};
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> before, ReadMember(data));
+  if (!before || *before == history) return {};
   return WriteFileDurably(data.Path(part::kMember), history, 0644);
 }
 
@@ -77,11 +77,11 @@ Result<bool> WasAlwaysAlone(const StoredLog& log, uint64_t id) {
 }
 
 Status CheckLogBelongs(const storage::DataDirectory& data, const StoredLog& log, uint64_t id) {
-  KDB_ASSIGN_OR_RETURN(const std::string named, ReadMember(data));
-  if (named == kAnyHistory || named == std::to_string(log.state().history)) return {};
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> named, ReadMember(data));
+  if (!named || *named == kAnyHistory || *named == std::to_string(log.state().history)) return {};
   // An earlier version draws a new history for such a node, and leaves MEMBER as it is.
   KDB_ASSIGN_OR_RETURN(const bool alone, WasAlwaysAlone(log, id));
-  if (alone && named != kNoHistory) return {};
+  if (alone && *named != kNoHistory) return {};
   return InvalidOperation(fmt::format(
       "this server has run without the log in {0}/log, so its data may differ from that of the "
       "other nodes. To join them again, move {0} away. To begin a new cluster with this data, move "
