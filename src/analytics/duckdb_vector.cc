@@ -457,12 +457,16 @@ VectorWriter::VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_ve
   }
 }
 
+static void SetNullRow(uint64_t* validity, uint64_t row) {
+  validity[row >> 6] &= ~(uint64_t{1} << (row & 63));
+}
+
 void VectorWriter::WriteNull(uint64_t row) {
   if (validity_ == nullptr) {
     api_->vector_ensure_validity_writable(vector_);
     validity_ = api_->vector_get_validity(vector_);
   }
-  validity_[row >> 6] &= ~(uint64_t{1} << (row & 63));
+  SetNullRow(validity_, row);
   // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
   if (type_.kind != TypeKind::kEmbedding) return;
   const uint64_t first = row * type_.dimension;
@@ -471,8 +475,7 @@ void VectorWriter::WriteNull(uint64_t row) {
   duckdb_vector elements = api_->array_vector_get_child(vector_);
   api_->vector_ensure_validity_writable(elements);
   uint64_t* const valid = api_->vector_get_validity(elements);
-  for (uint64_t i = first; i < first + type_.dimension; ++i)
-    valid[i >> 6] &= ~(uint64_t{1} << (i & 63));
+  for (uint64_t i = first; i < first + type_.dimension; ++i) SetNullRow(valid, i);
 }
 
 void VectorWriter::Write(uint64_t row, const Datum& value) {
