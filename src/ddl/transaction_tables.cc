@@ -136,7 +136,7 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
   const bool judges = stays && judged_.contains(id);
   // The written rows may be a copy of the dropped data, and would miss the writes of others.
   const bool relies =
-      relied_on_.contains(id) || (work_.may_have_copied_rows() && DropsValues(table));
+      relied_on_.contains(id) || (work_.has_writing_statement() && DropsValues(table));
   const std::set<std::string>& sole_users = sole_users_[id];
   if (!presents && !judges && !relies && sole_users.empty()) return {};
   shard::RowCommand& unwritten = rows->emplace_back();

@@ -78,7 +78,7 @@ class Transaction {
 
   // An INSERT, UPDATE or DELETE runs. It counts even if it finds no row to write.
   void NoteWritingStatement() { has_writing_statement_ = true; }
-  [[nodiscard]] bool may_have_copied_rows() const { return has_writing_statement_ || rows() > 0; }
+  [[nodiscard]] bool has_writing_statement() const { return has_writing_statement_; }
 
   [[nodiscard]] size_t rows() const { return staged_.size(); }
   [[nodiscard]] size_t bytes() const { return staged_.bytes(); }
