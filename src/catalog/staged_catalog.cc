@@ -290,6 +290,9 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
       DateReplacedColumns(staged.committed->schema->version(), replaced_millis, &table);
     }
     if (ReplacesRows(staged)) table.replaced_millis = replaced_millis;
+    // The new readers must not resume from before the commit either, which may delete rows.
+    if (staged.ChangesReaders())
+      table.policies_millis = std::max(table.policies_millis, replaced_millis);
     change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));
     // OnRecordChanged expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));

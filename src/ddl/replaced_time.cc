@@ -25,7 +25,9 @@ Status CorrectReplacedTime(const Deps& deps, TableId id, int64_t guessed_millis)
   if (now < guessed_millis) return {};
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
   catalog::TableInfo wanted = *table;
-  wanted.replaced_millis = now + 1;
+  for (int64_t* const millis : {&wanted.replaced_millis, &wanted.policies_millis}) {
+    if (*millis == guessed_millis) *millis = now + 1;
+  }
   return ReplaceTable(deps, table, std::move(wanted));
 }
 

@@ -21,8 +21,7 @@ Status FailureOf(const std::exception& e) {
 }
 
 // The committed row that `w` replaces; empty: there is none. The store has only the header of a
-// cold row, so the write brings it along. `w.row` is the last choice, because a transaction may
-// have changed its values before it deleted the row.
+// cold row, so the write brings it along: in `replaced`, or in `row` if it deletes the row.
 std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
   if (newest == nullptr || newest->deleted()) return {};
   if (!IsColdHeader(newest->bytes())) return newest->bytes();

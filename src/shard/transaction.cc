@@ -157,7 +157,8 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
   row->upserted = action == Action::kInsert && (w->op == WriteOp::kMutate || to.on_conflict);
   row->replaced = std::move(w->replaced);
   row->words = std::move(w->words);
-  if (const storage::StagedRow* const before = staged_.Find(key_)) {
+  const storage::StagedRow* const before = staged_.Find(key_);
+  if (before != nullptr) {
     row->replaces = before->replaces;
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
     row->upserted = row->upserted || before->upserted;
@@ -172,6 +173,10 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     }
   }
   if (!to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+  // TakeWrites needs the committed values of a row that was changed and then deleted.
+  if (deleted && before != nullptr && row->replaces != 0 && row->replaced.empty()) {
+    KDB_RETURN_IF_ERROR(FirstView().Get(key_, &row->replaced, work).status());
+  }
   KDB_RETURN_IF_ERROR(Keep(row));
   return row.get();
 }
@@ -328,8 +333,9 @@ Command Transaction::TakeWrites() {
     }
     RowWrite& w = commands.back().writes.emplace_back();
     w.key = staged->key.substr(scope.size());
-    w.row = std::move(staged->row);
     w.replaced = std::move(staged->replaced);
+    // A tombstone shows its values to others, so it gets those that were committed.
+    w.row = deleted && !w.replaced.empty() ? w.replaced : std::move(staged->row);
     w.words = std::move(staged->words);
     if (staged->replaces == 0 && staged->upserted) {
       w.op = WriteOp::kMutate;

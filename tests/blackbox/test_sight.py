@@ -1,9 +1,11 @@
 """What a live query shows of tables with policies, of views, and of tables without a key of one column."""
 import concurrent.futures
+import time
 import unittest
 
 from clusters import until
 from kalamdb import Live, Server, SqlError
+from test_history import flush
 
 RELOAD = "RESUME_TOO_OLD"
 
@@ -125,6 +127,29 @@ class TestSight(unittest.TestCase):
         self.root.sql("INSERT INTO r.staff SELECT 'new' || i, 0, repeat('x', 600000) FROM generate_series(1, 3) s(i)")
         self.assertTrue(self.told_at_resume("memos", seen))
 
+    def test_a_resume_names_no_row_that_the_opening_transaction_deleted(self):
+        self.root.sql("CREATE TABLE r.opened (mail TEXT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO r.opened VALUES ('secret'), ('ok')")
+        self.addCleanup(self.root.sql, "DROP TABLE r.opened")
+        transaction = self.root.post({"sql": "BEGIN; ALTER TABLE r.opened SET ACCESS LEVEL PUBLIC; DELETE FROM r.opened WHERE mail = 'secret'",
+                                      "transaction": "begin"})[1]["transaction"]
+        opened = time.time()
+        until(lambda: time.time() > opened + 0.005, "the commit has a later time than the statement")
+        self.assertEqual(self.root.post({"sql": "COMMIT", "transaction": transaction})[0], 200)
+        deleted = int(self.root.value("SELECT _seq FROM r.opened WHERE _deleted"))
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        self.assertEqual(live.subscribe("SELECT * FROM r.opened", {"from": deleted - 1}).next().get("code"), RELOAD)
+
+    def test_a_deleted_row_keeps_no_value_that_was_never_committed(self):
+        self.root.sql("CREATE TABLE r.drafts (id INT PRIMARY KEY, body TEXT) WITH (ACCESS_LEVEL = 'PUBLIC')")
+        self.addCleanup(self.root.sql, "DROP TABLE r.drafts")
+        for change in ("SELECT 1", "STORAGE FLUSH TABLE r.drafts", "CREATE INDEX ON r.drafts (body)"):
+            self.root.sql("INSERT INTO r.drafts VALUES (1, 'committed')")
+            flush(self.root, "r.drafts") if "FLUSH" in change else self.root.sql(change)
+            results = self.root.sql("BEGIN; UPDATE r.drafts SET body = 'draft' WHERE id = 1; DELETE FROM r.drafts WHERE id = 1 RETURNING body; COMMIT")
+            self.assertIn([["draft"]], [result.get("rows") for result in results])
+            self.assertEqual(self.root.rows("SELECT body FROM r.drafts WHERE _deleted"), [["committed"]], change)
+
     def test_a_resume_names_no_row_that_was_deleted_before_the_table_was_opened(self):
         self.root.sql("CREATE TABLE r.mails (mail TEXT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO r.mails VALUES ('secret'), ('ok')")
         seen = self.newest("mails")
@@ -140,13 +165,20 @@ class TestSight(unittest.TestCase):
         self.root.sql("CREATE TABLE r.cards (id INT PRIMARY KEY, who TEXT, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.cards VALUES (0, 'ann', 0);"
                       "CREATE POLICY read ON r.cards FOR SELECT TO user USING (who = CURRENT_USER())")
         for change in ("UPDATE r.cards SET who = 'bob' WHERE id = 1",
-                       "DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'bob', 0)",
-                       "BEGIN; UPDATE r.cards SET who = 'bob' WHERE id = 1; DELETE FROM r.cards WHERE id = 1; COMMIT"):
+                       "DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'bob', 0)"):
             with self.subTest(change):
                 self.root.sql("DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'ann', 0)")
                 seen = self.behind_policies("cards")
                 self.root.sql(change)
                 self.assertTrue(self.told_at_resume("cards", seen))
+        # This row never was bob's, so its deletion is ann's to hear of.
+        self.root.sql("DELETE FROM r.cards WHERE id = 1; INSERT INTO r.cards VALUES (1, 'ann', 0)")
+        seen = self.behind_policies("cards")
+        self.root.sql("BEGIN; UPDATE r.cards SET who = 'bob' WHERE id = 1; DELETE FROM r.cards WHERE id = 1; COMMIT")
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        (kind, row), = live.subscribe("SELECT * FROM r.cards", {"from": seen}).changes(1)
+        self.assertEqual((kind, row["id"]), ("delete", 1))
 
     def test_a_write_by_keys_under_a_policy_sees_whole_commits(self):
         self.root.sql("CREATE TABLE r.pair (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.pair VALUES (1, 0), (2, 0);"
