@@ -206,6 +206,9 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
     key = Cast(key, DataType::Of(TypeKind::kDouble), false);
   }
   *first = key;
+  // DuckDB 1.4.4 fails internally at an array that is NULL, and refuses a NULL within one.
+  if (fraction->Is(TypeKind::kList))
+    fraction->sql = fmt::format("coalesce({}, [NULL])", fraction->sql);
   // DuckDB notes DESC in the sign of the fraction, and 0 has none.
   const sql::Expr& written = *call.args[0];
   const bool text = fraction->Is(TypeKind::kText);

@@ -355,6 +355,9 @@ FROM generate_series(1, 3) x WINDOW w AS (ROWS 1 PRECEDING) ORDER BY x
 2|123|3|1|1|1.0|1|1
 3|123|5|1|1|1.0|2|2
 
+statement error cannot be NULL
+SELECT percentile_cont(NULL::double[]) WITHIN GROUP (ORDER BY x) FROM generate_series(1, 3) x
+
 query
 SELECT percentile_cont(ARRAY[0.5]) WITHIN GROUP (ORDER BY x) FILTER (WHERE x > 1) FROM generate_series(1, 3) x
 ----
