@@ -15,6 +15,7 @@
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
 #include "types/convert.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::postgres {
 
@@ -344,6 +345,8 @@ class Translation final : public sql::TreeWalk {
     const DataType& type = input_.declared[i];
     if (type.kind == TypeKind::kList) {
       MakeArray(e, type.element());
+    } else if (MarkOf(type) == TypeMark::kInterval) {
+      *e = sql::BuildNode(ExprKind::kInterval, {}, std::move(*e));
     } else if (NeedsCast(type.kind)) {
       *e = CastTo(type, std::move(*e));
     }

@@ -62,6 +62,7 @@ WireType WireTypeOf(const DataType& type, uint32_t max_length) {
 
 DataType TypeOfOid(int32_t oid) {
   if (oid == 0) return {};
+  if (oid == kIntervalOid) return MarkedType(TypeMark::kInterval);
   if (const PgType* type = Find(oid)) return DataType::Of(type->kind);
   const PgType* element = Find(ElementOid(oid));
   return element == nullptr ? DataType() : DataType::ListOf(DataType::Of(element->kind));

@@ -11,6 +11,7 @@ enum class TypeMark : uint8_t {
   kTsVector = 1,  // of TEXT: the words of a document
   kTsQuery = 2,   // of TEXT: the words to search for
   kZoned = 3,     // of TIMESTAMP: it was written WITH TIME ZONE
+  kInterval = 4,  // of TEXT: a parameter that its client has declared an INTERVAL
 };
 
 inline DataType MarkedType(TypeMark mark) {
@@ -26,7 +27,7 @@ inline TypeMark MarkOf(const DataType& type) {
 }
 
 inline bool IsFullTextType(const DataType& type) {
-  return type.kind == TypeKind::kText && type.dimension != 0;
+  return MarkOf(type) == TypeMark::kTsVector || MarkOf(type) == TypeMark::kTsQuery;
 }
 
 // The type without its mark.

@@ -493,6 +493,15 @@ class TestValues(PgTest):
                         self.assertEqual(cursor.execute("SELECT %s, %s::%s" % (mark, mark, kind), [value] * 2).fetchone(), (value,) * 2)
                     self.assertEqual(cursor.execute("SELECT %s::%s[]" % (mark, kind), [values + [None]]).fetchone()[0], values + [None])
 
+    def test_a_parameter_that_is_declared_an_interval_needs_no_cast(self):
+        self.db.execute("CREATE TABLE dues (id INT PRIMARY KEY, at TIMESTAMP); INSERT INTO dues VALUES (1, '2024-03-01')")
+        span = datetime.timedelta(days=1, seconds=1)
+        for place in ("%t", "%b", "%s::interval"):
+            self.assertEqual(self.value("SELECT at - %s FROM dues" % place, [span]), datetime.datetime(2024, 2, 28, 23, 59, 59))
+            self.assertEqual(self.value("SELECT count(*) FROM dues WHERE at < now() - %s" % place, [span]), 1)
+            self.assertEqual(self.value("SELECT max(at) - min(at) < %s FROM dues" % place, [span]), True)
+        self.assertEqual(self.value("UPDATE dues SET at = at + %s WHERE id = 1 RETURNING at", [span]), datetime.datetime(2024, 3, 2, 0, 0, 1))
+
     def test_columns_without_a_zone_drop_that_of_a_parameter(self):
         self.db.execute("CREATE TABLE moments (d DATE, t TIMESTAMP, z TIMESTAMPTZ, v TEXT)")
         sent = "2024-01-01T00:30:00.000+05:00"
