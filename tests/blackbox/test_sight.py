@@ -177,8 +177,8 @@ class TestSight(unittest.TestCase):
         self.root.sql("BEGIN; UPDATE r.cards SET who = 'bob' WHERE id = 1; DELETE FROM r.cards WHERE id = 1; COMMIT")
         live = Live(self.server, self.ann.token)
         self.addCleanup(live.close)
-        (kind, row), = live.subscribe("SELECT * FROM r.cards", {"from": seen}).changes(1)
-        self.assertEqual((kind, row["id"]), ("delete", 1))
+        changes = live.subscribe("SELECT * FROM r.cards", {"from": seen}).early
+        self.assertEqual([(change["change_type"], change["old_values"][0]["id"]) for change in changes], [("delete", 1)])
 
     def test_a_write_by_keys_under_a_policy_sees_whole_commits(self):
         self.root.sql("CREATE TABLE r.pair (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO r.pair VALUES (1, 0), (2, 0);"
