@@ -5,13 +5,18 @@
 
 namespace kalamdb::query {
 
+namespace {
+
+Status KeyCannotChange(const Column& key) {
+  return InvalidOperation(fmt::format("UPDATE cannot modify primary key column '{}'", key.name));
+}
+
+}  // namespace
+
 Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
-                       const std::vector<BoundAssignment>& earlier) {
+                       const std::vector<BoundAssignment>& earlier, sql::Dialect dialect) {
   const Column& column = table.schema->column(ordinal);
-  if (column.primary_key) {
-    return InvalidOperation(
-        fmt::format("UPDATE cannot modify primary key column '{}'", column.name));
-  }
+  if (column.primary_key && !RulesOf(dialect).sets_key_to_itself) return KeyCannotChange(column);
   if (std::ranges::find(earlier, ordinal, &BoundAssignment::ordinal) != earlier.end()) {
     return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
   }
@@ -32,6 +37,7 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
     if (values[i].null && !column.nullable) return NotNullViolation(column, 1);
     Datum& slot = slots[static_cast<size_t>(schema.slot(ordinal))];
     if (Identical(slot, values[i])) continue;
+    if (column.primary_key) return KeyCannotChange(column);
     changed = true;
     slot = values[i];
   }

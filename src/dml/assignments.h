@@ -8,6 +8,7 @@
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "sql/ast.h"
+#include "sql/dialect.h"
 
 namespace kalamdb::query {
 
@@ -25,7 +26,7 @@ inline size_t BytesOf(const std::vector<BoundAssignment>& assignments) {
 }
 // Whether SET may assign to the column, after the assignments `earlier`.
 Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
-                       const std::vector<BoundAssignment>& earlier);
+                       const std::vector<BoundAssignment>& earlier, sql::Dialect dialect);
 // The old row with `assignments` applied, evaluated with frame.row = old row, encoded by the
 // table's current schema. Empty when no value differs, unless `always`. `rules`: of the table, or
 // null.

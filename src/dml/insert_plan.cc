@@ -396,8 +396,8 @@ class InsertPlanner {
     KDB_RETURN_IF_ERROR(CheckIdentities());
     scope_.SetTable(*plan_->table_);
     if (insert_.on_conflict) {
-      KDB_ASSIGN_OR_RETURN(plan_->conflict_,
-                           BindOnConflict(*insert_.on_conflict, *plan_->table_, scope_));
+      KDB_ASSIGN_OR_RETURN(plan_->conflict_, BindOnConflict(*insert_.on_conflict, *plan_->table_,
+                                                            scope_, options_.dialect));
     }
     if (!insert_.returning.empty()) {
       KDB_ASSIGN_OR_RETURN(plan_->returning_,

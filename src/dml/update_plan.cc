@@ -447,7 +447,7 @@ class SelectionPlanner {
             .At(assignment.location);
       }
       const Column& column = schema.column(*ordinal);
-      KDB_RETURN_IF_ERROR(CheckAssignable(*plan_->table_, *ordinal, plan_->set_));
+      KDB_RETURN_IF_ERROR(CheckAssignable(*plan_->table_, *ordinal, plan_->set_, options_.dialect));
       BoundAssignment item;
       item.ordinal = *ordinal;
       if (assignment.value != nullptr) {

@@ -131,7 +131,8 @@ Result<ExprPtr> OverOwnRow(Result<ExprPtr> bound) {
 }  // namespace
 
 Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
-                                        const catalog::TableInfo& table, BindScope scope) {
+                                        const catalog::TableInfo& table, BindScope scope,
+                                        sql::Dialect dialect) {
   const Schema& schema = *table.schema;
   const std::optional<size_t> pk = schema.primary_key();
   if (!pk) return InvalidOperation("ON CONFLICT needs a table with a primary key");
@@ -148,7 +149,7 @@ Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
         KDB_RETURN_IF_ERROR(CheckTakesValues(table, item.ordinal));
       }
       const Column& column = schema.column(item.ordinal);
-      KDB_RETURN_IF_ERROR(CheckAssignable(table, item.ordinal, bound->set));
+      KDB_RETURN_IF_ERROR(CheckAssignable(table, item.ordinal, bound->set, dialect));
       if (assignment.value != nullptr) {
         KDB_ASSIGN_OR_RETURN(
             item.value, OverOwnRow(ExprBinder(scope).BindForColumn(*assignment.value, column)));

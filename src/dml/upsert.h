@@ -23,7 +23,8 @@ using BoundConflictPtr = std::shared_ptr<const BoundConflict>;
 
 // `scope` has the columns of `table`.
 Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
-                                        const catalog::TableInfo& table, BindScope scope);
+                                        const catalog::TableInfo& table, BindScope scope,
+                                        sql::Dialect dialect);
 
 // Inserts the proposed row, which the write carries. If a row with that key exists, ON CONFLICT
 // decides.

@@ -17,6 +17,8 @@ struct DialectRules {
   bool requires_where = true;
   // An UPDATE writes and counts also the rows that it leaves as they are.
   bool writes_all_matches = false;
+  // SET may name the primary key, if it gives it the value that it has. ORMs write whole objects.
+  bool sets_key_to_itself = false;
   // `*` includes _seq and _deleted.
   bool star_has_system_columns = true;
   // The elements of an array in an answer are texts, and not JSON values.
@@ -44,6 +46,7 @@ constexpr DialectRules RulesOf(Dialect dialect) {
   if (dialect == Dialect::kKalam) return {};
   return {.requires_where = false,
           .writes_all_matches = true,
+          .sets_key_to_itself = true,
           .star_has_system_columns = false,
           .array_elements_as_text = true,
           .extracted_json_as_text = false,
