@@ -71,6 +71,10 @@ std::optional<DataType> CommonType(const std::vector<Fragment>& args, size_t fro
   return type;
 }
 
+bool IsScalarConstant(const sql::ExprPtr& e) {
+  return e->kind != sql::ExprKind::kArray && e->array_depth == 0 && IsConstant(*e);
+}
+
 }  // namespace
 
 Result<Fragment> SqlWriter::WriteExpr(const sql::Expr& e, const Scope& scope) {
@@ -107,6 +111,9 @@ ValueShape SqlWriter::ShapeOf(const sql::Expr& e, const Fragment& written) const
   ValueShape shape;
   if (e.kind == sql::ExprKind::kRow || e.kind == sql::ExprKind::kArray) {
     shape = {operands_.parts + 1, operands_.largest.levels + 1};
+    // The text of the statement bounds the constants of an array.
+    if (e.kind == sql::ExprKind::kArray)
+      shape.parts -= static_cast<size_t>(std::ranges::count_if(e.args, IsScalarConstant));
   } else if (!plain && (e.kind != sql::ExprKind::kOperator || e.name == "||")) {
     shape = Larger(written.shape, operands_.largest);
     if (e.kind == sql::ExprKind::kCall) ++shape.levels;  // ARRAY_AGG and the like

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <functional>
+#include <map>
 #include <set>
 
 #include "binder/expr_binder.h"
@@ -272,8 +273,8 @@ class Translation final : public sql::TreeWalk {
     for (sql::SelectItem& item : select->items) each.Walk(&item.expr);
     if (arrays.empty()) return;
     select->from.push_back(std::make_unique<sql::TableRef>());
-    Derive(select->from.back().get(), "kdb_step", "SELECT kdb_step FROM " + Steps(arrays.size()),
-           arrays);
+    Derive(select->from.back().get(), "kdb_step",
+           "SELECT kdb_step FROM " + Steps(arrays.size()) + " kdb_step", arrays);
   }
   static constexpr std::string_view kSubscriptFunctions = "generate_subscripts _pg_expandarray";
   static constexpr std::string_view kTextRowFunctions =
@@ -291,11 +292,11 @@ class Translation final : public sql::TreeWalk {
     select->from.push_back(std::move(table));
   }
 
-  // A table of the positions in the arrays $1, $2 ...
+  // The positions in the arrays $1, $2 ...
   static std::string Steps(size_t arrays) {
     std::string lengths = "0";
     for (size_t i = 1; i <= arrays; ++i) lengths += fmt::format(", cardinality(${})", i);
-    return fmt::format("generate_series(1, GREATEST({})) kdb_step", lengths);
+    return fmt::format("generate_series(1, GREATEST({}))", lengths);
   }
 
   // FROM unnest(a, b) WITH ORDINALITY
@@ -304,9 +305,9 @@ class Translation final : public sql::TreeWalk {
     if (arrays.empty() || (arrays.size() == 1 && !table->with_ordinality)) return;
     std::string items;
     for (size_t i = 1; i <= arrays.size(); ++i)
-      items += fmt::format("{}(${})[kdb_step]", i > 1 ? ", " : "", i);
-    if (table->with_ordinality) items += ", kdb_step AS ordinality";
-    Derive(table, "unnest", fmt::format("SELECT {} FROM {}", items, Steps(arrays.size())), arrays);
+      items += fmt::format("{}unnest(${})", i > 1 ? ", " : "", i);
+    if (table->with_ordinality) items += fmt::format(", {} AS ordinality", Steps(arrays.size()));
+    Derive(table, "unnest", "SELECT " + items, arrays);
   }
 
   // Makes a derived table of `table`, unless `query` is empty.
@@ -379,11 +380,7 @@ class Translation final : public sql::TreeWalk {
         return;
       }
       array = sql::BuildNode(ExprKind::kArray);
-      for (const Value& value : *values) {
-        ExprPtr item = BuildLiteral(value.datum());
-        array->args.push_back(NeedsCast(element.kind) ? CastTo(element, std::move(item))
-                                                      : std::move(item));
-      }
+      for (const Value& value : *values) array->args.push_back(BuildLiteral(value.datum()));
       array->type = element;  // marks it for TranslateOperator
     }
     *e = element.kind == TypeKind::kNull ? std::move(array) : CastTo(element, std::move(array), 1);
@@ -404,6 +401,7 @@ class Translation final : public sql::TreeWalk {
     const TypeKind kind = IsArrayCast(*array) ? array->type.kind : TypeKind::kNull;
     while (IsArrayCast(*array) && array->type.kind == kind) array = array->args[0].get();
     if (array->kind != ExprKind::kArray || array->type.kind != kind) return;
+    if (NeedsCast(kind) && !Add(array->args.size() * sizeof(Expr))) return;
     if (array->args.empty()) {
       // The operand stays: it may be an aggregate, and ORDER BY takes no bare constant.
       *e = BuildOperator(any ? "and" : "or", BuildLiteral(Datum::Bool(!any)),
@@ -412,7 +410,7 @@ class Translation final : public sql::TreeWalk {
     }
     ExprPtr in = BuildOperator("in", std::move(node.args[0]));
     for (ExprPtr& item : array->args) {
-      in->args.push_back(std::move(item));
+      in->args.push_back(NeedsCast(kind) ? CastTo(array->type, std::move(item)) : std::move(item));
     }
     *e = any ? std::move(in) : BuildOperator("not", std::move(in));
   }
@@ -467,7 +465,8 @@ class Translation final : public sql::TreeWalk {
     *e = CastTo(DataType::Of(TypeKind::kText), BuildLiteral(value.datum()));
   }
 
-  // Puts `definition`, unless that is empty, into the place of `e`; $1, $2 ... are the arguments.
+  // Puts `definition`, unless that is empty, into the place of `e`; $1, $2 ... are the arguments,
+  // which it uses up.
   void Expand(ExprPtr* e, std::string_view definition, std::span<ExprPtr> arguments) {
     constexpr size_t kTreeBytesPerByte = 64;
     if (definition.empty() || !Add(kMostAddedInline + definition.size() * kTreeBytesPerByte))
@@ -481,13 +480,20 @@ class Translation final : public sql::TreeWalk {
     const bool outer = std::exchange(in_definition_, true);
     Walk(&tree);
     in_definition_ = outer;
+    std::map<int64_t, size_t> uses;  // the last use of an argument needs no copy
+    EachExpr([&](ExprPtr* part) {
+      if ((*part)->kind == ExprKind::kParam) ++uses[(*part)->number];
+    }).Walk(&tree);
     EachExpr([&](ExprPtr* part) {
       (*part)->location = -1;
       if ((*part)->kind != ExprKind::kParam) return;
       const auto i = static_cast<size_t>((*part)->number - 1);
-      if (i >= arguments.size())
+      if (i >= arguments.size()) {
         error_ = InvalidSql("Invalid function call: too few arguments", Reason::kUndefinedFunction);
-      *part = i < arguments.size() ? Copy(&arguments[i]) : BuildLiteral({});
+        *part = BuildLiteral({});
+      } else {
+        *part = --uses[(*part)->number] == 0 ? std::move(arguments[i]) : Copy(&arguments[i]);
+      }
     }).Walk(&tree);
     *e = std::move(tree);
   }

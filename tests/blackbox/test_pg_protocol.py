@@ -447,6 +447,10 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT id FROM t ORDER BY id = ANY (%s) DESC, id LIMIT 1", [[]]), [(1,)])
         self.assertEqual(self.rows("SELECT count(*) = ANY ('{}'), max(id) <> ALL ('{}') FROM t"), [(False, True)])
         self.assertEqual(self.rows("SELECT * FROM unnest(%s::int[], %s::text[]) ORDER BY 1", [[1, 2], ["a"]]), [(1, "a"), (2, None)])
+        many = range(20_000)
+        self.assertEqual(self.rows("SELECT count(*), max(d)::text FROM unnest(%s::varchar[], %s::date[]) t(s, d)",
+                                   [[str(i) for i in many[:9000]], [datetime.date(2020, 1, 1)] * 5000]), [(9000, "2020-01-01")])
+        self.assertEqual(self.value("SELECT count(*) FROM unnest(%s::int[])", [list(many)]), len(many))
         self.assertEqual(self.rows("SELECT unnest('{b,a}'::text[]) AS x ORDER BY x"), [("a",), ("b",)])
         # Functions that give rows come after *, windows and aggregates.
         two = "FROM (VALUES (1), (2)) t(id) ORDER BY 1, 2"
