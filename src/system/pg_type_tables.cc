@@ -6,14 +6,16 @@
 namespace kalamdb::system {
 namespace {
 
-constexpr ColumnSpec kPgTypeColumns[] = {{"oid", B},
+// The OIDs of types have 32 bits, because node-postgres gives a BIGINT as a string, and Sequelize
+// then finds none of its parsers.
+constexpr ColumnSpec kPgTypeColumns[] = {{"oid", I},
                                          {"typname", T},
                                          {"typnamespace", B},
                                          {"typlen", I},
                                          {"typtype", T},
                                          {"typcategory", T},
-                                         {"typelem", B},
-                                         {"typarray", B},
+                                         {"typelem", I},
+                                         {"typarray", I},
                                          {"typinput", T},
                                          {"typowner", B},
                                          {"typisdefined", Flag},
@@ -24,7 +26,7 @@ constexpr ColumnSpec kPgTypeColumns[] = {{"oid", B},
                                          {"typispreferred", Flag},
                                          {"typnotnull", Flag},
                                          {"typrelid", B},
-                                         {"typbasetype", B},
+                                         {"typbasetype", I},
                                          {"typndims", I},
                                          {"typcollation", B},
                                          {"typoutput", T},

@@ -103,6 +103,7 @@ class TestCatalog(PgTest):
         self.db.execute("SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE")
         self.assertEqual(self.rows("SELECT * FROM current_schema()"), [("public",)])
         self.assertIn("PostgreSQL", self.rows("SELECT version FROM version()")[0][0])
+        self.assertEqual([column.type_code for column in self.db.execute("SELECT oid, typarray FROM pg_type").description], [23, 23])
         self.assertIn(("1",), self.rows("SELECT ix.indkey FROM pg_index ix GROUP BY ix.indkey"))
 
     def test_keys_in_the_standard_views(self):
