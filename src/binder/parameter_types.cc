@@ -321,16 +321,10 @@ class Inference {
         return TypeOfColumn(e.path);
       case ExprKind::kCast:
         return e.array_depth > 0 ? DataType::ListOf(e.type) : e.type;
-      case ExprKind::kCall: {
-        if (e.name == "count") return DataType::Of(TypeKind::kBigInt);
-        if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
-        if (IsOneOf(e.name,
-                    {"sum", "min", "max", "coalesce", "nullif", "greatest", "least", "abs"}) &&
-            !e.args.empty() && e.args[0] != nullptr) {
-          return TypeOf(*e.args[0]);
-        }
-        return kUnknown;
-      }
+      case ExprKind::kCall:
+        return TypeOfCall(e);
+      case ExprKind::kExtract:
+        return DataType::Of(TypeKind::kDouble);
       case ExprKind::kOperator:
         if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
         for (const sql::ExprPtr& arg : e.args) {
@@ -346,6 +340,26 @@ class Inference {
       default:
         return kUnknown;
     }
+  }
+
+  DataType TypeOfCall(const sql::Expr& e) {
+    if (e.name == "count") return DataType::Of(TypeKind::kBigInt);
+    if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
+    const auto of_argument = [&](size_t i) {
+      return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknown;
+    };
+    if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs"}))
+      return of_argument(0);
+    if (e.name == "date_trunc") return of_argument(1);
+    if (e.name == "sum") {
+      const DataType summed = of_argument(0);
+      return IsInteger(summed.kind) ? DataType::Of(TypeKind::kBigInt) : summed;
+    }
+    if (IsOneOf(e.name, {"avg", "round", "trunc", "floor", "ceil", "ceiling", "date_part"})) {
+      const DataType number = of_argument(0);
+      return number.kind == TypeKind::kDecimal ? number : DataType::Of(TypeKind::kDouble);
+    }
+    return kUnknown;
   }
 
   DataType TypeOfColumn(const std::vector<std::string>& path) {

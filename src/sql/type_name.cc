@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cfloat>
 
 #include "base/whole_number.h"
@@ -47,6 +48,10 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
                         Reason::kUnsupportedSyntax);
     }
     numbers.value[numbers.count++] = *value;
+  }
+  // Django casts to numeric(1000, 15) to round. A value with too many digits is still refused.
+  if (dialect == Dialect::kPostgres && (name == "numeric" || name == "decimal") && !args.empty()) {
+    numbers.value[0] = std::min<int64_t>(numbers.value[0], kMaxDecimalPrecision);
   }
   Result<DataType> type = ResolveSqlType(name, numbers);
   if (!type.ok()) return InvalidSql(type.status().message(), type.status().reason());

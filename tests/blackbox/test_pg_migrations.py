@@ -335,6 +335,28 @@ class TestMeanings(PgTest):
         self.assertEqual(self.state("INSERT INTO renamed VALUES (2, '2020-12-01', 1)"), "23514")
         self.assertEqual(self.state("INSERT INTO renamed VALUES (2, '2020-01-01', 0)"), "23514")
 
+    def test_a_whole_object_may_be_written_with_its_key(self):
+        self.db.execute("CREATE TABLE objects (id INT PRIMARY KEY, mail TEXT UNIQUE, n INT); INSERT INTO objects VALUES (1, 'a', 0)")
+        upsert = "INSERT INTO objects VALUES (%s, 'a', 0) ON CONFLICT ({}) DO UPDATE SET id = excluded.id, n = objects.n + 1"
+        for sql in ("UPDATE objects SET id = %s, n = n + 1 WHERE id = 1", "UPDATE objects SET id = %s, n = n + 1 WHERE mail LIKE 'a'",
+                    "UPDATE objects SET id = o.id, n = n + 1 FROM (SELECT %s::int AS id) o", upsert.format("mail")):
+            self.assertEqual(self.db.execute(sql, [1]).rowcount, 1, sql)
+            with self.assertRaisesRegex(psycopg.Error, "cannot modify primary key column 'id'"):
+                self.db.execute(sql, [2])
+        self.db.execute(upsert.format("id"), [1])
+        self.assertEqual(self.rows("SELECT * FROM objects"), [(1, "a", 5)])
+
+    def test_a_numeric_of_more_digits_than_there_are_gets_the_most(self):
+        self.assertEqual(self.value("SELECT round(1.25::float8::numeric(1000, 15), 1)::text"), "1.3")
+        self.assertEqual(self.state("SELECT 1e30::numeric(1000, 15)"), "22003")
+
+    def test_a_parameter_beside_a_computed_value_has_its_type(self):
+        self.db.execute("CREATE TABLE computed (n INT, price NUMERIC(8, 2), at TIMESTAMPTZ)")
+        for value, oid in {"extract(year FROM max(at))": 701, "date_trunc('day', max(at))": 1184, "round(max(n))": 701, "round(max(price), 1)": 1700,
+                           "floor(max(n) / 2)": 701, "avg(n)": 701, "sum(n)": 20, "sum(price)": 1700}.items():
+            self.db.pgconn.prepare(b"", b"SELECT 1 FROM computed HAVING %s = $1" % value.encode())
+            self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, value)
+
     def test_float_has_64_bits(self):
         self.db.execute("""CREATE TABLE prices (p numeric(10, 2), x float8 CHECK (x::float <= 0.1));
                            INSERT INTO prices VALUES (1234567.89, 0.1);
