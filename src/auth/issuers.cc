@@ -74,7 +74,8 @@ struct Issuers::Issuer {
   PublishedPtr published = {};
   bool asked = false;  // somebody waits for an answer now
   int64_t next_question_micros = 0;
-  Status failure = {};  // of the last question
+  int64_t answered_micros = 0;  // when the last question ended
+  Status failure = {};          // of the last question
 };
 
 Issuers::Issuers(const std::vector<TrustedIssuer>& trusted, const Clock* clock, Logger* log)
@@ -126,7 +127,9 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
         published == nullptr ? kOldKeysLastSeconds : (now - published->fetched_micros) / kSecond;
     const bool known = age < kOldKeysLastSeconds && (key_id.empty() || published->keys.Has(key_id));
     const bool due = !issuer->asked && now >= issuer->next_question_micros && !answered;
-    if (known && (age < kKeysLastSeconds || !due)) return published;
+    // Older keys count only while their issuer is known to fail.
+    const bool asked_lately = now - issuer->answered_micros < kKeysLastSeconds * kSecond;
+    if (known && (age < kKeysLastSeconds || (asked_lately && !due))) return published;
     if (patience == Patience::kNone) return Status(ErrorCode::kRetry, "");
     if (due) {
       issuer->asked = true;
@@ -141,6 +144,7 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
       lock.lock();
       issuer->asked = false;
       const int64_t end = clock_->MonotonicMicros();
+      issuer->answered_micros = end;
       const bool waits_long = !fetched.ok() && known;
       issuer->next_question_micros =
           end + (waits_long ? kLongPauseSeconds : kPauseSeconds) * kSecond;

@@ -1,5 +1,6 @@
 """Tokens of an OpenID provider: who they let in, and who not."""
 import base64
+import concurrent.futures
 import json
 import os
 import signal
@@ -170,6 +171,24 @@ class OpenId(unittest.TestCase):
             done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "login.mjs"), "http://127.0.0.1:%d/ui/" % port],
                                   env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
             self.assertEqual(json.loads(done.stdout), [])
+
+    def test_a_withdrawn_key_does_not_count_while_the_new_keys_are_fetched(self):
+        with Provider() as provider, concurrent.futures.ThreadPoolExecutor() as pool:
+            server = Server(extra=GENEROUS + provider.config(auto_provision=True))
+            self.addCleanup(server.__exit__)
+            set_clock = settable_clock(server, monotonic_too=True)
+            server.start()
+            tokens = [provider.token("ann") for _ in range(4)]
+            Client(server, "ann", tokens.pop()).sql("SELECT 1")
+            provider.stop()
+            provider.start()
+            set_clock(610)
+            provider.process.send_signal(signal.SIGSTOP)
+            answers = [pool.submit(Client(server, "ann", token).post, {"sql": "SELECT 1"}) for token in tokens]
+            # Less than the time after which the server takes the issuer for gone.
+            concurrent.futures.wait(answers, timeout=0.3, return_when=concurrent.futures.FIRST_COMPLETED)
+            provider.process.send_signal(signal.SIGCONT)
+            self.assertNotIn(200, [answer.result()[0] for answer in answers])
 
     def test_an_issuer_that_does_not_answer_holds_nobody_else_up(self):
         with Provider() as provider:
