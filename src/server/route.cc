@@ -1,6 +1,7 @@
 #include "server/route.h"
 
 #include "server/bearer.h"
+#include "server/error_reply.h"
 #include "server/http_connection.h"
 #include "server/server_context.h"
 
@@ -41,9 +42,15 @@ void Exchange::ExpectLongAnswer() { connection->ReleaseAdmission(); }
 void Exchange::DeferTo(workers::WorkerPool* pool, Work work) {
   using Admission = workers::WorkerPool::Admission;
   const std::shared_ptr<ReplyChannel> channel = Defer();
-  auto run = [channel, run = std::move(work.run)] {
+  auto run = [channel, users = context->deps.users, who = identity, run = std::move(work.run)] {
     try {
-      run(channel);
+      // The account may have changed while the work waited.
+      engine::Failure failure;
+      if (!who.user.empty())
+        failure.status = users->CheckStillAdmits(who.user, who.role, who.oldest_access);
+      if (failure.status.ok()) return run(channel);
+      const ErrorReply reply = MakeErrorReply(failure, who.role);
+      channel->Complete(Response::Json(reply.http_status, ErrorBody(reply, 0)));
     } catch (...) {
       channel->Abandon();
       throw;  // the pool logs it

@@ -67,7 +67,8 @@ struct Exchange {
   void Answer(Response response);
   [[nodiscard]] std::shared_ptr<ReplyChannel> Defer();
   // For what takes long or has to wait. If `work` throws, the answer is 500. If the pool is full,
-  // the answer is the route's RefuseWork.
+  // the answer is the route's RefuseWork. If the account of `identity` loses its rights before the
+  // work begins, the answer is 401.
   void DeferTo(workers::WorkerPool* pool, Work work);
   // The same for an answer in one piece.
   void AnswerFrom(workers::WorkerPool* pool, std::string account, std::function<Response()> make);

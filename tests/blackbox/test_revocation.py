@@ -1,12 +1,14 @@
 """A request that is under way when its account loses its rights neither keeps them nor takes them back."""
 import concurrent.futures
 import json
+import select
+import socket
 import unittest
 
 from clusters import until
 from kalamdb import PASSWORD, Server, SqlError, settable_clock
 from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
-from uploads import END, FORM, part
+from uploads import END, FORM, address, insert, part
 
 
 class Revocation(unittest.TestCase):
@@ -84,6 +86,27 @@ class Revocation(unittest.TestCase):
         for connection, body in held:
             connection.send(body)
             self.assertEqual(json.load(connection.getresponse())["error"]["code"], "TOKEN_EXPIRED")
+
+    def test_a_download_that_waits_does_not_outlive_its_account(self):
+        self.start("dba")
+        self.root.sql("CREATE TABLE default.papers (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED')")
+        large, secret = insert(self.root, "default.papers", 1, bytes(20 << 20)), insert(self.root, "default.papers", 2, b"secret")
+
+        def ask(ref):
+            s = self.enterContext(socket.create_connection((self.server.host, self.server.port), timeout=30))
+            s.sendall(("GET %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n" % (address("default.papers", ref), self.eve.token)).encode())
+            return s
+
+        # Two run and four are paused, which is all that an account gets.
+        unread = [ask(large) for _ in range(6)]
+        for s in unread:
+            self.assertIn(b"200", s.recv(12))
+        waiting = ask(secret)
+        self.assertEqual(select.select([waiting], [], [], 0.3)[0], [])
+        self.root.sql("ALTER USER eve LOGOUT")
+        for s in unread:
+            s.close()
+        self.assertIn(b"401", waiting.recv(12))
 
     def test_idle_sessions_end_with_their_account_and_free_their_places(self):
         self.start("service", PgServer(performance="max_connections = 4"))
