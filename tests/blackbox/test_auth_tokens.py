@@ -104,6 +104,11 @@ class TestTokens(unittest.TestCase):
         self.assertEqual(status, 403)
         self.assertTrue(self.works(access))
 
+    def test_a_dba_cannot_test_guesses_at_the_password_of_root(self):
+        self.server.login().sql("CREATE USER prying WITH PASSWORD 'pw' ROLE dba")
+        dba = self.server.login("prying", "pw")
+        self.assertIn("Only a System role", dba.error("ALTER USER root SET PASSWORD 'x' REPLACE 'guess'").message)
+
     def test_a_token_is_not_enough_to_change_the_password(self):
         access, _ = self.login(self.account("owner"))
 
