@@ -28,8 +28,8 @@ struct RowChange {
 struct ChangeSet {
   catalog::TablePtr table;
   std::string owner;
-  std::vector<RowChange> changes;
-  int64_t committed_micros = 0;  // monotonic clock, when the sync returned
+  std::vector<RowChange> changes;  // none: events were evicted, which changes answers only
+  int64_t committed_micros = 0;    // monotonic clock, when the sync returned
 };
 using ChangeSetPtr = std::shared_ptr<const ChangeSet>;
 

@@ -134,7 +134,9 @@ void RecordApplier::Publish(const CommitRecord& record, size_t begin, size_t end
                             std::string(has_old ? row.old_row : std::string_view()),
                             std::string(row.new_row), row.seq});
   }
-  if (!set->changes.empty()) changes_->OnCommit(set);
+  // Nobody can foresee an eviction for size, as one can the end of an event's time.
+  const bool may_have_evicted = set->table->options.max_stream_size_bytes != 0;
+  if (!set->changes.empty() || may_have_evicted) changes_->OnCommit(set);
 }
 
 }  // namespace kalamdb::shard

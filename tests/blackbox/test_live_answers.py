@@ -1,10 +1,11 @@
 """Live queries that join, group and order: keys, differences, who shares a run, DDL, resumes, other wires, a cluster."""
+import contextlib
 import json
 import unittest
 import urllib.parse
 
 from clusters import Cluster, until
-from kalamdb import Live, Server, SqlError
+from kalamdb import GENEROUS, Live, Server, SqlError
 from mirror import Followed, Mirror
 
 
@@ -192,6 +193,18 @@ class TestAnswers(unittest.TestCase):
         self.ann.sql("INSERT INTO %s VALUES (1, 'a', 1)" % t)
         f.reaches([["1"]])
         f.reaches([["0"]])
+
+    def test_events_are_evicted_for_their_size(self):
+        with Server(extra=GENEROUS + "[stream]\neviction_interval_seconds = 1\n") as server:
+            root = server.login()
+            root.sql("CREATE STREAM TABLE small (id INT, v TEXT) WITH (TTL_SECONDS = 1000, MAX_STREAM_SIZE_BYTES = 5000)")
+            live = self.enterContext(contextlib.closing(Live(server, root.token)))
+            oldest, rows = (live.subscribe(sql) for sql in ("SELECT id FROM default.small ORDER BY id LIMIT 1", "SELECT id FROM default.small"))
+            root.sql("INSERT INTO small SELECT g, repeat('x', 100) FROM generate_series(1, 300) g")
+            while max(row["id"] for row in oldest.next().get("rows") or [{"id": 0}]) <= 1:
+                pass
+            root.sql("INSERT INTO small VALUES (301, 'x')")
+            self.assertEqual([row["id"] for _, row in rows.changes(301)], list(range(1, 302)))
 
     def test_a_resume_replaces_and_an_older_client_is_told_to_reload(self):
         sql = "SELECT id, n * 2 AS twice FROM %s ORDER BY id" % self.table()
