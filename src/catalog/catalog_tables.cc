@@ -140,7 +140,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
     ++table->policy_version;
     // New readers must not resume from before, or they would learn the keys of deleted rows.
     if (old->options.access_level != AccessLevel::kPublic && !old->row_security) {
-      table->policies_millis = std::max(now_millis, old->policies_millis) + 1;
+      table->policies_millis = std::max(now_millis, old->policies_millis + 1);
     }
   }
   if (schema != old->schema && !SameVersionAndColumns(*schema, *old->schema)) {

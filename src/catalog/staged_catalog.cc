@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 #include "catalog/table_record.h"
+#include "catalog/table_rules.h"
 #include "types/convert.h"
 
 namespace kalamdb::catalog {
@@ -26,12 +27,7 @@ Status ChangedByOthers(std::string_view what) {
 // changes its meaning. None of them adds a column, whose DEFAULT NOW() would be that time.
 void DateReplacedColumns(uint32_t committed, int64_t millis, TableInfo* table) {
   for (uint32_t version = committed + 1; version <= table->schema->version(); ++version) {
-    const Schema& schema = *table->version(version);
-    const auto is_replaced = [&](const Column& former) {
-      const std::optional<size_t> ordinal = schema.Find(former.name);
-      return !ordinal || !ReadsAlike(former.type, schema.column(*ordinal).type);
-    };
-    if (std::ranges::any_of(table->version(version - 1)->columns(), is_replaced)) {
+    if (ReplacesColumns(*table->version(version - 1), *table->version(version))) {
       table->version_millis[version - 1] = millis;
     }
   }
@@ -288,11 +284,11 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
       table.emptied_id = staged.empties;
     } else {
       DateReplacedColumns(staged.committed->schema->version(), replaced_millis, &table);
+      // New readers must not resume from before the commit, which may delete rows.
+      if (table.policies_millis != staged.committed->policies_millis)
+        table.policies_millis = std::max(table.policies_millis, replaced_millis);
     }
     if (ReplacesRows(staged)) table.replaced_millis = replaced_millis;
-    // The new readers must not resume from before the commit either, which may delete rows.
-    if (staged.ChangesReaders())
-      table.policies_millis = std::max(table.policies_millis, replaced_millis);
     change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));
     // OnRecordChanged expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));

@@ -50,11 +50,6 @@ class StagedCatalog final : public Catalog {
     [[nodiscard]] bool IsNew(const IndexInfo& index) const {
       return committed == nullptr || index.number > committed->last_index;
     }
-    // Whether the transaction has changed who sees the rows (TableInfo::policies_millis).
-    [[nodiscard]] bool ChangesReaders() const {
-      return now != nullptr && committed != nullptr &&
-             now->policies_millis != committed->policies_millis;
-    }
   };
   [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
   // Whether the name of the table meant other rows until the commit.

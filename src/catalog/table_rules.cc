@@ -1,4 +1,5 @@
 #include "catalog/table_rules.h"
+#include "types/convert.h"
 
 #include <fmt/format.h>
 
@@ -73,6 +74,13 @@ Status CheckRules(const TableInfo* old, const TableInfo& wanted) {
 
 Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table) {
   return Meanings(table, planned.name, &planned) <= 1 ? Status() : NameIsTaken(table, planned.name);
+}
+
+bool ReplacesColumns(const Schema& before, const Schema& after) {
+  return std::ranges::any_of(before.columns(), [&](const Column& former) {
+    const std::optional<size_t> ordinal = after.Find(former.name);
+    return !ordinal || !ReadsAlike(former.type, after.column(*ordinal).type);
+  });
 }
 
 Violation DuplicateIn(const TableInfo& table, std::string constraint, std::string_view columns,

@@ -22,6 +22,9 @@ Status CheckRules(const TableInfo* old, const TableInfo& wanted);
 // The rule for names, for a foreign key that the table is about to get.
 Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table);
 
+// Whether the name of a column of `before` is gone in `after`, or reads other values there.
+bool ReplacesColumns(const Schema& before, const Schema& after);
+
 // The name of a primary key that a statement has not named.
 inline std::string PrimaryKeyName(const std::string& table) { return table + "_pkey"; }
 

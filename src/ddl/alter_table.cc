@@ -1,6 +1,7 @@
 // ALTER TABLE: who may, what it makes of the table, and one commit for it with its audit entry.
 #include <fmt/format.h>
 
+#include "catalog/table_rules.h"
 #include "ddl/column_change.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
@@ -164,19 +165,26 @@ class Alteration {
   // The next version of the table, which is table_ afterwards. `with` is part of the same commit.
   Status Commit(const std::string& what, std::vector<Column> columns,
                 const catalog::TableOptions& options, const catalog::MetaChange& with = {}) {
+    const auto schema =
+        std::make_shared<const Schema>(table_->schema->version() + 1, std::move(columns));
+    const bool ends_resumes = catalog::ReplacesColumns(*table_->schema, *schema) ||
+                              options.access_level != table_->options.access_level;
+    KDB_ASSIGN_OR_RETURN(const int64_t millis, ends_resumes
+                                                   ? TimeAfterCommit(deps_)
+                                                   : Result<int64_t>(deps_.clock->WallMillis()));
     catalog::TablePtr altered;
-    KDB_ASSIGN_OR_RETURN(
-        catalog::MetaChange change,
-        deps_.sources.catalog->PrepareAlterTable(
-            table_,
-            std::make_shared<const Schema>(table_->schema->version() + 1, std::move(columns)),
-            options, deps_.clock->WallMillis(), &altered, &next_));
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         deps_.sources.catalog->PrepareAlterTable(table_, schema, options, millis,
+                                                                  &altered, &next_));
     KDB_RETURN_IF_ERROR(CheckRulesCompile(*altered));
     sequences_.AddTo(&change);
     change.batch.Append(with.batch);
     KDB_RETURN_IF_ERROR(CommitWithAudit(
         fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
     table_ = altered;
+    if (ends_resumes) {
+      KDB_ASSIGN_OR_RETURN(table_, CorrectReplacedTime(deps_, altered->id, millis));
+    }
     return {};
   }
 

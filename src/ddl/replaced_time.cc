@@ -20,15 +20,24 @@ Result<int64_t> TimeAfterCommit(const Deps& deps) {
   return now + shard::kCommitMillis;
 }
 
-Status CorrectReplacedTime(const Deps& deps, TableId id, int64_t guessed_millis) {
-  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
-  if (now < guessed_millis) return {};
+Result<catalog::TablePtr> CorrectReplacedTime(const Deps& deps, TableId id,
+                                              int64_t guessed_millis) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
+  KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps));
+  if (now < guessed_millis) return table;
   catalog::TableInfo wanted = *table;
-  for (int64_t* const millis : {&wanted.replaced_millis, &wanted.policies_millis}) {
-    if (*millis == guessed_millis) *millis = now + 1;
-  }
-  return ReplaceTable(deps, table, std::move(wanted));
+  bool was_guessed = false;
+  const auto correct = [&](int64_t& millis) {
+    if (millis != guessed_millis) return;
+    millis = now + 1;
+    was_guessed = true;
+  };
+  correct(wanted.replaced_millis);
+  correct(wanted.policies_millis);
+  std::ranges::for_each(wanted.version_millis, correct);
+  if (!was_guessed) return table;
+  KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
+  return deps.sources.catalog->FindTableById(id);
 }
 
 }  // namespace kalamdb::ddl

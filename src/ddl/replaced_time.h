@@ -1,5 +1,5 @@
-// The time from which a name means other rows (TableInfo::replaced_millis), after TRUNCATE, RENAME
-// or a replaced view. A live query that saw the name before that time may not resume.
+// The time from which a statement means other rows or values: after TRUNCATE, RENAME, a replaced
+// view or column, or a change of who sees the rows. A live query may not resume from before it.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,12 @@ namespace kalamdb::ddl {
 
 // No row has a _seq of a later time.
 Result<int64_t> NewestTime(const Deps& deps);
-// TableInfo::replaced_millis must be later than the commit that empties a table, or a client that
-// saw the last rows could resume without noticing. The same holds for `policies_millis` after a transaction.
-// TimeAfterCommit guesses such a time. CorrectReplacedTime sets a later one if the commit took longer; it needs the catalog's lock.
+// Such a time must be later than the commit of the change, or a client that saw the last rows before
+// it could resume without noticing. TimeAfterCommit guesses one.
 Result<int64_t> TimeAfterCommit(const Deps& deps);
-Status CorrectReplacedTime(const Deps& deps, TableId table, int64_t guessed_millis);
+// If the commit took longer than was guessed, replaces that time in the table by a later one.
+// Returns the table as it is then. It needs the catalog's lock.
+Result<catalog::TablePtr> CorrectReplacedTime(const Deps& deps, TableId table,
+                                              int64_t guessed_millis);
 
 }  // namespace kalamdb::ddl

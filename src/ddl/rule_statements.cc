@@ -10,6 +10,7 @@
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/free_name.h"
+#include "ddl/replaced_time.h"
 #include "ddl/table_access.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
@@ -125,8 +126,8 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
     }
   }
   if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
-  if (kind.of_policy)
-    wanted.policies_millis = std::max(deps.clock->WallMillis(), old->policies_millis) + 1;
+  KDB_ASSIGN_OR_RETURN(const int64_t after_commit, TimeAfterCommit(deps));
+  if (kind.of_policy) wanted.policies_millis = std::max(after_commit, old->policies_millis + 1);
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
@@ -135,7 +136,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(kind.action),
                                     old->qualified(), fmt::format("Name: {}", rule)));
-  return changed;
+  return kind.of_policy ? CorrectReplacedTime(deps, old->id, changed->policies_millis) : changed;
 }
 
 Status CheckText(const std::string& text) {

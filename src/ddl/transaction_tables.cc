@@ -245,8 +245,8 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
 
 Status TransactionTables::Finish(int64_t replaced_millis) {
   for (const auto& [id, table] : catalog_.tables()) {
-    if (!catalog_.ReplacesRows(table) && !table.ChangesReaders()) continue;
-    KDB_RETURN_IF_ERROR(CorrectReplacedTime(deps_, id, replaced_millis));
+    if (table.now == nullptr) continue;
+    KDB_RETURN_IF_ERROR(CorrectReplacedTime(deps_, id, replaced_millis).status());
   }
   // Only now are the plans that would read these leftovers stale.
   catalog::MetaChange leftovers = catalog_.Leftovers();

@@ -2,7 +2,7 @@
 import contextlib
 import unittest
 
-from kalamdb import Live, Server
+from kalamdb import PASSWORD, Live, Server, settable_clock
 
 
 class Replaced(unittest.TestCase):
@@ -43,6 +43,28 @@ class Replaced(unittest.TestCase):
         self.root.sql("DROP TABLE t")
         self.root.sql("ALTER TABLE other RENAME TO t")
         self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
+
+    def test_a_position_ahead_of_the_clock_is_before_each_later_change(self):
+        """As that of a write which is committed while the change is prepared."""
+        self.server = Server()
+        set_clock = settable_clock(self.server)
+        self.root = self.enterContext(self.server).login()
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        ann = self.server.login("ann")
+        shared = "CREATE TABLE {0} (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = '%s');"
+        changes = {"retyped": ("PUBLIC", "ALTER TABLE {0} ALTER n TYPE TEXT"), "opened": ("PRIVATE", "ALTER TABLE {0} SET ACCESS LEVEL PUBLIC"),
+                   "guarded": ("PUBLIC", "CREATE POLICY p ON {0} USING (n = 2)"), "again": ("PUBLIC", "DROP TABLE {0};" + shared % "PUBLIC")}
+        for name, (level, _) in changes.items():
+            self.root.sql((shared % level).format(name))
+        set_clock(60)
+        positions = {name: int(self.root.value("INSERT INTO %s VALUES (1, 1) RETURNING _seq" % name)) for name in changes}
+        set_clock(0)
+        live = self.enterContext(contextlib.closing(Live(self.server, ann.token)))
+        for name, (_, change) in changes.items():
+            with self.subTest(name):
+                self.root.sql(change.format(name))
+                subscription = live.subscribe("SELECT id FROM default.%s WHERE n < '5'" % name, {"from": positions[name]})
+                self.assertEqual(subscription.next(timeout=5).get("code"), "RESUME_TOO_OLD")
 
     def test_a_transaction_swapped_two_tables(self):
         position = self.in_a_transaction("ALTER TABLE t RENAME TO former", "ALTER TABLE other RENAME TO t")
