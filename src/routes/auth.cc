@@ -79,6 +79,9 @@ class RefreshRoute final : public AuthRoute {
   }
 };
 
+// A restart would bring the tokens back. The cookies stay, so that a browser can try again.
+Response LogoutNotStored() { return NotStored("logout"); }
+
 class LogoutRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
@@ -99,16 +102,11 @@ class LogoutRoute final : public AuthRoute {
     x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
       bool stored = true;
       for (const auth::UserPtr& user : users) stored &= deps.authenticator->SaveLogins(*user).ok();
-      return stored ? LogoutAnswer(secure) : NotStored();
+      return stored ? LogoutAnswer(secure) : LogoutNotStored();
     });
   }
-  [[nodiscard]] Response RefuseWork(const Exchange&, int) const override { return NotStored(); }
-
- private:
-  // The tokens are refused from now on, but a restart would bring them back. The cookies stay, so
-  // that a browser can try again.
-  static Response NotStored() {
-    return AuthError(503, "internal_error", "The logout could not be stored; try again");
+  [[nodiscard]] Response RefuseWork(const Exchange&, int) const override {
+    return LogoutNotStored();
   }
 };
 
@@ -139,7 +137,7 @@ class LogoutEverywhereRoute final : public AuthRoute {
     x->AnswerFrom(&deps.workers->admin, x->network_queue(),
                   [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
                     const Status done = deps.authenticator->LogOutEverywhere(user);
-                    return done.ok() ? LogoutAnswer(secure) : AuthError(AuthFailure::kBackend);
+                    return done.ok() ? LogoutAnswer(secure) : LogoutNotStored();
                   });
   }
 };

@@ -130,6 +130,11 @@ Response AuthError(auth::AuthFailure failure) {
   }
 }
 
+Response NotStored(std::string_view what) {
+  return AuthError(503, "internal_error",
+                   fmt::format("The {} could not be stored; try again", what));
+}
+
 void AppendUser(std::string* out, const auth::User& user) {
   *out += "{\"id\":";
   AppendJsonString(out, user.id);

@@ -35,8 +35,6 @@ std::string_view BadChoiceReason(std::string_view user) {
   return auth::IsOperatorsName(user) ? "This name is reserved" : "";
 }
 
-Response Failed() { return AuthError(500, "internal_error", "Authentication failed"); }
-
 Response NotInvited() {
   return AuthError(403, "forbidden", "Sign-up needs an invitation of this name");
 }
@@ -51,7 +49,7 @@ Response SignUp(const ServerDeps& deps, const auth::Applicant& account,
   const Result<auth::User> user = EnrollmentOf(deps).SignUp(account, invitation);
   if (user.code() == ErrorCode::kAlreadyExists) return NameIsTaken(account.user);
   if (user.code() == ErrorCode::kUnauthorized) return NotInvited();
-  return user.ok() ? LoggedIn(deps, *user, secure_cookies) : Failed();
+  return user.ok() ? LoggedIn(deps, *user, secure_cookies) : NotStored("account");
 }
 
 class SignupRoute final : public AuthRoute {
@@ -132,7 +130,7 @@ class TicketRoute final : public AuthRoute {
     Ticket ticket{*user, 0, {}};
     if (reset) {
       const Result<auth::UserPtr> found = deps.users->Find(*user);
-      if (!found.ok()) return x->Answer(Failed());
+      if (!found.ok()) return x->Answer(AuthError(auth::AuthFailure::kBackend));
       if (*found == nullptr || (*found)->deleted()) {
         return x->Answer(AuthError(404, "not_found", fmt::format("User '{}' not found", *user)));
       }
@@ -184,7 +182,7 @@ class ResetRoute final : public AuthRoute {
                     const Result<auth::User> user =
                         EnrollmentOf(deps).ResetPassword(account, token);
                     if (user.code() == ErrorCode::kUnauthorized) return Spent();
-                    return user.ok() ? LoggedIn(deps, *user, secure) : Failed();
+                    return user.ok() ? LoggedIn(deps, *user, secure) : NotStored("password");
                   });
   }
 

@@ -83,6 +83,7 @@ class FullDisk(unittest.TestCase):
             status, body = health(server)
             self.assertEqual((status, body["status"]), (503, "unhealthy"))
             self.assertIn("cannot write", body["error"])
+            self.assertEqual(server.request("POST", "/v1/api/auth/logout/everywhere", headers={"Authorization": "Bearer " + root.token})[0], 503)
 
             set_limit(server, "fsize", "unlimited:unlimited")
             # Whoever looks at /health makes the server look at its disk.
