@@ -89,6 +89,8 @@ class Backup {
     for (const auto& entry : fs::directory_iterator(directory_, error)) {
       const std::string name = entry.path().filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
+        // Another backup, whose directory happens to have such a name.
+        if (ReadMark(entry.path()).ok()) return HoldsOtherFiles();
         numbers.push_back(*number);
       } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
         return HoldsOtherFiles();

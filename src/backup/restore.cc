@@ -64,6 +64,28 @@ Status MoveIfThere(const fs::path& from, const fs::path& to) {
   return error ? FileError("move", from, error) : Status();
 }
 
+Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_t now_seconds,
+                  const StopToken& stop) {
+  const CopyRules rules = DatabaseFiles(&stop);
+  for (const DataPart& one : {part::kStore, part::kFormat}) {
+    KDB_RETURN_IF_ERROR(CopyTree(from.Path(one), staged.Path(one), rules));
+  }
+  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kLocalStorage)));
+  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kRestoredFiles)));
+  std::error_code error;
+  const std::string storages = from.Path(part::kLocalStorage);
+  for (const auto& of_storage : fs::directory_iterator(storages, error)) {
+    const std::string id = of_storage.path().filename();
+    const std::string to = id == catalog::kLocalStorage ? staged.Path(part::kLocalStorage)
+                                                        : staged.Path(part::kRestoredFiles, id);
+    KDB_RETURN_IF_ERROR(CopyTree(of_storage.path(), to, rules));
+  }
+  if (error) return FileError("read", storages, error);
+  KDB_RETURN_IF_ERROR(
+      WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
+  return SyncFileSystem(staged.root());
+}
+
 }  // namespace
 
 Status CheckBackup(const std::string& directory) {
@@ -83,7 +105,7 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
                    const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
   KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
-  const DataDirectory from(copy), staged = Staged(data);
+  const DataDirectory staged = Staged(data);
   std::error_code error;
   // Delete the completion marker first, so that a partly deleted copy does not look complete.
   fs::remove(staged.CompleteMark(), error);
@@ -91,23 +113,10 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
     KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
   if (!error) fs::remove_all(staged.root(), error);
   if (error) return FileError("delete", staged.root(), error);
-  const CopyRules rules = DatabaseFiles(&stop);
-  for (const DataPart& one : {part::kStore, part::kFormat}) {
-    KDB_RETURN_IF_ERROR(CopyTree(from.Path(one), staged.Path(one), rules));
+  if (Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop); !copied.ok()) {
+    fs::remove_all(staged.root(), error);  // the disk may be full of it
+    return copied;
   }
-  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kLocalStorage)));
-  KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kRestoredFiles)));
-  const std::string storages = from.Path(part::kLocalStorage);
-  for (const auto& of_storage : fs::directory_iterator(storages, error)) {
-    const std::string id = of_storage.path().filename();
-    const std::string to = id == catalog::kLocalStorage ? staged.Path(part::kLocalStorage)
-                                                        : staged.Path(part::kRestoredFiles, id);
-    KDB_RETURN_IF_ERROR(CopyTree(of_storage.path(), to, rules));
-  }
-  if (error) return FileError("read", storages, error);
-  KDB_RETURN_IF_ERROR(
-      WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
-  KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
   KDB_RETURN_IF_ERROR(WriteSmallFile(staged.CompleteMark(), ""));
   return SyncFileSystem(staged.root());
 }

@@ -4,11 +4,13 @@ import json
 import os
 import socket
 import subprocess
+import tempfile
 import time
 import unittest
 
 from kalamdb import Server, SqlError
-from test_jobs import wait_for
+from test_jobs import ended, job_of, wait_for
+from uploads import insert
 
 
 def set_limit(server, resource, value):
@@ -20,6 +22,11 @@ def login_with_table(server):
     root.sql("CREATE NAMESPACE n")
     root.sql("CREATE TABLE n.t (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
     return root
+
+
+def elsewhere_than(directory):
+    """A place on another file system, from which files have to be copied."""
+    return "/var/tmp" if directory.startswith("/dev/shm") else "/dev/shm"
 
 
 def health(server):
@@ -66,6 +73,16 @@ class FullDisk(unittest.TestCase):
             server.stop()
             with open(log) as f:
                 self.assertIn(f.read().count("not done"), range(1, 50))
+
+    def test_a_restore_that_finds_no_room_leaves_nothing_behind(self):
+        with Server() as server, tempfile.TemporaryDirectory(dir=elsewhere_than(server.directory)) as backup:
+            root = server.login()
+            root.sql("CREATE TABLE papers (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED')")
+            insert(root, "default.papers", 1, bytes(8 << 20))
+            self.assertEqual(ended(root, job_of(root.sql("BACKUP DATABASE TO '%s'" % backup)))["status"], "completed")
+            set_limit(server, "fsize", "%d:unlimited" % (4 << 20))
+            self.assertEqual(ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s'" % backup)))["status"], "failed")
+            self.assertFalse(os.path.exists(server.directory + "/data/restore"))
 
     def test_writes_fail_clearly_and_go_on_by_themselves(self):
         with Server() as server:

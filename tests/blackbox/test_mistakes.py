@@ -209,6 +209,11 @@ class TestBackups(MistakeTest):
             os.rmdir(self.elsewhere + name)
         self.assertEqual(files_of(self.elsewhere), before)
 
+    def test_a_backup_spares_another_whose_directory_is_named_like_a_copy(self):
+        inner = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s/copy-1'" % self.elsewhere)))
+        self.assertEqual(inner["status"], "completed")
+        self.assertIn("holds other files", self.backup()["message"])
+
     def test_a_backup_that_fails_keeps_a_copy_whose_mark_is_lost(self):
         self.backup()
         os.remove(self.elsewhere + "/BACKUP")
