@@ -228,7 +228,7 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
   // A running flush may be writing to this storage.
   KDB_ASSIGN_OR_RETURN(const auto lease, deps.jobs->WaitForFiles(stop));
-  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  std::unique_lock lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage && s.if_exists)
     return Report{fmt::format("Storage '{}' does not exist (skipped)", s.id)};
@@ -237,6 +237,7 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
+  lock.unlock();  // the storage may not answer
   deps.sources.storages->Release(*storage);
   return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }

@@ -37,7 +37,9 @@ Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
                          const jobs::JobContext& context) {
   if (deps.flush_jobs == nullptr) return eraser->Erase(context.stop);
   const auto remove = [&](const cold::Flusher::Directory& directory) {
-    const Status removed = deps.sources.storages->RemoveAll(directory.storage_id, directory.path);
+    // It is not interrupted, because no later run might find the directory.
+    const Status removed =
+        deps.sources.storages->RemoveAll(directory.storage_id, directory.path, nullptr);
     if (!removed.ok()) WarnOfUnnamedFiles(deps, context, removed);
   };
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser->Scopes());
@@ -67,7 +69,8 @@ Result<bool> EraseFiles(const Deps& deps, const shard::OwnerEraser& eraser,
   }
   for (const std::string& scope : scopes) {
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
-                                             deps.executor, scope, storage::PrefixEnd(scope)));
+                                             deps.executor, scope, storage::PrefixEnd(scope),
+                                             context.stop));
   }
   return true;
 }

@@ -70,7 +70,7 @@ Status ServiceLayer::OpenJobs() {
     if (!done) return false;
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*data_.store, data_.storages.get(),
                                              data_.executor.get(), storage::TablePrefix(first),
-                                             storage::TablePrefix(last + 1)));
+                                             storage::TablePrefix(last + 1), job.stop));
     return true;
   };
   jobs->Register(jobs::CleanupType(data_.store.get(), remove_files));

@@ -35,6 +35,13 @@ Result<uint32_t> ChecksumOf(const std::string& path) {
   return static_cast<uint32_t>(sum);
 }
 
+Result<Digest> Sha256OfFile(const std::string& path) {
+  Sha256Stream hash;
+  KDB_RETURN_IF_ERROR(
+      ForEachPiece(path, [&](const unsigned char* bytes, size_t size) { hash.Add(bytes, size); }));
+  return hash.Finish();
+}
+
 Status CheckUploadHash(const Upload& upload, const Digest& found) {
   if (AsBytes(found) == upload.key.sha256) return {};
   return Corruption(fmt::format("the uploaded file {} in the storage '{}' is damaged", upload.path,
@@ -42,10 +49,8 @@ Status CheckUploadHash(const Upload& upload, const Digest& found) {
 }
 
 Status CheckUploadFile(const Upload& upload, const std::string& path) {
-  Sha256Stream hash;
-  KDB_RETURN_IF_ERROR(
-      ForEachPiece(path, [&](const unsigned char* bytes, size_t size) { hash.Add(bytes, size); }));
-  return CheckUploadHash(upload, hash.Finish());
+  KDB_ASSIGN_OR_RETURN(const Digest hash, Sha256OfFile(path));
+  return CheckUploadHash(upload, hash);
 }
 
 }  // namespace kalamdb::cold

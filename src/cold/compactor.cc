@@ -111,7 +111,7 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   }
   // An explicit compaction also restores a lost manifest.json.
   const bool asked_for = max_segments == 0;
-  return merged || asked_for ? WriteManifestOf(deps_, *table, scope, part.owner) : Status();
+  return merged || asked_for ? WriteManifestOf(deps_, *table, scope, part.owner, stop) : Status();
 }
 
 Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope,

@@ -110,6 +110,10 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
       Erase(known);  // a power failure truncated it
       break;
     }
+    if (std::error_code error; known->second.there && !fs::exists(PathOf(name), error)) {
+      Erase(known);  // an operator has emptied the directory
+      break;
+    }
     if (known->second.there) return Hold(known);
     fetched_.wait_for(lock, kLookPeriod);
     if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());

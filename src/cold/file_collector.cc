@@ -13,7 +13,7 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
-Result<Collected> FileCollector::Collect() {
+Result<Collected> FileCollector::Collect(const StopToken& stop) {
   const std::string begin = catalog::OldFileKey("", "").substr(0, 1);
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
@@ -39,7 +39,8 @@ Result<Collected> FileCollector::Collect() {
     std::string_view path = std::string_view(key).substr(1);
     if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
     if (away.contains(storage_id)) continue;
-    if (const Status removed = storages_->Remove(storage_id, std::string(path)); !removed.ok()) {
+    if (const Status removed = storages_->Remove(storage_id, std::string(path), &stop);
+        !removed.ok()) {
       if (done.failed.ok()) done.failed = removed;
       away.insert(std::move(storage_id));
       continue;

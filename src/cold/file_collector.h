@@ -24,7 +24,7 @@ class FileCollector {
                 const Clock* clock)
       : store_(store), storages_(storages), executor_(executor), clock_(clock) {}
 
-  Result<Collected> Collect();
+  Result<Collected> Collect(const StopToken& stop);
 
  private:
   storage::HotStore* const store_;

@@ -192,7 +192,7 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
   if (all.files != 0) {
     outcome.message = fmt::format("Flushed {} rows into {} files", all.rows, all.files);
   }
-  KDB_ASSIGN_OR_RETURN(const Collected old_files, collector_.Collect());
+  KDB_ASSIGN_OR_RETURN(const Collected old_files, collector_.Collect(context->stop));
   if (!old_files.failed.ok()) {
     if (outcome.failed.ok()) outcome.failed = old_files.failed;
     outcome.next_due_millis =

@@ -160,7 +160,8 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     FaultPoint("flush-moved");
     for (size_t i = 0; i < written.size(); ++i) {
       if (i + 1 < written.size() && written[i + 1].scope == written[i].scope) continue;
-      const Status manifest = WriteManifestOf(deps_, *table, written[i].scope, written[i].owner);
+      const Status manifest =
+          WriteManifestOf(deps_, *table, written[i].scope, written[i].owner, stop);
       if (!manifest.ok()) Skip(written[i].owner, manifest, &flushed);
     }
   }

@@ -43,6 +43,7 @@ void Begin(void* data, const XML_Char* name, const XML_Char**) {
   Guarded(data, [&](Reader* reader) {
     reader->open.emplace_back(name);
     if (reader->open.size() > kMaxDepth) XML_StopParser(reader->parser, XML_FALSE);
+    if (reader->open.size() == 1) reader->answer.is_list = reader->open[0] == "ListBucketResult";
     if (reader->open.back() == "Contents") reader->answer.keys.emplace_back();
   });
 }

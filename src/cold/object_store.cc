@@ -10,6 +10,7 @@
 #include "base/local_files.h"
 #include "base/percent.h"
 #include "base/web_client.h"
+#include "cold/checksum.h"
 #include "cold/object_answer.h"
 
 namespace kalamdb::cold {
@@ -19,6 +20,9 @@ namespace {
 constexpr size_t kMaxAnswerBytes = 4 << 20;
 constexpr size_t kIdleHandles = 2;
 constexpr size_t kMostListed = 100'000;
+constexpr size_t kMostPages = 1000;  // of one list
+// A request may take the time of a stall, and as long as its file takes at this speed.
+constexpr uint64_t kSlowestBytesPerSecond = 16 << 10;
 constexpr size_t kReasonBytes = 200;
 
 struct CloseFile {
@@ -33,6 +37,7 @@ struct ObjectStore::Request {
   std::string url;
   FILE* upload = nullptr;
   uint64_t upload_bytes = 0;
+  std::string upload_hash = "UNSIGNED-PAYLOAD";  // the store refuses bytes with another SHA-256
   FILE* download = nullptr;        // where the body of a good answer goes; null: to `answer`
   const FileRead* read = nullptr;  // instead of `download`
   uint64_t most_bytes = 0;         // of either
@@ -139,7 +144,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     curl_->easy_setopt(handle, option, value);
   };
   // libcurl signs for the payload that this names, and computes none of its own.
-  curl_slist* headers = curl_->slist_append(nullptr, "x-amz-content-sha256: UNSIGNED-PAYLOAD");
+  curl_slist* headers =
+      curl_->slist_append(nullptr, ("x-amz-content-sha256: " + request->upload_hash).c_str());
   if (!settings_.session_token.empty()) {
     headers =
         curl_->slist_append(headers, ("x-amz-security-token: " + settings_.session_token).c_str());
@@ -171,6 +177,12 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   }
   if (const FileRead* read = request->read) {
     set(CURLOPT_RANGE, fmt::format("{}-{}", read->offset, read->offset + read->length - 1).c_str());
+  } else {
+    // A store that answers byte by byte must not hold a job for ever. A read has the speed of its
+    // client.
+    const uint64_t bytes = request->upload_bytes + request->most_bytes;
+    set(CURLOPT_TIMEOUT, static_cast<long>(settings_.connect_seconds + settings_.stall_seconds +
+                                           bytes / kSlowestBytesPerSecond));
   }
   const CURLcode done = curl_->easy_perform(handle);
   long status = 0;
@@ -185,14 +197,18 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     return StorageError(
         fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)));
   }
-  if (status / 100 == 2) return {};
+  // A page of HTML or XML in answer to a change comes from a proxy, or is an error.
+  const bool changes = std::string_view(request->method) != "GET";
+  if (status / 100 == 2 && !(changes && request->answer.starts_with('<'))) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()
           ? fmt::format("{}: {}", answer->code, ToValidUtf8(answer->text.substr(0, kReasonBytes)))
           : "no reason";
   const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
-  return status == 404 ? NotFound(message) : StorageError(message);
+  // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
+  const bool missing = status == 404 && answer.ok() && answer->code == "NoSuchKey";
+  return missing ? NotFound(message) : StorageError(message);
 }
 
 Status ObjectStore::Put(const std::string& path, const std::string& local_file,
@@ -206,9 +222,9 @@ Status ObjectStore::Put(const std::string& path, const std::string& local_file,
   request.upload = file.get();
   request.upload_bytes = std::filesystem::file_size(local_file, error);
   if (error) return FileError("read", local_file, error);
-  const Status done = Perform(&request, stop);
-  // For a PUT, 404 means that the bucket is missing. Callers must not take it for a missing file.
-  return done.code() == ErrorCode::kNotFound ? StorageError(std::string(done.message())) : done;
+  KDB_ASSIGN_OR_RETURN(const Digest hash, Sha256OfFile(local_file));
+  request.upload_hash = HexEncode(AsBytes(hash));
+  return Perform(&request, stop);
 }
 
 Status ObjectStore::Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,
@@ -254,6 +270,7 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
                                                    const StopToken* stop) {
   std::vector<std::string> paths;
   std::string next;
+  size_t pages = 0;
   do {
     // In this order: libcurl signs the query as it is, the store sorts it.
     std::string query;
@@ -267,12 +284,17 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
     Request request;
     request.url = UrlOf("") + "?" + query;
     KDB_RETURN_IF_ERROR(Perform(&request, stop));
-    KDB_ASSIGN_OR_RETURN(ObjectAnswer answer, ParseObjectAnswer(request.answer));
-    for (const std::string& key : answer.keys) {
+    Result<ObjectAnswer> answer = ParseObjectAnswer(request.answer);
+    if (!answer.ok() || !answer->is_list) {
+      return StorageError(
+          fmt::format("{} answered no list of objects", WithoutUserInfo(settings_.endpoint)));
+    }
+    for (const std::string& key : answer->keys) {
       if (key.starts_with(settings_.prefix)) paths.push_back(key.substr(settings_.prefix.size()));
     }
-    next = std::move(answer.next);
-    if (paths.size() > kMostListed) return StorageError("an object store lists without an end");
+    next = std::move(answer->next);
+    if (paths.size() > kMostListed || ++pages > kMostPages)
+      return StorageError("an object store lists without an end");
   } while (!next.empty());
   return paths;
 }

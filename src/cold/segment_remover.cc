@@ -15,7 +15,7 @@ using storage::Family;
 
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
-                      const std::string& end) {
+                      const std::string& end, const StopToken& stop) {
   const std::string first = catalog::SegmentPrefix(begin);
   const std::string last = catalog::SegmentPrefix(end);
   storage::Iterator it = store.NewIterator(Family::kMeta, first, last, nullptr);
@@ -26,7 +26,7 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
     number = std::max(number, segment.number + 1);
     const std::string directory = segment.directory();
     if (!removed.emplace(segment.storage_id, directory).second) continue;
-    KDB_RETURN_IF_ERROR(storages->RemoveAll(segment.storage_id, directory));
+    KDB_RETURN_IF_ERROR(storages->RemoveAll(segment.storage_id, directory, &stop));
   }
   KDB_RETURN_IF_ERROR(it.status());
   if (removed.empty()) return {};

@@ -14,6 +14,6 @@ namespace kalamdb::cold {
 // interruption.
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
-                      const std::string& end);
+                      const std::string& end, const StopToken& stop);
 
 }  // namespace kalamdb::cold

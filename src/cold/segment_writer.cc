@@ -66,7 +66,7 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
 }
 
 Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
-                       std::string_view scope, std::string_view owner) {
+                       std::string_view scope, std::string_view owner, const StopToken& stop) {
   std::vector<Segment> segments;
   KDB_RETURN_IF_ERROR(ForEachSegment(*deps.store, nullptr, scope,
                                      [&](std::string_view, const Segment& segment) -> Result<bool> {
@@ -90,7 +90,8 @@ Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
     change.batch.Delete(storage::Family::kMeta, retired);
     KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
   }
-  return deps.storages->WriteText(last.storage_id, path, ManifestJson(table, owner, segments));
+  return deps.storages->WriteText(last.storage_id, path, ManifestJson(table, owner, segments),
+                                  &stop);
 }
 
 }  // namespace kalamdb::cold

@@ -49,7 +49,7 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
                             std::string_view scope);
 // Puts manifest.json beside the segments of a part. Readers outside use it, the server does not.
 Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
-                       std::string_view scope, std::string_view owner);
+                       std::string_view scope, std::string_view owner, const StopToken& stop);
 
 // Whether the failure of one part also ends the work on all other parts of the table.
 inline bool EndsWork(const Status& failure, const StopToken& stop) {

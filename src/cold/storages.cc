@@ -228,7 +228,7 @@ void Storages::Discard(const Segment& segment) {
 }
 
 Status Storages::WriteText(const std::string& storage_id, const std::string& path,
-                           std::string_view text) {
+                           std::string_view text, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(storage_id));
   KDB_ASSIGN_OR_RETURN(const std::string fresh, NewFile(storage, path + ".tmp"));
   std::ofstream file(fresh, std::ios::binary | std::ios::trunc);
@@ -244,7 +244,7 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
                : Status();
   }
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
-  const Status put = files->Put(path, fresh, nullptr);
+  const Status put = files->Put(path, fresh, stop);
   fs::remove(fresh, error);
   return put;
 }
@@ -298,7 +298,8 @@ Result<std::string> Storages::Locate(const std::string& storage_id, const std::s
   return NotFound(fmt::format("{} is missing in the storage '{}', or cut off", path, storage_id));
 }
 
-Status Storages::Remove(const std::string& storage_id, const std::string& path) {
+Status Storages::Remove(const std::string& storage_id, const std::string& path,
+                        const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
@@ -306,10 +307,11 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path) 
   if (!InDirectory(storage)) cache_.Remove(CacheName(storage_id, path));
   restored_.Remove(storage_id, path);
   if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
-  return files->Remove(path, nullptr);
+  return files->Remove(path, stop);
 }
 
-Status Storages::RemoveAll(const std::string& storage_id, const std::string& directory) {
+Status Storages::RemoveAll(const std::string& storage_id, const std::string& directory,
+                           const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
@@ -318,15 +320,22 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   restored_.Remove(storage_id, directory);
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
-  return files->RemoveAll(directory, nullptr);
+  return files->RemoveAll(directory, stop);
 }
 
 // It is kept beside the database and not in it: a copy of the database elsewhere is another server.
 std::string Storages::OwnerPath() const { return options_.data.Path(part::kOwner); }
 
-// False: the storage has no mark. Needs claiming_.
+std::mutex& Storages::ClaimingOf(const std::string& storage_id) {
+  std::lock_guard lock(mutex_);
+  return claiming_[storage_id];
+}
+
+// False: the storage has no mark. Needs ClaimingOf the storage.
 Result<bool> Storages::HasOwnMark(const catalog::StorageInfo& storage, FileStore* files) {
+  std::unique_lock lock(mutex_);
   KDB_ASSIGN_OR_RETURN(const std::string mine, ReadOrCreateSecret(OwnerPath()));
+  lock.unlock();
   const std::string scratch = OwnerPath() + "." + storage.id;
   std::string theirs;
   const Status read = files->Get(kOwnerMark, scratch, kOwnerBytes, nullptr);
@@ -344,13 +353,13 @@ Result<bool> Storages::HasOwnMark(const catalog::StorageInfo& storage, FileStore
 Status Storages::CheckOwner(const catalog::StorageInfo& storage) {
   if (storage.id == catalog::kLocalStorage) return {};
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  std::lock_guard lock(claiming_);
+  std::lock_guard lock(ClaimingOf(storage.id));
   return HasOwnMark(storage, files.get()).status();
 }
 
 Status Storages::Claim(const catalog::StorageInfo& storage) {
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  std::lock_guard lock(claiming_);
+  std::lock_guard lock(ClaimingOf(storage.id));
   KDB_ASSIGN_OR_RETURN(const bool marked, HasOwnMark(storage, files.get()));
   return marked ? Status() : files->Put(kOwnerMark, OwnerPath(), nullptr);
 }

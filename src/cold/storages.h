@@ -78,7 +78,8 @@ class Storages {
   // store.
   void Discard(const Segment& segment);
   // Writes a small file to a storage, replacing any file at `path`. A power failure may lose it.
-  Status WriteText(const std::string& storage_id, const std::string& path, std::string_view text);
+  Status WriteText(const std::string& storage_id, const std::string& path, std::string_view text,
+                   const StopToken* stop);
   // Makes a file of this machine a durable file of the storage; `local_file` may be gone
   // afterwards. It bypasses the cache, as the next two do.
   Status TakeFile(const catalog::StorageInfo& storage, const std::string& path,
@@ -91,9 +92,10 @@ class Storages {
   Result<std::string> Locate(const std::string& storage_id, const std::string& path, uint64_t bytes,
                              const std::string& scratch, const StopToken* stop);
   // No error when the storage does not exist any more.
-  Status Remove(const std::string& storage_id, const std::string& path);
+  Status Remove(const std::string& storage_id, const std::string& path, const StopToken* stop);
   // Removes everything in the directory. No error when the storage does not exist any more.
-  Status RemoveAll(const std::string& storage_id, const std::string& directory);
+  Status RemoveAll(const std::string& storage_id, const std::string& directory,
+                   const StopToken* stop);
   // Empties this node's cache of object stores, but for the files that are being read.
   void DropUnreadCopies() { cache_.RemoveUnread(); }
   // kStorage if the storage has segments, and its directory is empty. New files would be hidden
@@ -117,6 +119,8 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The directory of this machine that has the file; empty: it is in an object store.
   Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
+  // Held while the mark of that storage is read or written. Taken before mutex_.
+  std::mutex& ClaimingOf(const std::string& storage_id);
   Result<bool> HasOwnMark(const catalog::StorageInfo& storage, FileStore* files);
   // The files of a storage that this server may change.
   Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
@@ -133,9 +137,9 @@ class Storages {
   const StorageOptions options_;
   FileCache cache_;
   const RestoredFiles restored_;
-  std::mutex claiming_;  // before mutex_
   std::mutex mutex_;
-  std::shared_ptr<const CurlLibrary> curl_;  // null until it is needed
+  std::map<std::string, std::mutex> claiming_;  // by id; never erased
+  std::shared_ptr<const CurlLibrary> curl_;     // null until it is needed
   std::map<std::string, Opened, std::less<>> opened_;
   std::map<std::string, int64_t, std::less<>> claimed_;     // by id: of which version of the record
   CheckedFiles checked_;                                    // by CacheName

@@ -110,8 +110,9 @@ Status Uploads::Commit(catalog::MetaChange* change, bool last) const {
   return deps_.executor->Execute(std::exchange(*change, {}));
 }
 
-Status Uploads::Remove(const Upload& upload, catalog::MetaChange* change) const {
-  KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path));
+Status Uploads::Remove(const Upload& upload, const StopToken& stop,
+                       catalog::MetaChange* change) const {
+  KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path, &stop));
   change->batch.Delete(Family::kMeta, catalog::UploadKey(upload.scope(), upload.key.id));
   return Commit(change, false);
 }
@@ -135,7 +136,7 @@ Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease,
         const bool first = std::exchange(scope, upload.scope()) != upload.scope();
         if (first) return {};
         lease->Release();  // only here, so that a second call keeps it
-        return Remove(upload, &change);
+        return Remove(upload, stop, &change);
       }));
   return Commit(&change, true);
 }
@@ -145,7 +146,7 @@ Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
   std::optional<Upload> last;
   // The files are deleted before their directory, because an object store limits its listings.
   const auto remove_directory = [&] {
-    return deps_.storages->RemoveAll(last->storage_id, std::string(last->directory()));
+    return deps_.storages->RemoveAll(last->storage_id, std::string(last->directory()), &stop);
   };
   KDB_RETURN_IF_ERROR(
       ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
@@ -153,7 +154,7 @@ Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
         if (IsHeld(upload.key.id)) return {};  // it is still being stored, and has a note
         if (last && last->scope() != upload.scope()) KDB_RETURN_IF_ERROR(remove_directory());
         last = upload;
-        return Remove(upload, &change);
+        return Remove(upload, stop, &change);
       }));
   if (last) KDB_RETURN_IF_ERROR(remove_directory());
   return Commit(&change, true);
@@ -265,7 +266,8 @@ Status Uploads::DeleteUnused(Pass* pass, const StopToken& stop) const {
     later.SeekToFirst();
     KDB_RETURN_IF_ERROR(later.status());
     if (!in_use && !later.Valid()) {
-      if (Status removed = deps_.storages->Remove(upload.storage_id, upload.path); !removed.ok()) {
+      if (Status removed = deps_.storages->Remove(upload.storage_id, upload.path, &stop);
+          !removed.ok()) {
         pass->failed = std::move(removed);
         pass->away.insert(upload.storage_id);
         continue;

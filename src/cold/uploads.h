@@ -91,7 +91,7 @@ class Uploads {
   Status ReadNote(std::string_view note, Pass* pass);
   Status DeleteUnused(Pass* pass, const StopToken& stop) const;
   // Deletes the file, and adds the deletion of its record to `change`.
-  Status Remove(const Upload& upload, catalog::MetaChange* change) const;
+  Status Remove(const Upload& upload, const StopToken& stop, catalog::MetaChange* change) const;
   // Commits the change if it is large or `last`.
   Status Commit(catalog::MetaChange* change, bool last) const;
 

@@ -153,7 +153,8 @@ Result<cold::Upload> FileService::Find(const auth::Identity& reader,
   return std::move(*upload);
 }
 
-Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read) const {
+Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read,
+                         const std::atomic<bool>& client_gone) const {
   cold::FileRead checked = read;
   Sha256Stream hash;
   uint64_t left = upload.size;
@@ -166,7 +167,13 @@ Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read)
       return read.take(piece);
     };
   }
-  return deps_.sources.storages->Read(upload.storage_id, upload.path, checked, deps_.sources.stop);
+  cold::Storages& storages = *deps_.sources.storages;
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, storages.Find(upload.storage_id));
+  StopToken stop;
+  stop.Join(deps_.sources.stop);
+  // Nothing waits for a directory, so it also serves a client that has closed only its own side.
+  if (!cold::InDirectory(storage)) stop.WatchClient(&client_gone);
+  return storages.Read(upload.storage_id, upload.path, checked, &stop);
 }
 
 }  // namespace kalamdb::engine

@@ -46,7 +46,9 @@ class FileService {
   // Whether the reader may have the files of this account, by the rule of EXECUTE AS USER. Audited.
   Status CheckMayActAs(const auth::Identity& reader, const std::string& user) const;
   // A read of the whole file fails before its last piece if the file is damaged.
-  Status Read(const cold::Upload& upload, const cold::FileRead& read) const;
+  // It does not wait for an object store once `client_gone` is set.
+  Status Read(const cold::Upload& upload, const cold::FileRead& read,
+              const std::atomic<bool>& client_gone) const;
 
  private:
   struct Target {

@@ -89,7 +89,8 @@ struct Download {
                          channel->Write(std::string(piece));
       return taken ? Status() : Status(ErrorCode::kUnavailable, "client gone");
     };
-    const Status sent = deps->files->Read(file, {bytes.offset, bytes.length, take});
+    const Status sent =
+        deps->files->Read(file, {bytes.offset, bytes.length, take}, channel->client_gone());
     if (sent.ok()) return channel->End();
     if (sent.code() != ErrorCode::kUnavailable) {
       deps->log->Warn("files", "download from '{}': {}", file.storage_id, sent.message());

@@ -1,8 +1,10 @@
 """An S3 server of its own for a test: the bucket `history`, signatures checked."""
+import contextlib
 import json
 import os
 import shutil
 import tempfile
+import urllib.request
 
 import npm
 
@@ -22,6 +24,18 @@ class S3Server(npm.Service):
     def config(self, **more):
         """JSON for CREATE STORAGE."""
         return json.dumps({"endpoint": "http://127.0.0.1:%d" % self.port, "allow_http": True, "access_key_id": "S3RVER", "secret_access_key": "S3RVER", **more})
+
+    @contextlib.contextmanager
+    def fault(self, prefix, status=None, body=""):
+        """Requests whose address holds the prefix get this answer meanwhile, or none."""
+        def tell(**fault):
+            urllib.request.urlopen("http://127.0.0.1:%d/fault" % self.port, json.dumps(fault).encode(), timeout=30).close()
+
+        tell(prefix=prefix, status=status, body=body)
+        try:
+            yield
+        finally:
+            tell()
 
     def objects(self):
         """Paths of the bucket's objects."""

@@ -1,4 +1,5 @@
 """Storages beside `local`: directories and object stores, with a server that checks signatures."""
+import concurrent.futures
 import glob
 import os
 import re
@@ -10,6 +11,7 @@ from kalamdb import GENEROUS, PASSWORD, Server
 from s3server import S3Server
 from test_history import compact, flush
 from test_jobs import ended, job_of, wait_for
+from uploads import insert
 
 
 class Storages(unittest.TestCase):
@@ -178,6 +180,46 @@ class Storages(unittest.TestCase):
         self.assertEqual(int(self.root.value("SELECT COUNT(*) FROM app.away")), 51)
         self.assertIn("(1 rows, 1 files)", flush(self.root, "app.away"))
         self.assertEqual(self.root.dicts("STORAGE CHECK shaky")[0]["status"], "healthy")
+
+    def test_a_copy_that_is_missing_in_the_cache_is_fetched_again(self):
+        self.table("uncached", "bucket")
+        flush(self.root, "app.uncached")
+        for _ in range(2):
+            self.assertEqual(self.root.value("SELECT count(v) FROM app.uncached GROUP BY id / 1000"), "100")
+            shutil.rmtree(self.server.directory + "/data/cache")
+
+    def test_files_count_as_deleted_only_when_the_store_says_so(self):
+        endless = "<ListBucketResult><NextContinuationToken>more</NextContinuationToken></ListBucketResult>"
+        answers = [(404, "<html>no route</html>"), (404, "<Error><Code>NoSuchBucket</Code></Error>"), (200, "<html>maintenance</html>"), (200, endless)]
+        for n, answer in enumerate(answers):
+            with self.subTest(answer):
+                name = "doomed%d" % n
+                self.table(name, "bucket")
+                flush(self.root, "app." + name)
+                with self.s3.fault("/%s/" % name, *answer):
+                    job = job_of(self.root.sql("DROP TABLE app." + name))
+                    status = "SELECT status FROM system.jobs WHERE job_id = '%s'" % job
+                    wait_for(lambda: self.root.value(status) in ("retrying", "failed", "completed"))
+                    self.assertNotIn(self.root.value(status), ("failed", "completed"))
+                self.assertEqual(ended(self.root, job)["status"], "completed")
+                self.assertEqual([path for path in self.s3.objects() if "/%s/" % name in path], [])
+
+    def test_a_store_that_says_nothing_holds_up_neither_other_stores_nor_ddl(self):
+        with Server() as server, concurrent.futures.ThreadPoolExecutor() as pool:
+            root = server.login()
+            for name in ("mute", "healthy", "unused"):
+                self.bucket(root, name, "history/%s-%s" % ("hung" if name != "healthy" else "fine", name))
+            for name in ("mute", "healthy"):
+                root.sql("CREATE TABLE %s (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED', STORAGE_ID = '%s')" % (name, name))
+            with self.s3.fault("/hung-"):
+                pool.submit(insert, root.clone(), "default.mute", 1)
+                pool.submit(root.clone().sql, "DROP STORAGE unused")
+                wait_for(lambda: not root.rows("SELECT 1 FROM system.storages WHERE storage_id = 'unused'"))
+                try:
+                    pool.submit(insert, root.clone(), "default.healthy", 1).result(timeout=20)
+                    pool.submit(root.clone().sql, "CREATE TABLE other (id INT PRIMARY KEY)").result(timeout=20)
+                finally:
+                    server.kill()
 
     def test_a_full_disk_keeps_rows_where_they_are(self):
         server = Server()

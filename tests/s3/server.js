@@ -1,6 +1,10 @@
 // An S3 server with one bucket, which refuses requests that are not signed with its key.
 //   node server.js PORT DIRECTORY     prints "ready" when it answers
+// A test may POST to /fault a JSON object that says how to answer from then on: {} as usual, else {prefix, status, body} for all
+// requests whose address holds the prefix. Without a status they get no answer.
+const crypto = require('crypto');
 const http = require('http');
+const { Readable } = require('stream');
 const aws4 = require('aws4');
 const S3rver = require('s3rver');
 
@@ -20,10 +24,21 @@ function isSigned(request) {
 
 store.configureBuckets().then(() => {
   const answer = store.callback();
-  http.createServer((request, response) => {
-    if (isSigned(request)) return answer(request, response);
-    request.resume();
-    response.writeHead(403, { 'content-type': 'application/xml' });
-    response.end('<Error><Code>SignatureDoesNotMatch</Code><Message>The signature is wrong</Message></Error>');
+  let fault = {};
+  http.createServer(async (request, response) => {
+    const end = (status, text) => response.writeHead(status, { 'content-type': 'application/xml' }).end(text);
+    const body = Buffer.concat(await request.toArray().catch(() => []));
+    if (request.url === '/fault') {
+      fault = JSON.parse(body);
+      return end(200);
+    }
+    if (fault.prefix && decodeURIComponent(request.url).includes(fault.prefix)) return fault.status && end(fault.status, fault.body);
+    if (!isSigned(request)) return end(403, '<Error><Code>SignatureDoesNotMatch</Code><Message>The signature is wrong</Message></Error>');
+    // S3 also takes a PUT without this hash, and then cannot notice damage.
+    if (request.method === 'PUT' && request.headers['x-amz-content-sha256'] !== crypto.createHash('sha256').update(body).digest('hex')) {
+      return end(400, '<Error><Code>XAmzContentSHA256Mismatch</Code></Error>');
+    }
+    const { method, url, headers, socket } = request;
+    answer(Object.assign(Readable.from([body], { objectMode: false }), { method, url, headers, socket }), response);
   }).listen(Number(port), '127.0.0.1', () => console.log('ready'));
 });
