@@ -15,9 +15,7 @@ using auth::AuthFailure;
 class LoginRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
-    const Result<CredentialFields> fields =
-        CredentialFields::Parse(x->body, {"user", "username", "password"});
+    const Result<CredentialFields> fields = ReadFields(*x, {"user", "username", "password"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     const Result<std::string> user = fields->User();
     if (!user.ok()) return x->Answer(BadBody(user.status()));
@@ -79,7 +77,7 @@ class RefreshRoute final : public AuthRoute {
   }
 };
 
-// A restart would bring the tokens back. The cookies stay, so that a browser can try again.
+// The cookies stay, so that a browser can try again.
 Response LogoutNotStored() { return NotStored("logout"); }
 
 class LogoutRoute final : public AuthRoute {

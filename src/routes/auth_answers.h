@@ -35,7 +35,7 @@ class CredentialFields {
 
 Response AuthError(int status, std::string_view error, std::string_view message);
 Response AuthError(auth::AuthFailure failure);
-// 503: `what` did not reach the disk.
+// 503: `what` may not have reached the disk, and the client should repeat it.
 Response NotStored(std::string_view what);
 // The 400 for a new password that the configured policy refuses. `prefix` begins its message.
 std::optional<Response> WeakPassword(const ServerDeps& deps, std::string_view password,

@@ -46,6 +46,13 @@ class AuthRoute : public Route {
   }
 
  protected:
+  // The fields of a JSON body. BadBody answers an error.
+  static Result<CredentialFields> ReadFields(const Exchange& exchange,
+                                             const std::vector<std::string_view>& known) {
+    if (!net::HasJsonBody(exchange.head))
+      return Status(ErrorCode::kInvalidInput, "Content type error");
+    return CredentialFields::Parse(exchange.body, known);
+  }
   static Response BadBody(const Status& status) { return Response::Text(400, status.message()); }
   static bool WithinRate(const Exchange& exchange) {
     return exchange.context->AllowLogin(exchange.client);

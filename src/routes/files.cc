@@ -107,10 +107,7 @@ struct Download {
       AppendJsonString(&body, status.message());
       return Response::Json(404, body + "}");
     }
-    engine::Failure failure;
-    failure.status = status;
-    const ErrorReply reply = MakeErrorReply(failure, reader.role);
-    return Response::Json(reply.http_status, ErrorBody(reply, 0));
+    return ErrorResponse(status, reader.role);
   }
 };
 

@@ -23,7 +23,7 @@ Response Refusal(int status, std::string_view code, std::string_view message) {
   reply.http_status = status;
   reply.code = code;
   reply.message = message;
-  return Response::Json(status, ErrorBody(reply, 0));
+  return ErrorResponse(reply, 0);
 }
 
 Response HeadOf(const client::HttpResponse& answer) {

@@ -72,8 +72,7 @@ class ExchangeRoute : public AuthRoute {
 class ExchangeTokenRoute final : public ExchangeRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
-    const Result<CredentialFields> fields = CredentialFields::Parse(x->body, {"token"});
+    const Result<CredentialFields> fields = ReadFields(*x, {"token"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     Result<std::string> token = fields->Required("token", auth::kMaxTokenBytes);
     if (!token.ok()) return x->Answer(BadBody(token.status()));
@@ -88,9 +87,8 @@ class ExchangeCodeRoute final : public ExchangeRoute {
     if (!deps.config->auth.oidc.enabled) {
       return x->Answer(AuthError(404, "not_found", "auth.oidc is not enabled"));
     }
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
-        CredentialFields::Parse(x->body, {"code", "code_verifier", "redirect_uri"});
+        ReadFields(*x, {"code", "code_verifier", "redirect_uri"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     auth::LoginCode login;
     for (const auto& [name, out] : {std::pair{"code", &login.code},

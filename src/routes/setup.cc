@@ -29,9 +29,8 @@ Response AlreadyConfigured() {
 
 // Worker thread.
 Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
-  const Response failed = AuthError(500, "internal_error", "Authentication failed");
   const Result<bool> needed = deps.authenticator->NeedsSetup();
-  if (!needed.ok()) return failed;
+  if (!needed.ok()) return AuthError(auth::AuthFailure::kBackend);
   if (!*needed) return AlreadyConfigured();
   if (auto weak = WeakPassword(deps, request.password, "DBA user password: ")) return *weak;
   if (auto weak = WeakPassword(deps, request.root_password, "Root password: ")) return *weak;
@@ -42,7 +41,7 @@ Response SetUp(const ServerDeps& deps, const SetupRequest& request) {
   const Result<auth::User> admin = EnrollmentOf(deps).SetUp(request, request.root_password);
   if (admin.code() == ErrorCode::kConflict) return AlreadyConfigured();
   if (admin.code() == ErrorCode::kAlreadyExists) return NameIsTaken(request.user);
-  if (!admin.ok()) return failed;
+  if (!admin.ok()) return NotStored("setup");
 
   std::string body = "{\"user\":";
   AppendUser(&body, *admin);
@@ -54,9 +53,8 @@ class SetupRoute final : public AuthRoute {
  public:
   SetupRoute() : AuthRoute("setup") {}
   void Handle(Exchange* x) const override {
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
-    const Result<CredentialFields> fields = CredentialFields::Parse(
-        x->body, {"user", "username", "password", "root_password", "email"});
+    const Result<CredentialFields> fields =
+        ReadFields(*x, {"user", "username", "password", "root_password", "email"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     SetupRequest request;
     for (const auto& [name, into] : {std::pair{"password", &request.password},

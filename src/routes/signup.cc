@@ -60,9 +60,8 @@ class SignupRoute final : public AuthRoute {
     if (allowed == "off") {
       return x->Answer(AuthError(403, "forbidden", "Sign-up is off (auth.signup)"));
     }
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
     const Result<CredentialFields> fields =
-        CredentialFields::Parse(x->body, {"user", "username", "password", "email", "ticket"});
+        ReadFields(*x, {"user", "username", "password", "email", "ticket"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     auth::Applicant account;
     Result<std::string> user = fields->User();
@@ -160,9 +159,7 @@ class ResetRoute final : public AuthRoute {
  public:
   ResetRoute() : AuthRoute("reset") {}
   void Handle(Exchange* x) const override {
-    if (!net::HasJsonBody(x->head)) return x->Answer(Response::Text(400, "Content type error"));
-    const Result<CredentialFields> fields =
-        CredentialFields::Parse(x->body, {"ticket", "password"});
+    const Result<CredentialFields> fields = ReadFields(*x, {"ticket", "password"});
     if (!fields.ok()) return x->Answer(BadBody(fields.status()));
     const Result<std::string> token = fields->Required("ticket", kMaxTicketBytes);
     if (!token.ok()) return x->Answer(BadBody(token.status()));

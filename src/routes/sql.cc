@@ -123,9 +123,7 @@ class SqlRoute final : public Route {
     reply.code = code;
     reply.message = std::move(message);
     const int64_t took = asked.context->deps.clock->MonotonicMicros() - asked.started_micros;
-    Response response =
-        Response::Json(status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
-    asked.channel->Complete(std::move(response));
+    asked.channel->Complete(ErrorResponse(reply, static_cast<double>(took) / 1000.0));
   }
 
   static void Unpack(PendingSqlRequest&& asked, std::string_view body) {

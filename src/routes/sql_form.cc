@@ -234,7 +234,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (status.code() == ErrorCode::kTableNotFound) reply.code = "TABLE_NOT_FOUND";
     if (!fault_code_.empty()) reply.code = fault_code_;
     const int64_t took = deps.clock->MonotonicMicros() - started_micros_;
-    return Response::Json(reply.http_status, ErrorBody(reply, static_cast<double>(took) / 1000.0));
+    return ErrorResponse(reply, static_cast<double>(took) / 1000.0);
   }
 
   ServerContext* const context_;

@@ -12,17 +12,13 @@ std::optional<std::string_view> BearerToken(std::string_view authorization) {
   return net::TrimBlanks(authorization.substr(kScheme.size()));
 }
 
-static Response ErrorResponse(const Exchange& exchange, const ErrorReply& reply) {
-  return Response::Json(reply.http_status, ErrorBody(reply, exchange.took_millis()));
-}
-
 Response EnvelopeError(const Exchange& exchange, int status, std::string_view code,
                        std::string_view message) {
-  return ErrorResponse(exchange, {status, code, std::string(message), {}});
+  return ErrorResponse(ErrorReply{status, code, std::string(message), {}}, exchange.took_millis());
 }
 
 static Response RefuseToken(const Exchange& exchange, auth::AuthFailure failure) {
-  return ErrorResponse(exchange, TokenErrorReply(failure));
+  return ErrorResponse(TokenErrorReply(failure), exchange.took_millis());
 }
 
 std::optional<Response> RequireToken(Exchange* exchange, std::string_view token) {

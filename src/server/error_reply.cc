@@ -173,13 +173,19 @@ void AppendErrorObject(std::string* out, const ErrorReply& reply) {
   out->push_back('}');
 }
 
-std::string ErrorBody(const ErrorReply& reply, double took_millis) {
+Response ErrorResponse(const ErrorReply& reply, double took_millis) {
   std::string body = "{\"status\":\"error\",\"results\":[],\"took\":";
   AppendTook(&body, took_millis);
   body.push_back(',');
   AppendErrorObject(&body, reply);
   body.push_back('}');
-  return body;
+  return Response::Json(reply.http_status, std::move(body));
+}
+
+Response ErrorResponse(Status status, Role role) {
+  engine::Failure failure;
+  failure.status = std::move(status);
+  return ErrorResponse(MakeErrorReply(failure, role), 0);
 }
 
 }  // namespace kalamdb::server

@@ -8,6 +8,7 @@
 #include "auth/authenticator.h"
 #include "base/ids.h"
 #include "engine/answer.h"
+#include "server/response.h"
 
 namespace kalamdb::server {
 
@@ -25,7 +26,9 @@ ErrorReply MakeErrorReply(const engine::Failure& failure, Role role);
 // For a token that is refused. Every endpoint that answers with the envelope of SQL says it so.
 ErrorReply TokenErrorReply(auth::AuthFailure failure);
 // {"status":"error","results":[],"took":0.97,"error":{...}}
-std::string ErrorBody(const ErrorReply& reply, double took_millis);
+Response ErrorResponse(const ErrorReply& reply, double took_millis);
+// The same for an error that belongs to no statement.
+Response ErrorResponse(Status status, Role role);
 // Appends `"error":{...}` without a comma.
 void AppendErrorObject(std::string* out, const ErrorReply& reply);
 // Milliseconds with at most three decimals.

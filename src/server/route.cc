@@ -45,12 +45,10 @@ void Exchange::DeferTo(workers::WorkerPool* pool, Work work) {
   auto run = [channel, users = context->deps.users, who = identity, run = std::move(work.run)] {
     try {
       // The account may have changed while the work waited.
-      engine::Failure failure;
+      Status admitted;
       if (!who.user.empty())
-        failure.status = users->CheckStillAdmits(who.user, who.role, who.oldest_access);
-      if (failure.status.ok()) return run(channel);
-      const ErrorReply reply = MakeErrorReply(failure, who.role);
-      channel->Complete(Response::Json(reply.http_status, ErrorBody(reply, 0)));
+        admitted = users->CheckStillAdmits(who.user, who.role, who.oldest_access);
+      admitted.ok() ? run(channel) : channel->Complete(ErrorResponse(admitted, who.role));
     } catch (...) {
       channel->Abandon();
       throw;  // the pool logs it

@@ -93,7 +93,7 @@ TEST(ErrorReply, TheBodyEscapesAndRounds) {
   reply.code = "INVALID_SQL";
   reply.message = "a \"b\"\n";
   EXPECT_EQ(
-      ErrorBody(reply, 1.23456),
+      ErrorResponse(reply, 1.23456).body,
       R"({"status":"error","results":[],"took":1.235,"error":{"code":"INVALID_SQL","message":"a \"b\"\n"}})");
 }
 
