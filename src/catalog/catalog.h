@@ -153,8 +153,8 @@ class Catalog : public MetaListener {
   Result<MetaChange> PrepareRenameTable(const TablePtr& old, const std::string& name,
                                         int64_t replaced_millis, TablePtr* renamed);
   Result<MetaChange> PrepareDropTable(const TablePtr& table);
-  // The table without its rows, under another id: whatever was prepared for the former one is sent
-  // back. `replaced_millis`: a time after the commit. The rows stay where they were until
+  // The table without its rows, under another id: commands that were prepared for the former one get
+  // kRetry. `replaced_millis`: see TableInfo; a transaction sets it at its commit. The rows stay where they were until
   // PrepareDeleteRows, so that live queries can tell which are gone.
   Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
                                        TablePtr* emptied);

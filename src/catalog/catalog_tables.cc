@@ -235,6 +235,7 @@ Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t repla
   PutTableName(*table, &change.batch);
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
   change.batch.Delete(Family::kMeta, TableKey(old->id));
+  change.batch.Delete(Family::kMeta, RowCountKey(old->id));
   *emptied = table;
   return change;
 }

@@ -250,11 +250,14 @@ bool StagedCatalog::HadRecord(const std::string& key) const {
 }
 
 Result<std::string> StagedCatalog::DatedView(const std::string& key, const std::string& record,
-                                             int64_t replaced_millis) const {
+                                             int64_t replaced_millis) {
   KDB_ASSIGN_OR_RETURN(ViewInfo view, DecodeView(record));
   const bool replaces = HadRecord(key) ? *replaced_.find(key)->second != record
                                        : HadRecord(TableNameKey(view.ns, view.name));
-  if (replaces) view.created_millis = replaced_millis;
+  if (replaces) {
+    view.created_millis = replaced_millis;
+    replacing_views_.push_back(view);
+  }
   return EncodeView(view);
 }
 

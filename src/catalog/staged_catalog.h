@@ -52,9 +52,8 @@ class StagedCatalog final : public Catalog {
     }
   };
   [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
-  // Whether the name of the table meant other rows until the commit.
-  // Clients have read that meanwhile, so the time of the statement does not tell the two apart.
-  [[nodiscard]] bool ReplacesRows(const StagedTable& staged) const;
+  // The views that Combine has dated, because their names meant something else before.
+  [[nodiscard]] const std::vector<ViewInfo>& replacing_views() const { return replacing_views_; }
   // Namespaces that have more tables once it is committed.
   [[nodiscard]] std::vector<std::string> GrownNamespaces() const;
   [[nodiscard]] size_t bytes() const { return bytes_; }
@@ -64,10 +63,13 @@ class StagedCatalog final : public Catalog {
   Status StageWrite(const storage::BatchedWrite& write);
   Status StageTable(const storage::BatchedWrite& write);
   Status CheckConflicts();
+  // Whether the name of the table meant other rows until the commit.
+  // Clients have read that meanwhile, so the time of the statement does not tell the two apart.
+  [[nodiscard]] bool ReplacesRows(const StagedTable& staged) const;
   // Whether the transaction has changed a committed record with this key.
   [[nodiscard]] bool HadRecord(const std::string& key) const;
   Result<std::string> DatedView(const std::string& key, const std::string& record,
-                                int64_t replaced_millis) const;
+                                int64_t replaced_millis);
   // Whether all that the table depends on is there, and is as the table knows it.
   Status CheckDependencies(const TableInfo& table);
   // Whether the namespace is there, and at most one table, view or sequence in it has the name.
@@ -76,6 +78,7 @@ class StagedCatalog final : public Catalog {
   Catalog* const below_;
 
   const std::function<Result<TableId>()> take_id_;
+  std::vector<ViewInfo> replacing_views_;
   std::map<std::string, Record, std::less<>> records_;
   // What was committed when the transaction first changed a definition, or relied on it.
   std::map<std::string, Record, std::less<>> replaced_;

@@ -213,14 +213,15 @@ struct TableInfo {
   std::string name;
   TableKind kind = TableKind::kShared;
   TableOptions options;
-  SchemaPtr schema;                     // the current version
-  std::vector<SchemaPtr> versions;      // versions[v - 1]; rows name the version that wrote them
-  std::vector<int64_t> version_millis;  // when each version was made
+  SchemaPtr schema;                 // the current version
+  std::vector<SchemaPtr> versions;  // versions[v - 1]; rows name the version that wrote them
+  // When each version was made. One that ends resumes is dated ahead (ddl/replaced_time.h).
+  std::vector<int64_t> version_millis;
   int64_t created_millis = 0;
   std::string created_by;  // the account that may change it, whatever its role; empty: none
   TableId emptied_id = 0;  // the id that it had before TRUNCATE; 0: never emptied
   // Rows that a client saw under this name before this time may be others; 0: never. TRUNCATE and
-  // RENAME set it, and so does a transaction that gives it the name of another table or view.
+  // RENAME set it, and so does a CREATE under a name that another table or view may have had.
   int64_t replaced_millis = 0;
   uint32_t policy_version = 1;  // rises with every change of rights
   std::vector<IndexInfo> indexes;

@@ -1,9 +1,10 @@
 #include "catalog/table_rules.h"
-#include "types/convert.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include "types/convert.h"
 
 namespace kalamdb::catalog {
 namespace {

@@ -181,10 +181,7 @@ class Alteration {
     change.batch.Append(with.batch);
     KDB_RETURN_IF_ERROR(CommitWithAudit(
         fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
-    table_ = altered;
-    if (ends_resumes) {
-      KDB_ASSIGN_OR_RETURN(table_, CorrectReplacedTime(deps_, altered->id, millis));
-    }
+    table_ = ends_resumes ? CorrectReplacedTime(deps_, altered, millis) : altered;
     return {};
   }
 

@@ -136,7 +136,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(kind.action),
                                     old->qualified(), fmt::format("Name: {}", rule)));
-  return kind.of_policy ? CorrectReplacedTime(deps, old->id, changed->policies_millis) : changed;
+  return kind.of_policy ? CorrectReplacedTime(deps, changed, changed->policies_millis) : changed;
 }
 
 Status CheckText(const std::string& text) {

@@ -108,10 +108,9 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   table.ns = ns;
   table.name = name;
   table.kind = kind;
-  // If the clock was set back, an earlier table of this name may have rows of a later time.
-  KDB_ASSIGN_OR_RETURN(const int64_t newest_millis, NewestTime(deps));
+  KDB_ASSIGN_OR_RETURN(const int64_t named_millis, TimeOfNewName(deps));
   table.created_millis = deps.clock->WallMillis();
-  if (newest_millis > table.created_millis) table.replaced_millis = newest_millis + 1;
+  if (named_millis > table.created_millis) table.replaced_millis = named_millis;
   table.created_by = scope.user;
   table.options.storage_id = s.storage_id;
   table.options.use_user_storage = s.use_user_storage;

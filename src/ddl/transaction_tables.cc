@@ -245,9 +245,10 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
 
 Status TransactionTables::Finish(int64_t replaced_millis) {
   for (const auto& [id, table] : catalog_.tables()) {
-    if (table.now == nullptr) continue;
-    KDB_RETURN_IF_ERROR(CorrectReplacedTime(deps_, id, replaced_millis).status());
+    if (table.now != nullptr) CorrectReplacedTime(deps_, table.now, replaced_millis);
   }
+  for (const catalog::ViewInfo& view : catalog_.replacing_views())
+    CorrectReplacedTime(deps_, view, replaced_millis);
   // Only now are the plans that would read these leftovers stale.
   catalog::MetaChange leftovers = catalog_.Leftovers();
   return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));

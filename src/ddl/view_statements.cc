@@ -57,7 +57,6 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
   view.default_ns = scope.ns;
   view.columns = s.columns;
   view.created_by = scope.user;
-  view.created_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, view.ns, view.name, "create"));
   if (std::string reason = sql::BadTableNameReason(view.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
@@ -71,15 +70,18 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
     return AlreadyExists(fmt::format("View {}.{} already exists", view.ns, view.name));
   }
   // Live queries resume across a definition that is only repeated.
-  if (existing && query::VersionOf(*existing) == query::VersionOf(view)) {
+  const bool replaces = existing && query::VersionOf(*existing) != query::VersionOf(view);
+  if (existing && !replaces) {
     view.created_millis = existing->created_millis;
-  } else if (existing) {
-    KDB_ASSIGN_OR_RETURN(view.created_millis, TimeAfterCommit(deps));
+  } else {
+    KDB_ASSIGN_OR_RETURN(view.created_millis,
+                         replaces ? TimeAfterCommit(deps) : TimeOfNewName(deps));
   }
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "CREATE_VIEW", view.ns + "." + view.name));
+  if (replaces) CorrectReplacedTime(deps, view, view.created_millis);
   return Report{fmt::format("View {}.{} created successfully", view.ns, view.name)};
 }
 

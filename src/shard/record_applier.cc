@@ -134,7 +134,7 @@ void RecordApplier::Publish(const CommitRecord& record, size_t begin, size_t end
                             std::string(has_old ? row.old_row : std::string_view()),
                             std::string(row.new_row), row.seq});
   }
-  // Nobody can foresee an eviction for size, as one can the end of an event's time.
+  // Live answers can predict that events expire. They cannot predict an eviction for size.
   const bool may_have_evicted = set->table->options.max_stream_size_bytes != 0;
   if (!set->changes.empty() || may_have_evicted) changes_->OnCommit(set);
 }

@@ -53,7 +53,8 @@ class Replaced(unittest.TestCase):
         ann = self.server.login("ann")
         shared = "CREATE TABLE {0} (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = '%s');"
         changes = {"retyped": ("PUBLIC", "ALTER TABLE {0} ALTER n TYPE TEXT"), "opened": ("PRIVATE", "ALTER TABLE {0} SET ACCESS LEVEL PUBLIC"),
-                   "guarded": ("PUBLIC", "CREATE POLICY p ON {0} USING (n = 2)"), "again": ("PUBLIC", "DROP TABLE {0};" + shared % "PUBLIC")}
+                   "guarded": ("PUBLIC", "CREATE POLICY p ON {0} USING (n = 2)"), "again": ("PUBLIC", "DROP TABLE {0};" + shared % "PUBLIC"),
+                   "viewed": ("PUBLIC", "ALTER TABLE {0} RENAME TO below; CREATE VIEW {0} AS SELECT * FROM guarded")}
         for name, (level, _) in changes.items():
             self.root.sql((shared % level).format(name))
         set_clock(60)
