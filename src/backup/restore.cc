@@ -83,6 +83,8 @@ Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_
   if (error) return FileError("read", storages, error);
   KDB_RETURN_IF_ERROR(
       WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
+  KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
+  KDB_RETURN_IF_ERROR(WriteSmallFile(staged.CompleteMark(), ""));
   return SyncFileSystem(staged.root());
 }
 
@@ -113,12 +115,13 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
     KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
   if (!error) fs::remove_all(staged.root(), error);
   if (error) return FileError("delete", staged.root(), error);
-  if (Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop); !copied.ok()) {
-    fs::remove_all(staged.root(), error);  // the disk may be full of it
-    return copied;
+  const Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop);
+  if (!copied.ok()) {
+    // The next start must not adopt it, and the disk may be full.
+    fs::remove(staged.CompleteMark(), error);
+    fs::remove_all(staged.root(), error);
   }
-  KDB_RETURN_IF_ERROR(WriteSmallFile(staged.CompleteMark(), ""));
-  return SyncFileSystem(staged.root());
+  return copied;
 }
 
 bool IsRestoreStaged(const DataDirectory& data) {
@@ -177,7 +180,7 @@ Result<std::string> KeepData(const DataDirectory& data, const std::string& name)
     return SyncFileSystem(fresh.root());
   };
   if (Status copied = copy(); !copied.ok()) {
-    fs::remove_all(fresh.root(), error);  // the disk may be full of it
+    fs::remove_all(fresh.root(), error);  // the disk may be full
     return copied;
   }
   // Never overwrite an earlier copy: it may be the only one left of that state.
