@@ -194,7 +194,7 @@ Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::Cr
   KDB_RETURN_IF_ERROR(check_new());
   MakeNewDirectoryPrivate(storage);
   KDB_RETURN_IF_ERROR(TryOut(deps, storage, stop));
-  KDB_RETURN_IF_ERROR(deps.sources.storages->Claim(storage));
+  KDB_RETURN_IF_ERROR(deps.sources.storages->Claim(storage, &stop));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_RETURN_IF_ERROR(check_new());
   storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
@@ -237,8 +237,9 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
+  deps.sources.storages->Forget(*storage);
   lock.unlock();  // the storage may not answer
-  deps.sources.storages->Release(*storage);
+  deps.sources.storages->Release(*storage, &stop);
   return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }
 std::vector<query::ResultColumn> StorageCheckColumns() {
@@ -264,7 +265,7 @@ Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToke
     health = cold::CheckHealth(files->get(), ScratchFile(deps, s.id), *deps.clock, &stop);
     KDB_RETURN_IF_ERROR(stop.Check());
     if (const Status own =
-            health.healthy() ? deps.sources.storages->CheckOwner(*storage) : Status();
+            health.healthy() ? deps.sources.storages->CheckOwner(*storage, &stop) : Status();
         !own.ok()) {
       health.writable = health.deletable = false;
       health.error = own.message();

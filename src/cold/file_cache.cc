@@ -38,10 +38,10 @@ void FileCache::Open() {
 }
 
 FileCache::Entries::iterator FileCache::Insert(const std::string& name, uint64_t bytes,
-                                               bool there) {
+                                               bool complete) {
   uses_.push_front(name);
   bytes_ += bytes;
-  return entries_.insert_or_assign(name, Entry{bytes, ++copies_, 0, there, uses_.begin()}).first;
+  return entries_.insert_or_assign(name, Entry{bytes, ++copies_, 0, complete, uses_.begin()}).first;
 }
 
 void FileCache::Erase(Entries::iterator entry) {
@@ -53,7 +53,7 @@ void FileCache::Erase(Entries::iterator entry) {
 void FileCache::EvictTo(uint64_t bytes) {
   for (auto use = uses_.end(); bytes_ > bytes && use != uses_.begin();) {
     const auto entry = entries_.find(*--use);
-    if (!entry->second.there || entry->second.readers != 0) continue;
+    if (!entry->second.complete || entry->second.readers != 0) continue;
     std::error_code error;
     fs::remove(PathOf(entry->first), error);
     const auto next = std::next(use);
@@ -106,15 +106,15 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
   while (true) {
     const auto known = entries_.find(name);
     if (known == entries_.end()) break;
-    if (known->second.there && known->second.bytes != bytes && known->second.readers == 0) {
+    if (known->second.complete && known->second.bytes != bytes && known->second.readers == 0) {
       Erase(known);  // a power failure truncated it
       break;
     }
-    if (std::error_code error; known->second.there && !fs::exists(PathOf(name), error)) {
+    if (std::error_code error; known->second.complete && !fs::exists(PathOf(name), error)) {
       Erase(known);  // an operator has emptied the directory
       break;
     }
-    if (known->second.there) return Hold(known);
+    if (known->second.complete) return Hold(known);
     fetched_.wait_for(lock, kLookPeriod);
     if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
   }
@@ -143,7 +143,7 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
     Erase(entry);
     return fetched;
   }
-  entry->second.there = true;
+  entry->second.complete = true;
   return Hold(entry);
 }
 

@@ -49,13 +49,13 @@ class FileCache {
     uint64_t bytes = 0;
     uint64_t copy = 0;  // tells this copy from earlier copies of the file
     size_t readers = 0;
-    bool there = false;                    // or being fetched
+    bool complete = false;                 // false while it is fetched
     std::list<std::string>::iterator use;  // in uses_
   };
   using Entries = std::unordered_map<std::string, Entry>;
 
   void Open();
-  Entries::iterator Insert(const std::string& name, uint64_t bytes, bool there);
+  Entries::iterator Insert(const std::string& name, uint64_t bytes, bool complete);
   void Erase(Entries::iterator entry);
   // False: files in use leave no room.
   bool MakeRoom(uint64_t bytes);

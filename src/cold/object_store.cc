@@ -178,8 +178,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   if (const FileRead* read = request->read) {
     set(CURLOPT_RANGE, fmt::format("{}-{}", read->offset, read->offset + read->length - 1).c_str());
   } else {
-    // A store that answers byte by byte must not hold a job for ever. A read has the speed of its
-    // client.
+    // A store that answers byte by byte must not hold a job for ever. Reads have no such limit,
+    // because a client sets their pace.
     const uint64_t bytes = request->upload_bytes + request->most_bytes;
     set(CURLOPT_TIMEOUT, static_cast<long>(settings_.connect_seconds + settings_.stall_seconds +
                                            bytes / kSlowestBytesPerSecond));
@@ -199,7 +199,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   }
   // A page of HTML or XML in answer to a change comes from a proxy, or is an error.
   const bool changes = std::string_view(request->method) != "GET";
-  if (status / 100 == 2 && !(changes && request->answer.starts_with('<'))) return {};
+  const bool good = request->download != nullptr ? status == 200 : status / 100 == 2;
+  if (good && !(changes && request->answer.starts_with('<'))) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "base/local_files.h"
-#include "base/secret_file.h"
 #include "cold/bucket_settings.h"
 #include "cold/checksum.h"
 #include "cold/directory_store.h"
@@ -23,16 +22,6 @@ namespace fs = std::filesystem;
 namespace part = storage::part;
 
 constexpr std::string_view kFilesystem = "filesystem";
-// In the base directory of a storage: the id of the server that writes there.
-constexpr const char* kOwnerMark = ".kalamdb-owner";
-constexpr uint64_t kOwnerBytes = 80;
-
-// Empty: the file cannot be read.
-std::string FirstLine(const std::string& path) {
-  std::string line;
-  std::getline(std::ifstream(path), line);
-  return line;
-}
 
 std::string ReplicaPath(const std::string& path) {
   return fmt::format("{}/{}", part::kLocalStorage.name, path);
@@ -50,7 +39,8 @@ Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),
       options_(std::move(options)),
       cache_(options_.data.Path(part::kCache), options_.cache_bytes),
-      restored_(options_.data.Path(part::kRestoredFiles)) {}
+      restored_(options_.data.Path(part::kRestoredFiles)),
+      ownership_(options_.data.Path(part::kOwner)) {}
 
 std::vector<std::string> Storages::Directories() const {
   return {options_.data.Path(part::kLocalStorage), options_.data.Path(part::kMounts),
@@ -183,7 +173,7 @@ Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
                       "all nodes mount it, set cluster.shared_directories",
                       storage.id));
     }
-    KDB_RETURN_IF_ERROR(OpenOwn(storage).status());
+    KDB_RETURN_IF_ERROR(OpenOwn(storage, nullptr).status());
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     file = base + "/" + path;
   } else {
@@ -203,7 +193,7 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
   for (const Segment* segment : segments) {
     if (IsReplicated(segment->storage_id)) replicated.push_back(ReplicaPath(segment->path));
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(segment->storage_id));
-    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
     if (!InDirectory(storage)) {
       const std::string name = CacheName(storage.id, segment->path);
       KDB_RETURN_IF_ERROR(files->Put(segment->path, cache_.PathOf(name), stop));
@@ -220,7 +210,7 @@ void Storages::Discard(const Segment& segment) {
   if (!storage.ok()) return;
   if (!InDirectory(*storage)) return cache_.Remove(CacheName(segment.storage_id, segment.path));
   // A copy that stays takes only space.
-  if (!OpenOwn(*storage).ok()) return;
+  if (!OpenOwn(*storage, nullptr).ok()) return;
   if (IsReplicated(storage->id)) (void)options_.replicas->Remove(ReplicaPath(segment.path));
   const auto base = MountOf(*storage);
   std::error_code ignored;
@@ -240,10 +230,10 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
     fs::rename(fresh, fresh.substr(0, fresh.size() - 4), error);
     if (error) return FileError("write", path, error);
     return IsReplicated(storage_id)
-               ? options_.replicas->Copy(std::array{ReplicaPath(path)}, false, nullptr)
+               ? options_.replicas->Copy(std::array{ReplicaPath(path)}, false, stop)
                : Status();
   }
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   const Status put = files->Put(path, fresh, stop);
   fs::remove(fresh, error);
   return put;
@@ -251,7 +241,7 @@ Status Storages::WriteText(const std::string& storage_id, const std::string& pat
 
 Status Storages::TakeFile(const catalog::StorageInfo& storage, const std::string& path,
                           const std::string& local_file, const StopToken* stop) {
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (!InDirectory(storage)) return files->Put(path, local_file, stop);
   KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
   KDB_ASSIGN_OR_RETURN(const std::string file, NewFile(storage, path));
@@ -303,7 +293,7 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path,
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (!InDirectory(storage)) cache_.Remove(CacheName(storage_id, path));
   restored_.Remove(storage_id, path);
   if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
@@ -315,7 +305,7 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory) + "/");
   restored_.Remove(storage_id, directory);
   if (IsReplicated(storage_id))
@@ -323,45 +313,15 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   return files->RemoveAll(directory, stop);
 }
 
-// It is kept beside the database and not in it: a copy of the database elsewhere is another server.
-std::string Storages::OwnerPath() const { return options_.data.Path(part::kOwner); }
-
-std::mutex& Storages::ClaimingOf(const std::string& storage_id) {
-  std::lock_guard lock(mutex_);
-  return claiming_[storage_id];
-}
-
-// False: the storage has no mark. Needs ClaimingOf the storage.
-Result<bool> Storages::HasOwnMark(const catalog::StorageInfo& storage, FileStore* files) {
-  std::unique_lock lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(const std::string mine, ReadOrCreateSecret(OwnerPath()));
-  lock.unlock();
-  const std::string scratch = OwnerPath() + "." + storage.id;
-  std::string theirs;
-  const Status read = files->Get(kOwnerMark, scratch, kOwnerBytes, nullptr);
-  if (read.ok()) theirs = FirstLine(scratch);
-  std::error_code ignored;
-  fs::remove(scratch, ignored);
-  if (!read.ok() && read.code() != ErrorCode::kNotFound) return read;
-  if (theirs.empty() || theirs == mine) return !theirs.empty();
-  return InvalidOperation(
-      fmt::format("The storage '{}' belongs to another server, which this one must not disturb. "
-                  "If that one is gone, delete {} there",
-                  storage.id, kOwnerMark));
-}
-
-Status Storages::CheckOwner(const catalog::StorageInfo& storage) {
+Status Storages::CheckOwner(const catalog::StorageInfo& storage, const StopToken* stop) {
   if (storage.id == catalog::kLocalStorage) return {};
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  std::lock_guard lock(ClaimingOf(storage.id));
-  return HasOwnMark(storage, files.get()).status();
+  return ownership_.Owns(storage.id, files.get(), stop).status();
 }
 
-Status Storages::Claim(const catalog::StorageInfo& storage) {
+Status Storages::Claim(const catalog::StorageInfo& storage, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  std::lock_guard lock(ClaimingOf(storage.id));
-  KDB_ASSIGN_OR_RETURN(const bool marked, HasOwnMark(storage, files.get()));
-  return marked ? Status() : files->Put(kOwnerMark, OwnerPath(), nullptr);
+  return ownership_.Claim(storage.id, files.get(), stop);
 }
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
@@ -381,17 +341,17 @@ Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
                   storage.id, kOwnerMark));
 }
 
-Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo& storage) {
+Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo& storage,
+                                                     const StopToken* stop) {
   if (storage.id != catalog::kLocalStorage) {
     std::unique_lock lock(mutex_);
     const auto known = claimed_.find(storage.id);
     const bool claimed = known != claimed_.end() && known->second == storage.updated_millis;
     lock.unlock();
     // Another server may have taken over since. A directory's mark is cheap to read each time.
-    if (!claimed || (InDirectory(storage) && FirstLine(storage.base_directory + "/" + kOwnerMark) !=
-                                                 FirstLine(OwnerPath()))) {
+    if (!claimed || (InDirectory(storage) && !ownership_.OwnsDirectory(storage.base_directory))) {
       KDB_RETURN_IF_ERROR(CheckMounted(storage));
-      KDB_RETURN_IF_ERROR(Claim(storage));
+      KDB_RETURN_IF_ERROR(Claim(storage, stop));
       lock.lock();
       claimed_[storage.id] = storage.updated_millis;
     }
@@ -399,11 +359,12 @@ Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo&
   return OpenKnown(storage);
 }
 
-void Storages::Release(const catalog::StorageInfo& storage) {
-  // A mark that stays can be deleted by hand.
-  if (const auto files = OpenOwn(storage); files.ok()) {
-    static_cast<void>((*files)->Remove(kOwnerMark, nullptr));
-  }
+void Storages::Release(const catalog::StorageInfo& storage, const StopToken* stop) {
+  if (const auto files = Open(storage); files.ok())
+    ownership_.Release(storage.id, files->get(), stop);
+}
+
+void Storages::Forget(const catalog::StorageInfo& storage) {
   cache_.RemoveAll(storage.id + "/");
   std::lock_guard lock(mutex_);
   claimed_.erase(storage.id);
@@ -414,9 +375,9 @@ void Storages::Release(const catalog::StorageInfo& storage) {
 }
 
 Status Storages::ReturnRestored(const StopToken* stop) {
-  const auto open = [this](const std::string& id) -> Result<std::shared_ptr<FileStore>> {
+  const auto open = [this, stop](const std::string& id) -> Result<std::shared_ptr<FileStore>> {
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(id));
-    return OpenOwn(storage);
+    return OpenOwn(storage, stop);
   };
   return restored_.Return(open, stop);
 }

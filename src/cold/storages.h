@@ -20,6 +20,7 @@
 #include "cold/file_store.h"
 #include "cold/restored_files.h"
 #include "cold/segment.h"
+#include "cold/storage_ownership.h"
 #include "storage/data_directory.h"
 
 namespace kalamdb {
@@ -102,11 +103,13 @@ class Storages {
   // when the real directory is mounted again, and deleted ones would come back.
   [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
   // kInvalidOperation: another server owns the storage.
-  Status CheckOwner(const catalog::StorageInfo& storage);
+  Status CheckOwner(const catalog::StorageInfo& storage, const StopToken* stop);
   // Likewise, and then marks it as owned by this server.
-  Status Claim(const catalog::StorageInfo& storage);
-  // Removes the ownership mark and the local state of a storage that is dropped.
-  void Release(const catalog::StorageInfo& storage);
+  Status Claim(const catalog::StorageInfo& storage, const StopToken* stop);
+  // Removes this server's mark from a storage that is dropped.
+  void Release(const catalog::StorageInfo& storage, const StopToken* stop);
+  // Removes what this machine keeps of it, and does not wait for the storage.
+  void Forget(const catalog::StorageInfo& storage);
 
   // Puts the files that came with a backup back into their storages (restored_files.h).
   Status ReturnRestored(const StopToken* stop);
@@ -119,15 +122,12 @@ class Storages {
   Result<LocalFile> FindFile(const Segment& segment, const StopToken* stop);
   // The directory of this machine that has the file; empty: it is in an object store.
   Result<std::string> DirectoryWith(const catalog::StorageInfo& storage, const std::string& path);
-  // Held while the mark of that storage is read or written. Taken before mutex_.
-  std::mutex& ClaimingOf(const std::string& storage_id);
-  Result<bool> HasOwnMark(const catalog::StorageInfo& storage, FileStore* files);
   // The files of a storage that this server may change.
-  Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage);
+  Result<std::shared_ptr<FileStore>> OpenOwn(const catalog::StorageInfo& storage,
+                                             const StopToken* stop);
   [[nodiscard]] bool IsReplicated(std::string_view storage_id) const {
     return in_cluster() && storage_id == catalog::kLocalStorage;
   }
-  [[nodiscard]] std::string OwnerPath() const;
   Result<std::shared_ptr<FileStore>> OpenKnown(const catalog::StorageInfo& storage);
   Result<std::shared_ptr<FileStore>> MakeObjectStore(const catalog::StorageInfo& storage);
   // Of a storage in a directory: that directory, or the link to it.
@@ -137,9 +137,9 @@ class Storages {
   const StorageOptions options_;
   FileCache cache_;
   const RestoredFiles restored_;
+  StorageOwnership ownership_;
   std::mutex mutex_;
-  std::map<std::string, std::mutex> claiming_;  // by id; never erased
-  std::shared_ptr<const CurlLibrary> curl_;     // null until it is needed
+  std::shared_ptr<const CurlLibrary> curl_;  // null until it is needed
   std::map<std::string, Opened, std::less<>> opened_;
   std::map<std::string, int64_t, std::less<>> claimed_;     // by id: of which version of the record
   CheckedFiles checked_;                                    // by CacheName

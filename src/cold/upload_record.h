@@ -29,6 +29,10 @@ struct Upload {
 
   [[nodiscard]] std::string scope() const { return storage::OwnerPrefix(table, owner); }
   [[nodiscard]] std::string_view directory() const;
+  // A part gets another directory when its table is renamed or its owner gets another storage.
+  [[nodiscard]] bool LiesBeside(const Upload& other) const {
+    return storage_id == other.storage_id && directory() == other.directory();
+  }
   // "f0001/123-photo.png"
   [[nodiscard]] std::string_view name() const {
     return std::string_view(path).substr(directory().size() + 1);

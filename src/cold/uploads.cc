@@ -128,13 +128,15 @@ Result<bool> Uploads::RemoveParts(std::span<const std::string> prefixes, jobs::F
 Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease,
                             const StopToken& stop) {
   catalog::MetaChange change;
-  std::string scope;
+  std::optional<Upload> first;
   KDB_RETURN_IF_ERROR(
       ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
         KDB_RETURN_IF_ERROR(stop.Check());
         if (IsHeld(upload.key.id)) return {};
-        const bool first = std::exchange(scope, upload.scope()) != upload.scope();
-        if (first) return {};
+        if (!first || !first->LiesBeside(upload)) {
+          first = upload;  // its record tells RemoveRest of the directory
+          return {};
+        }
         lease->Release();  // only here, so that a second call keeps it
         return Remove(upload, stop, &change);
       }));
@@ -152,7 +154,7 @@ Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
       ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
         KDB_RETURN_IF_ERROR(stop.Check());
         if (IsHeld(upload.key.id)) return {};  // it is still being stored, and has a note
-        if (last && last->scope() != upload.scope()) KDB_RETURN_IF_ERROR(remove_directory());
+        if (last && !last->LiesBeside(upload)) KDB_RETURN_IF_ERROR(remove_directory());
         last = upload;
         return Remove(upload, stop, &change);
       }));

@@ -171,7 +171,7 @@ Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read,
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, storages.Find(upload.storage_id));
   StopToken stop;
   stop.Join(deps_.sources.stop);
-  // Nothing waits for a directory, so it also serves a client that has closed only its own side.
+  // Local reads are quick, so they are finished for a client that has closed only its own side.
   if (!cold::InDirectory(storage)) stop.WatchClient(&client_gone);
   return storages.Read(upload.storage_id, upload.path, checked, &stop);
 }
