@@ -25,7 +25,7 @@ struct Claims {
   std::optional<int64_t> not_before;
   std::optional<std::string> email;  // written as null when missing
   std::optional<std::string> role;
-  std::optional<std::string> token_type;  // "access" or "refresh"
+  std::optional<std::string> token_type;  // "access", "refresh", "signup" or "reset"
   // The account's generation when the token was issued ("gen"), the number of the refresh token
   // ("turn") and its login ("sid"). Each is left out of a token when 0 or empty.
   int64_t generation = 0;

@@ -15,18 +15,14 @@ namespace kalamdb::auth {
 
 namespace {
 
-// The 25 most common of published lists that are 8 bytes or longer, and the short ones that people
-// try first: those fail by length already, and stay here for a better message should the length
-// ever change.
+// Common passwords of published lists. Shorter ones fail by their length.
 constexpr std::string_view kCommon[] = {
-    "password",   "password1", "password12", "password123",   "password1234", "passw0rd",
-    "p@ssw0rd",   "p@ssword",  "123456",     "1234567",       "12345678",     "123456789",
-    "1234567890", "87654321",  "11111111",   "00000000",      "12341234",     "abc123",
-    "abcd1234",   "abc12345",  "qwerty",     "qwerty123",     "qwertyuiop",   "1q2w3e4r",
-    "1qaz2wsx",   "asdfghjkl", "letmein",    "letmein1",      "iloveyou",     "sunshine",
-    "princess",   "football",  "baseball",   "superman",      "trustno1",     "welcome",
-    "welcome1",   "admin",     "admin123",   "administrator", "changeme",     "monkey",
-    "dragon",     "starwars",  "whatever",   "computer",      "michelle",     "internet"};
+    "password",  "password1", "password12", "password123", "password1234",  "passw0rd", "p@ssw0rd",
+    "p@ssword",  "12345678",  "123456789",  "1234567890",  "87654321",      "11111111", "00000000",
+    "12341234",  "abcd1234",  "abc12345",   "qwerty123",   "qwertyuiop",    "1q2w3e4r", "1qaz2wsx",
+    "asdfghjkl", "letmein1",  "iloveyou",   "sunshine",    "princess",      "football", "baseball",
+    "superman",  "trustno1",  "welcome1",   "admin123",    "administrator", "changeme", "starwars",
+    "whatever",  "computer",  "michelle",   "internet"};
 
 // Runs bcrypt; nothing when libcrypt refuses the setting.
 std::string Crypt(std::string_view password, const char* setting) {
