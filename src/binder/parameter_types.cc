@@ -6,6 +6,7 @@
 #include "binder/binder.h"
 #include "binder/stored_view.h"
 #include "expr/functions.h"
+#include "expr/node.h"
 #include "sql/lexer.h"
 
 namespace kalamdb::query {
@@ -280,12 +281,8 @@ class Inference {
       Visit(e.args[0]);
       return Visit(e.args[1], DataType::ListOf(text));
     }
-    // The first operand with a known type sets the type of the others. Otherwise arithmetic uses
-    // `expected`.
-    DataType common;
-    for (const sql::ExprPtr& arg : e.args) {
-      if (arg != nullptr && common.kind == TypeKind::kNull) common = TypeOf(*arg);
-    }
+    // The operands with a known type set that of the others. Otherwise arithmetic uses `expected`.
+    DataType common = CommonType(e.args);
     const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
     if (common.kind == TypeKind::kNull && computes) common = expected;
     for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
@@ -294,9 +291,7 @@ class Inference {
   void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
     if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least"})) {
-      for (const sql::ExprPtr& arg : e.args) {
-        if (arg != nullptr && common.kind == TypeKind::kNull) common = TypeOf(*arg);
-      }
+      common = CommonType(e.args);
       if (common.kind == TypeKind::kNull) common = expected;
     }
     for (size_t i = 0; i < e.args.size(); ++i) {
@@ -327,11 +322,7 @@ class Inference {
         return DataType::Of(TypeKind::kDouble);
       case ExprKind::kOperator:
         if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
-        for (const sql::ExprPtr& arg : e.args) {
-          const DataType type = arg == nullptr ? kUnknown : TypeOf(*arg);
-          if (type.kind != TypeKind::kNull) return type;
-        }
-        return kUnknown;
+        return CommonType(e.args);
       case ExprKind::kSubquery: {
         if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknown;
         const Table rows = Columns("", *e.subquery, {});
@@ -342,6 +333,22 @@ class Inference {
     }
   }
 
+  // The first known type, or the widest of numbers: a driver cuts its value to the type it is told.
+  DataType CommonType(const std::vector<sql::ExprPtr>& operands) {
+    DataType common;
+    for (const sql::ExprPtr& operand : operands) {
+      if (operand == nullptr) continue;
+      const DataType type = TypeOf(*operand);
+      if (common.kind == TypeKind::kNull) {
+        common = type;
+      } else if (IsNumeric(common.kind) && IsNumeric(type.kind)) {
+        common = expr::PromoteNumeric(common, type);
+      }
+      if (common.kind != TypeKind::kNull && !IsNumeric(common.kind)) break;
+    }
+    return common;
+  }
+
   DataType TypeOfCall(const sql::Expr& e) {
     if (e.name == "count") return DataType::Of(TypeKind::kBigInt);
     if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
@@ -349,15 +356,19 @@ class Inference {
       return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknown;
     };
     if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs"}))
-      return of_argument(0);
-    if (e.name == "date_trunc") return of_argument(1);
+      return CommonType(e.args);
+    if (e.name == "date_trunc") {
+      const DataType moment = of_argument(1);
+      return moment.kind == TypeKind::kDate ? DataType::Of(TypeKind::kDateTime) : moment;
+    }
     if (e.name == "sum") {
       const DataType summed = of_argument(0);
       return IsInteger(summed.kind) ? DataType::Of(TypeKind::kBigInt) : summed;
     }
     if (IsOneOf(e.name, {"avg", "round", "trunc", "floor", "ceil", "ceiling", "date_part"})) {
-      const DataType number = of_argument(0);
-      return number.kind == TypeKind::kDecimal ? number : DataType::Of(TypeKind::kDouble);
+      const TypeKind number = of_argument(0).kind;
+      const bool exact = number == TypeKind::kDecimal || IsInteger(number);
+      return DataType::Of(exact ? TypeKind::kDecimal : TypeKind::kDouble);
     }
     return kUnknown;
   }
