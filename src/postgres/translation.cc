@@ -169,6 +169,8 @@ class Translation final : public sql::TreeWalk {
         return TranslateCall(e);
       case ExprKind::kOperator:
         return TranslateOperator(e);
+      case ExprKind::kInterval:
+        return SpellInterval(e);
       case ExprKind::kCast:
         if (node.array_depth == 1) MakeArray(&node.args[0], node.type);
         return;
@@ -348,8 +350,23 @@ class Translation final : public sql::TreeWalk {
       MakeArray(e, type.element());
     } else if (MarkOf(type) == TypeMark::kInterval) {
       *e = sql::BuildNode(ExprKind::kInterval, {}, std::move(*e));
+      SpellInterval(e);
     } else if (NeedsCast(type.kind)) {
       *e = CastTo(type, std::move(*e));
+    }
+  }
+
+  // The row engine knows only intervals that are written out.
+  void SpellInterval(ExprPtr* e) {
+    std::vector<ExprPtr>& args = (*e)->args;
+    if (args.empty()) return;
+    if (args[0]->kind == ExprKind::kInterval) {
+      *e = std::exchange(args[0], nullptr);
+    } else if (const Datum* text = ConstantOf(*args[0]); text != nullptr && !text->null &&
+                                                         text->kind == TypeKind::kText &&
+                                                         Add(text->text().size())) {
+      (*e)->text = text->text();
+      args.clear();
     }
   }
 
@@ -399,9 +416,13 @@ class Translation final : public sql::TreeWalk {
     // IN finds rows by their keys, and needs no analytical engine.
     Expr* array = node.args[1].get();
     const TypeKind kind = IsArrayCast(*array) ? array->type.kind : TypeKind::kNull;
-    while (IsArrayCast(*array) && array->type.kind == kind) array = array->args[0].get();
+    std::vector<DataType> casts;  // of each element, the outermost first
+    for (; IsArrayCast(*array) && array->type.kind == kind; array = array->args[0].get()) {
+      if (NeedsCast(kind) && (casts.empty() || casts.back() != array->type))
+        casts.push_back(array->type);
+    }
     if (array->kind != ExprKind::kArray || array->type.kind != kind) return;
-    if (NeedsCast(kind) && !Add(array->args.size() * sizeof(Expr))) return;
+    if (casts.size() > 1 && !Add((casts.size() - 1) * array->args.size() * sizeof(Expr))) return;
     if (array->args.empty()) {
       // The operand stays: it may be an aggregate, and ORDER BY takes no bare constant.
       *e = BuildOperator(any ? "and" : "or", BuildLiteral(Datum::Bool(!any)),
@@ -410,7 +431,8 @@ class Translation final : public sql::TreeWalk {
     }
     ExprPtr in = BuildOperator("in", std::move(node.args[0]));
     for (ExprPtr& item : array->args) {
-      in->args.push_back(NeedsCast(kind) ? CastTo(array->type, std::move(item)) : std::move(item));
+      for (size_t i = casts.size(); i-- > 0;) item = CastTo(casts[i], std::move(item));
+      in->args.push_back(std::move(item));
     }
     *e = any ? std::move(in) : BuildOperator("not", std::move(in));
   }

@@ -505,6 +505,12 @@ class TestValues(PgTest):
             self.assertEqual(self.value("SELECT count(*) FROM dues WHERE at < now() - %s" % place, [span]), 1)
             self.assertEqual(self.value("SELECT max(at) - min(at) < %s FROM dues" % place, [span]), True)
         self.assertEqual(self.value("UPDATE dues SET at = at + %s WHERE id = 1 RETURNING at", [span]), datetime.datetime(2024, 3, 2, 0, 0, 1))
+        for place, day in (("%s", 3), ("%s::interval", 4)):
+            upsert = "INSERT INTO dues VALUES (1, now()) ON CONFLICT (id) DO UPDATE SET at = dues.at + %s RETURNING at" % place
+            self.assertEqual(self.value(upsert, [span]).day, day)
+
+    def test_any_keeps_each_cast_of_its_array(self):
+        self.assertTrue(self.value("SELECT 1.50::numeric(10, 2) = ANY ('{1.504}'::numeric[]::numeric(10, 2)[])"))
 
     def test_columns_without_a_zone_drop_that_of_a_parameter(self):
         self.db.execute("CREATE TABLE moments (d DATE, t TIMESTAMP, z TIMESTAMPTZ, v TEXT)")
