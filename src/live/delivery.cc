@@ -198,7 +198,9 @@ void Delivery::SendPage(RowSubscription& s, const Page& page) {
   control.batch_num = s.batch_num;
   control.has_more = !s.ready();
   control.last_seq = page.last_seq;
-  if (s.options->last_rows == 0u && !s.options->from) {
+  const bool too_old = s.ready() && page.last_seq &&
+                       SnowflakeMillis(*page.last_seq) < ResumableSince(s, deps().restored_millis);
+  if ((s.options->last_rows == 0u || too_old) && !s.options->from) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
   }

@@ -2,6 +2,7 @@
 import contextlib
 import unittest
 
+from clusters import until
 from kalamdb import PASSWORD, Live, Server, settable_clock
 
 
@@ -66,6 +67,16 @@ class Replaced(unittest.TestCase):
                 self.root.sql(change.format(name))
                 subscription = live.subscribe("SELECT id FROM default.%s WHERE n < '5'" % name, {"from": positions[name]})
                 self.assertEqual(subscription.next(timeout=5).get("code"), "RESUME_TOO_OLD")
+
+    def test_a_snapshot_of_rows_from_before_a_change_can_be_resumed(self):
+        self.root.sql("ALTER TABLE t DROP n, ADD n INT")
+
+        def resumes():
+            subscription = self.subscribe(options={"from": self.subscribe().last_seq})
+            subscription.live.subscribe("SELECT * FROM default.other")  # its answer comes after an error of the first
+            return subscription.queue.empty()
+
+        until(resumes, "the change is a second old")
 
     def test_a_transaction_swapped_two_tables(self):
         position = self.in_a_transaction("ALTER TABLE t RENAME TO former", "ALTER TABLE other RENAME TO t")
