@@ -18,6 +18,8 @@ using storage::Family;
 
 // How much smaller rows may be in files than by themselves.
 constexpr uint64_t kMostCompressed = 16;
+// Bytes by which an estimate for files may be too low, because it counts whole blocks.
+constexpr uint64_t kFilesError = 64 << 10;
 
 // `key`: of a row of a STREAM table, as `event` has it then.
 Result<int64_t> ReadEventKey(std::string_view key, storage::OwnedKey* event) {
@@ -72,9 +74,10 @@ Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream,
   if (limit == 0) return int64_t{0};
   const std::string begin = storage::TablePrefix(stream.id);
   const std::string end = storage::TablePrefix(stream.id + 1);
-  // Measure the events only if the table may exceed its limit.
-  const storage::HotStore::RangeBytes stored = store_->ApproximateBytes(Family::kRows, begin, end);
-  if ((stored.files + stored.memtables) * kMostCompressed <= limit) return int64_t{0};
+  // Measure the events only if the table may exceed its limit. RocksDB's estimate for a range of a
+  // memtable can be wrong by the size of the whole memtable.
+  const uint64_t files = store_->ApproximateBytes(Family::kRows, begin, end).files + kFilesError;
+  if (files * kMostCompressed + store_->MemtableBytes() <= limit) return int64_t{0};
 
   KDB_ASSIGN_OR_RETURN(SizeHistogram sizes,
                        MeasureEvents(*store_, stream.id, 0, INT64_MAX, stopped));

@@ -206,6 +206,16 @@ class TestAnswers(unittest.TestCase):
             root.sql("INSERT INTO small VALUES (301, 'x')")
             self.assertEqual([row["id"] for _, row in rows.changes(301)], list(range(1, 302)))
 
+    def test_no_small_stream_escapes_its_limit(self):
+        with Server(extra=GENEROUS + "[stream]\neviction_interval_seconds = 1\n") as server:
+            root = server.login()
+            names = ["small%d" % i for i in range(100)]
+            for name in names:
+                root.sql("CREATE STREAM TABLE %s (id INT, v TEXT) WITH (TTL_SECONDS = 1000, MAX_STREAM_SIZE_BYTES = 5000)" % name)
+            for name in names:
+                root.sql("INSERT INTO %s VALUES " % name + ", ".join(["(1, repeat('x', 100))"] * 50))
+            until(lambda: all(int(root.value("SELECT count(*) FROM " + name)) < 50 for name in names), "all are evicted")
+
     def test_a_resume_replaces_and_an_older_client_is_told_to_reload(self):
         sql = "SELECT id, n * 2 AS twice FROM %s ORDER BY id" % self.table()
         seq = self.follow(sql).seq
