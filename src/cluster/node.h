@@ -161,6 +161,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // have put its own entry there.
   [[nodiscard]] bool IsCommitted(uint64_t index, uint64_t term) const;
   Status CheckPosition(uint64_t position);
+  // For Open. A node that was elected with a full disk tries again until YieldIfHung has given the
+  // lead away. It gives up when nobody takes the lead.
+  Status WriteWhileLeading(storage::HotStore* store, const shard::CommitRecord& record);
 
   // --- node_members.cc
   void AskToJoin(int64_t now);

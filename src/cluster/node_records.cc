@@ -46,7 +46,19 @@ Status Node::Open(storage::HotStore* store) {
       continue;
     }
     KDB_ASSIGN_OR_RETURN(const shard::CommitRecord record, shard::CommitRecord::Parse(entry.data));
-    KDB_RETURN_IF_ERROR(store->Write(record.writes(), false));
+    KDB_RETURN_IF_ERROR(WriteWhileLeading(store, record));
+  }
+}
+
+Status Node::WriteWhileLeading(storage::HotStore* store, const shard::CommitRecord& record) {
+  constexpr std::chrono::milliseconds kRetryPause{500};
+  const int64_t give_up = Now() + 3 * kMostStalledMillis;
+  for (;;) {
+    Status written = store->Write(record.writes(), false);
+    if (written.ok() || Now() >= give_up) return written;
+    std::unique_lock lock(mutex_);
+    if (changed_.wait_for(lock, kRetryPause, [this] { return !duties_.Serves(Duty::kLead); }))
+      return written;
   }
 }
 

@@ -1,5 +1,6 @@
 """A node whose store hangs neither stops the writes of a cluster nor misleads its subscribers."""
 import contextlib
+import os
 import unittest
 
 from clusters import health, until
@@ -40,6 +41,26 @@ class TestHungStore(ClusterTest):
             self.assertTrue(self.at(second).dicts("CLUSTER TRANSFER-LEADER 3")[0]["success"])
             until(lambda: self.writes(first), "writes go on")
         self.cluster.settle()
+
+    def test_a_follower_whose_store_is_full_survives_its_election(self):
+        first, second, full = self.serve()
+        self.cluster.hand_to(first)
+        full.stop()
+        # Its store moves to a small file system, which others do not see. Its log stays.
+        move = 'mkdir disk && mount -t tmpfs -o size=40m tmpfs disk && mv data/rocksdb disk && ln -s "$PWD/disk/rocksdb" data && exec "$0" "$@"'
+        full.under = ["unshare", "--mount", "--map-root-user", "sh", "-c", "cd %s && %s" % (full.directory, move)]
+        full.start()
+        self.cluster.settle()
+        filler = "/proc/%d/root%s/disk/filler" % (full.process.pid, full.directory)
+        with contextlib.suppress(OSError), open(filler, "wb") as file:
+            file.write(bytes(40 << 20))
+        self.at(first).sql("CREATE TABLE large (v TEXT) WITH (TYPE = 'SHARED')")
+        until(lambda: self.at(first).sql("INSERT INTO large VALUES (repeat('x', 400000))") and full.request("GET", "/health")[0] == 503, "its store is full")
+        self.assertTrue(self.at(first).dicts("CLUSTER TRANSFER-LEADER 3")[0]["success"])
+        until(lambda: self.writes(second), "writes go on")
+        self.assertIsNone(full.process.poll())
+        os.remove(filler)
+        until(lambda: self.writes(full) and full.request("GET", "/health")[0] == 200, "it follows")
 
     def test_the_lead_stays_when_all_stores_hang(self):
         self.serve()
