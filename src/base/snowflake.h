@@ -15,6 +15,8 @@
 
 namespace kalamdb {
 
+inline constexpr uint64_t kMaxNodeId = 1023;
+
 inline constexpr int64_t kSnowflakeEpochMillis = 1704067200000;
 
 inline int64_t SnowflakeMillis(int64_t id) { return (id >> 22) + kSnowflakeEpochMillis; }

@@ -1,4 +1,5 @@
 #include "config/options.h"
+#include "base/snowflake.h"
 
 #include <fmt/format.h>
 
@@ -41,7 +42,7 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
       {"server.ui_path", Ignored{}, "the page is part of the program, at /ui"},
 
       {"cluster.cluster_id", &c.cluster.cluster_id, "Nodes with another one are no members"},
-      {"cluster.node_id", &c.cluster.node_id, "Number of this node", {.least = 1, .most = 1023}},
+      {"cluster.node_id", &c.cluster.node_id, "Number of this node", {.least = 1, .most = kMaxNodeId}},
       {"cluster.api_addr", &c.cluster.api_addr, "URL at which other nodes reach this one"},
       {"cluster.allow_http", &c.cluster.allow_http,
        "Whether nodes on other machines may have http:// addresses"},

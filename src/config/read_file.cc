@@ -3,6 +3,7 @@
 
 #include <type_traits>
 
+#include "base/snowflake.h"
 #include "config/options.h"
 #include "config/raw_config.h"
 
@@ -59,7 +60,7 @@ void ReadPeers(Section cluster, ServerConfig* config) {
     ClusterSection::Peer& p = config->cluster.peers.emplace_back();
     peer.Require("node_id");
     peer.Require("api_addr");
-    peer.GetNumber("node_id", &p.node_id, 1, 1023);
+    peer.GetNumber("node_id", &p.node_id, 1, kMaxNodeId);
     peer.Get("api_addr", &p.api_addr);
     IgnoreKeys(peer, {"rpc_addr", "rpc_server_name"}, "the node is reached at its api_addr",
                config);

@@ -2,6 +2,7 @@
 #include <charconv>
 
 #include "base/percent.h"
+#include "base/snowflake.h"
 #include "cluster/gate.h"
 #include "cluster/peer_link.h"
 #include "cluster/store_copy.h"
@@ -86,7 +87,8 @@ class JoinRoute final : public NodeRoute {
     cluster::Peer peer;
     const char* const end = x->body.data() + x->body.size();
     const auto [blank, error] = std::from_chars(x->body.data(), end, peer.id);
-    if (error != std::errc() || blank == end || *blank != ' ' || peer.id == 0) {
+    if (error != std::errc() || blank == end || *blank != ' ' || peer.id == 0 ||
+        peer.id > kMaxNodeId) {
       return x->Answer(Response::Empty(400));
     }
     peer.address.assign(blank + 1, end);
