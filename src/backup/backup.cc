@@ -32,6 +32,8 @@ class Backup {
   Result<uint64_t> Write() {
     KDB_RETURN_IF_ERROR(CheckPlace());
     KDB_RETURN_IF_ERROR(MakeDirectory(directory_));
+    KDB_RETURN_IF_ERROR(ListCopies().status());  // a directory of others gets no lock file
+    KDB_ASSIGN_OR_RETURN(const DirectoryLock lock, LockDirectory(directory_));
     KDB_ASSIGN_OR_RETURN(const std::vector<uint64_t> copies, ListCopies());
     KDB_ASSIGN_OR_RETURN(const std::string owner,
                          ReadOrCreateSecret(source_.data.Path(part::kOwner)));
@@ -52,12 +54,15 @@ class Backup {
     copy_ = CopyAt(last + 1);
     std::error_code error;
     fs::remove_all(copy_, error);  // of a try that was cut off
-    if (const Status copied = Copy(); !copied.ok()) {
-      fs::remove_all(copy_, error);
-      return copied;
+    const Status copied = Copy();
+    Result<uint64_t> bytes =
+        copied.ok() ? WriteMark(directory_, {copy_.filename(), server}, stop_) : copied;
+    if (!bytes.ok()) {
+      // If only the last sync has failed, the mark names the new copy.
+      const Result<BackupMark> now = ReadMark(directory_);
+      if (!copied.ok() || !now.ok() || now->copy != copy_.filename()) fs::remove_all(copy_, error);
+      return bytes;
     }
-    KDB_ASSIGN_OR_RETURN(const uint64_t bytes,
-                         WriteMark(directory_, {copy_.filename(), server}, stop_));
     for (const uint64_t number : copies) {
       if (CopyAt(number) != copy_) fs::remove_all(CopyAt(number), error);
     }

@@ -1,6 +1,7 @@
 #include "backup/backup_format.h"
 
 #include <fmt/format.h>
+#include <sys/file.h>
 
 #include <algorithm>
 #include <fstream>
@@ -8,6 +9,7 @@
 #include <map>
 #include <sstream>
 
+#include "base/durable_file.h"
 #include "base/whole_number.h"
 #include "cold/checksum.h"
 #include "storage/data_directory.h"
@@ -22,6 +24,7 @@ constexpr std::string_view kTitle = "kalamdb-backup 1";
 constexpr std::string_view kChecksums = "checksums";
 constexpr const char* kMark = "BACKUP";
 constexpr const char* kFreshMark = "BACKUP.new";
+constexpr const char* kLock = "BACKUP.lock";
 constexpr std::string_view kCopyPrefix = "copy-";
 
 bool NeverChanges(const fs::path& file) {
@@ -78,7 +81,18 @@ std::optional<uint64_t> NumberOfCopy(std::string_view name) {
   return ParseWhole<uint64_t>(name.substr(kCopyPrefix.size()));
 }
 
-bool IsMarkName(std::string_view name) { return name == kMark || name == kFreshMark; }
+bool IsMarkName(std::string_view name) {
+  return name == kMark || name == kFreshMark || name == kLock;
+}
+
+Result<DirectoryLock> LockDirectory(const fs::path& directory) {
+  DirectoryLock lock(std::fopen((directory / kLock).c_str(), "ae"), std::fclose);
+  if (lock == nullptr) return ErrnoError("write", directory / kLock);
+  // Some file systems have no locks, which is no error.
+  if (::flock(fileno(lock.get()), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return lock;
+  return InvalidOperation(
+      fmt::format("another server is writing a backup to '{}'", directory.string()));
+}
 
 Result<BackupMark> ReadMark(const fs::path& directory) {
   std::ifstream file;

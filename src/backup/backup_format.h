@@ -3,13 +3,16 @@
 //   BACKUP             written last. Its lines: the version; which copy is the backup; the server
 //                      that made it; then size and quoted name of each file of that copy; then the
 //                      word "checksums", and CRC-32 and quoted name of each file
+//   BACKUP.lock        empty; whoever writes a backup here holds a lock on it
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
 //   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
 #pragma once
 
 #include <cstdint>
+#include <cstdio>
 #include <filesystem>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,8 +26,13 @@ namespace kalamdb::backup {
 std::string NameOfCopy(uint64_t number);
 // None: it is not the name of a copy.
 std::optional<uint64_t> NumberOfCopy(std::string_view name);
-// Whether it is the name of the file BACKUP, or of its next version.
+// Whether it is the name of the file BACKUP, of its next version, or of its lock.
 bool IsMarkName(std::string_view name);
+
+// A node that has lost the lead may still be writing, or cleaning up, where the new leader begins.
+// kInvalidOperation: another process holds the lock.
+using DirectoryLock = std::unique_ptr<FILE, int (*)(FILE*)>;
+Result<DirectoryLock> LockDirectory(const std::filesystem::path& directory);
 
 // The first lines of the file BACKUP.
 struct BackupMark {

@@ -171,7 +171,11 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
   if (source.replicas != nullptr) {
     const std::string name = fs::path(path).lexically_relative(source.data.root());
-    KDB_RETURN_IF_ERROR(source.replicas->Copy({&name, 1}, true, &stop));
+    if (Status copied = source.replicas->Copy({&name, 1}, true, &stop); !copied.ok()) {
+      // The other nodes may have a part of it, which nobody should download.
+      (void)DeleteFiles(source.data, source.replicas, {path});
+      return copied;
+    }
   }
   std::erase(former, fs::path(path));  // a repeated job writes the same name
   KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, former));

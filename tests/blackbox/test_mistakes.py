@@ -1,4 +1,5 @@
 """An operator's mistake, or the loss of some files, destroys nothing that was still there."""
+import fcntl
 import glob
 import os
 import shutil
@@ -208,6 +209,13 @@ class TestBackups(MistakeTest):
             self.assertIn("holds other files", self.backup()["message"])
             os.rmdir(self.elsewhere + name)
         self.assertEqual(files_of(self.elsewhere), before)
+
+    def test_two_servers_do_not_write_one_backup_at_once(self):
+        self.backup()
+        with open(self.elsewhere + "/BACKUP.lock") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            self.assertIn("another server is writing", self.backup()["message"])
+        self.assertEqual(self.backup()["status"], "completed")
 
     def test_a_backup_spares_another_whose_directory_is_named_like_a_copy(self):
         inner = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s/copy-1'" % self.elsewhere)))
