@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
+
 namespace kalamdb::net {
 
 Result<ProxyRules> ProxyRules::Parse(const std::vector<std::string>& ranges) {

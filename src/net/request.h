@@ -82,7 +82,6 @@ struct RequestHead {
   void Rebase(const char* from, const char* to);
 };
 
-bool EqualsIgnoreCase(std::string_view a, std::string_view b);
 bool StartsWithIgnoreCase(std::string_view text, std::string_view prefix);
 std::string_view TrimBlanks(std::string_view text);
 // Whether Content-Type says so.

@@ -3,6 +3,8 @@
 
 #include <boost/beast/http/basic_parser.hpp>
 
+#include "base/ascii.h"
+
 namespace kalamdb::net {
 
 namespace {

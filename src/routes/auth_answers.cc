@@ -2,6 +2,7 @@
 #include "routes/auth_answers.h"
 
 #include "auth/password.h"
+#include "base/ascii.h"
 #include "base/json_text.h"
 #include "routes/json_visit.h"
 #include "server/bearer.h"
@@ -197,7 +198,7 @@ bool SecureCookies(const Exchange& exchange) {
 
 std::optional<Response> TokenOfHeader(const net::RequestHead& head, std::string_view* token) {
   const std::string_view header = net::TrimBlanks(head.value(net::Header::kAuthorization));
-  if (net::EqualsIgnoreCase(header, "bearer")) {
+  if (EqualsIgnoreCase(header, "bearer")) {
     return AuthError(401, "unauthorized", "Bearer token missing");
   }
   const auto bearer = BearerToken(header);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/ascii.h"
 #include "net/request.h"
 #include "types/file_ref.h"
 
@@ -73,7 +74,7 @@ bool IsAllowedMediaType(std::string_view type, std::span<const std::string> allo
   return allowed.empty() || std::ranges::any_of(allowed, [type](std::string_view entry) {
            return entry.ends_with("/*")
                       ? net::StartsWithIgnoreCase(type, entry.substr(0, entry.size() - 1))
-                      : net::EqualsIgnoreCase(type, entry);
+                      : EqualsIgnoreCase(type, entry);
          });
 }
 

@@ -1,4 +1,5 @@
 // POST /v1/api/sql: token, rate, body; the statement itself is the engine's.
+#include "base/ascii.h"
 #include "base/inflate.h"
 #include "routes/json_answer.h"
 #include "routes/routers.h"
@@ -67,9 +68,8 @@ class SqlRoute final : public Route {
     }
     const std::string_view encoding = net::TrimBlanks(x->head.value(net::Header::kContentEncoding));
     const bool packed =
-        !encoding.empty() && !net::EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
-    if (packed && !net::EqualsIgnoreCase(encoding, "gzip") &&
-        !net::EqualsIgnoreCase(encoding, "x-gzip")) {
+        !encoding.empty() && !EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
+    if (packed && !EqualsIgnoreCase(encoding, "gzip") && !EqualsIgnoreCase(encoding, "x-gzip")) {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
     asked.limit = BodyLimit(*x);

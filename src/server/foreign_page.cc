@@ -1,5 +1,6 @@
 #include "server/foreign_page.h"
 
+#include "base/ascii.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -24,7 +25,7 @@ std::string_view WithoutPort(std::string_view authority) {
 }
 
 bool NamesLoopback(std::string_view host) {
-  if (net::EqualsIgnoreCase(host, "localhost")) return true;
+  if (EqualsIgnoreCase(host, "localhost")) return true;
   const auto address = IpAddress::Parse(host);
   return address && address->loopback();
 }
@@ -32,16 +33,15 @@ bool NamesLoopback(std::string_view host) {
 // A name that nobody else can point at this server.
 bool IsOwnName(const ServerConfig& config, std::string_view host) {
   return NamesLoopback(host) || IpAddress::Parse(host) ||
-         net::EqualsIgnoreCase(host, config.server.host) ||
-         net::EqualsIgnoreCase(host, WithoutPort(AuthorityOf(config.server.public_origin)));
+         EqualsIgnoreCase(host, config.server.host) ||
+         EqualsIgnoreCase(host, WithoutPort(AuthorityOf(config.server.public_origin)));
 }
 
 }  // namespace
 
 bool IsSameOrigin(const net::RequestHead& head) {
   const std::string_view page = AuthorityOf(net::TrimBlanks(head.value(net::Header::kOrigin)));
-  return !page.empty() &&
-         net::EqualsIgnoreCase(page, net::TrimBlanks(head.value(net::Header::kHost)));
+  return !page.empty() && EqualsIgnoreCase(page, net::TrimBlanks(head.value(net::Header::kHost)));
 }
 
 bool IsFromForeignPage(const Exchange& exchange, bool any_host) {
@@ -53,10 +53,10 @@ bool IsFromForeignPage(const Exchange& exchange, bool any_host) {
   const std::string_view origin = net::TrimBlanks(head.value(net::Header::kOrigin));
   const std::string_view page = AuthorityOf(origin);
   if (page.empty()) return true;  // "null": a page that hides where it is from
-  const bool same_origin = own_name && net::EqualsIgnoreCase(page, host);
+  const bool same_origin = own_name && EqualsIgnoreCase(page, host);
   const bool listed = !context.cors.any_origin() && context.cors.OriginAllowed(origin);
   return !same_origin && !listed && !NamesLoopback(WithoutPort(page)) &&
-         !net::EqualsIgnoreCase(page, AuthorityOf(context.config.server.public_origin));
+         !EqualsIgnoreCase(page, AuthorityOf(context.config.server.public_origin));
 }
 
 }  // namespace kalamdb::server

@@ -239,7 +239,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
     return used;
   }
   if (rest.empty() && !head.http10 &&
-      net::EqualsIgnoreCase(head.value(net::Header::kExpect), "100-continue")) {
+      EqualsIgnoreCase(head.value(net::Header::kExpect), "100-continue")) {
     loop_->answers() += "HTTP/1.1 100 Continue\r\n\r\n";
   }
   KeepForBody(std::move(exchange), head_bytes, limit);

@@ -1,5 +1,6 @@
 // The part of an HTTP connection that takes the body of a request, within its bounds of size and
 // time.
+#include "base/ascii.h"
 #include "base/inflate.h"
 #include "server/bearer.h"
 #include "server/http_connection.h"
@@ -111,14 +112,14 @@ void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   };
   const std::string_view encoding =
       net::TrimBlanks(exchange->head.value(net::Header::kContentEncoding));
-  if (body.empty() || encoding.empty() || net::EqualsIgnoreCase(encoding, "identity") ||
+  if (body.empty() || encoding.empty() || EqualsIgnoreCase(encoding, "identity") ||
       route->traits.unpacks) {
     return handle(body);
   }
   std::string plain;
   const size_t limit = std::min(BodyLimit(*exchange), kMostUnpackedHere);
   const InflateOutcome outcome =
-      net::EqualsIgnoreCase(encoding, "gzip") || net::EqualsIgnoreCase(encoding, "x-gzip")
+      EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
           ? InflateGzip(body, limit, &plain)
           : InflateOutcome::kMalformed;
   if (outcome != InflateOutcome::kOk) {
