@@ -227,7 +227,7 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
                            const StopToken& stop) {
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
   // A running flush may be writing to this storage.
-  KDB_ASSIGN_OR_RETURN(const auto lease, deps.jobs->WaitForFiles(stop));
+  KDB_ASSIGN_OR_RETURN(auto lease, deps.jobs->WaitForFiles(stop));
   std::unique_lock lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage && s.if_exists)
@@ -238,7 +238,9 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
   deps.sources.storages->Forget(*storage);
-  lock.unlock();  // the storage may not answer
+  // The storage may not answer.
+  lock.unlock();
+  lease.reset();
   deps.sources.storages->Release(*storage, &stop);
   return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }

@@ -6,6 +6,7 @@
 #include "backup/backup_jobs.h"
 #include "backup/restore.h"
 #include "backup/user_export.h"
+#include "cold/segment_paths.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/index_statements.h"
 #include "net/client_address.h"
@@ -125,7 +126,7 @@ void SqlLayer::OpenAnalytics() {
   flush_deps.shards = data_.executor->shards();
   flush_deps.storage_of_user = services_.StorageOfUser();
   flush_deps.first_number = backup::FirstSegmentNumber(runtime_.data);
-  if (runtime_.node != nullptr) flush_deps.writer = RandomHex32().substr(0, 12);
+  if (runtime_.node != nullptr) flush_deps.writer = cold::NewFileMark();
   auto segment_jobs =
       std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
   segment_jobs->Register(services_.jobs.get(), data_.catalog.get());

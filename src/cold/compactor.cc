@@ -124,7 +124,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   KDB_ASSIGN_OR_RETURN(const Segment segment, WriteSegment(deps_, rows, number, stop));
   FaultPoint("compact-written");
   const Segment* const file = &segment;
-  if (const Status saved = deps_.storages->Save({&file, 1}, &stop); !saved.ok()) {
+  if (const Status saved = SaveSegments(deps_, {&file, 1}, stop); !saved.ok()) {
     deps_.storages->Discard(segment);
     return saved;
   }
@@ -136,8 +136,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   }
   KDB_RETURN_IF_ERROR(RetireManifests(*deps_.store, scope, group.segments, segment, &change));
   // An empty segment stays too, so that its file number is not used again.
-  change.batch.Put(Family::kMeta, catalog::SegmentKey(scope, segment.after),
-                   EncodeSegment(segment));
+  NameSegment(scope, segment, &change.batch);
   for (const int64_t seq : group.superseded) {
     change.batch.Delete(Family::kMeta, catalog::SupersededKey(scope, seq));
   }

@@ -94,6 +94,8 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
   }
   KDB_RETURN_IF_ERROR(table.status());
   Result<std::string> message = work(*table);
+  // It may have left files in an object store.
+  if (!message.ok()) recurring_->DueBy(clock_->WallMillis() + kReaderPauseMillis);
   // The table was altered meanwhile.
   if (message.code() == ErrorCode::kRetry) return jobs::JobOutcome::Again(kPauseMillis);
   KDB_RETURN_IF_ERROR(message.status());

@@ -200,7 +200,7 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
     by_storage[file.segment.storage_id].push_back(&file.segment);
   }
   for (const auto& [storage_id, files] : by_storage) {
-    const Status saved = deps_.storages->Save(files, &stop);
+    const Status saved = SaveSegments(deps_, files, stop);
     if (EndsWork(saved, stop)) return saved;
     if (saved.ok()) continue;
     std::erase_if(*written, [&, &id = storage_id](const NewSegment& file) {
@@ -233,8 +233,7 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
   // Says that the segment has the rows that the command moves.
   const auto reach = [&](const NewSegment& file, const Segment& so_far) {
     if (!command.meta) command.meta.emplace().durable = false;
-    command.meta->batch.Put(Family::kMeta, catalog::SegmentKey(file.scope, so_far.after),
-                            EncodeSegment(so_far));
+    NameSegment(file.scope, so_far, &command.meta->batch);
     reached = static_cast<size_t>(&file - written.data()) + 1;
   };
   std::string row_key, row;

@@ -14,6 +14,7 @@ struct Reader {
   XML_Parser parser = nullptr;
   std::vector<std::string> open;  // names of the elements around the text
   ObjectAnswer answer;
+  std::string truncated;
 
   // Where the text of the innermost element belongs; null: nowhere.
   std::string* Target() {
@@ -21,6 +22,7 @@ struct Reader {
     const std::string_view around = open.size() > 1 ? open[open.size() - 2] : std::string_view();
     if (name == "Key" && around == "Contents") return &answer.keys.back();
     if (name == "NextContinuationToken") return &answer.next;
+    if (name == "IsTruncated") return &truncated;
     if (around != "Error") return nullptr;
     if (name == "Code") return &answer.code;
     return name == "Message" ? &answer.text : nullptr;
@@ -73,6 +75,7 @@ Result<ObjectAnswer> ParseObjectAnswer(std::string_view xml) {
   if (XML_Parse(parser.get(), xml.data(), static_cast<int>(xml.size()), 1) != XML_STATUS_OK) {
     return Corruption("an object store answered what is no XML");
   }
+  reader.answer.truncated = reader.truncated == "true";
   return std::move(reader.answer);
 }
 

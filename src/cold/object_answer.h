@@ -11,6 +11,7 @@ namespace kalamdb::cold {
 
 struct ObjectAnswer {
   bool is_list = false;
+  bool truncated = false;  // the list has more parts
   std::vector<std::string> keys;
   std::string next;        // the token of the rest of the list; empty: this was all
   std::string code, text;  // of an error: "NoSuchKey", "The specified key does not exist."

@@ -5,11 +5,13 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "base/ascii.h"
 #include "base/durable_file.h"
 #include "base/json_text.h"
 #include "base/local_files.h"
 #include "base/percent.h"
 #include "base/web_client.h"
+#include "base/whole_number.h"
 #include "cold/checksum.h"
 #include "cold/object_answer.h"
 
@@ -49,6 +51,16 @@ struct ObjectStore::Request {
   const StopToken* stop = nullptr;
   Status stopped;
   uint64_t received = 0;
+  bool has_etag = false;
+  std::optional<uint64_t> range_begin;  // of the header Content-Range
+
+  // A proxy may answer 200 for a store that it does not reach, so the status alone proves no change.
+  [[nodiscard]] bool IsConfirmedBy(long status) const {
+    if (download != nullptr) return status == 200;
+    if (status / 100 != 2) return false;
+    if (upload != nullptr) return has_etag;
+    return std::string_view(method) != "DELETE" || answer.empty();
+  }
 
   // libcurl's callbacks: the value that they return continues the transfer or aborts it.
   static size_t Take(char* data, size_t, size_t size, void* self) {
@@ -61,7 +73,8 @@ struct ObjectStore::Request {
     }
     // A store may answer a range with the whole file, which is fine when the whole file was asked
     // for.
-    if (r->read != nullptr && (status == 206 || (status == 200 && r->read->offset == 0))) {
+    if (r->read != nullptr && (status == 206 ? r->range_begin == r->read->offset
+                                             : status == 200 && r->read->offset == 0)) {
       r->received += size;
       if (r->received > r->most_bytes) return 0;
       try {
@@ -76,6 +89,17 @@ struct ObjectStore::Request {
       r->answer.append(data, size);
     } catch (const std::exception&) {
       return 0;
+    }
+    return size;
+  }
+  static size_t TakeHeader(char* data, size_t, size_t size, void* self) {
+    auto* r = static_cast<Request*>(self);
+    const std::string_view line(data, size);
+    const std::string_view name = line.substr(0, line.find(':'));
+    if (EqualsIgnoreCase(name, "etag")) r->has_etag = true;
+    if (EqualsIgnoreCase(name, "content-range")) {  // bytes 5-9/100
+      const std::string_view range = line.substr(line.rfind(' ') + 1);
+      r->range_begin = ParseWhole<uint64_t>(range.substr(0, range.find('-')));
     }
     return size;
   }
@@ -167,6 +191,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   set(CURLOPT_LOW_SPEED_TIME, static_cast<long>(settings_.stall_seconds));
   set(CURLOPT_WRITEFUNCTION, &Request::Take);
   set(CURLOPT_WRITEDATA, request);
+  set(CURLOPT_HEADERFUNCTION, &Request::TakeHeader);
+  set(CURLOPT_HEADERDATA, request);
   set(CURLOPT_NOPROGRESS, 0L);
   set(CURLOPT_XFERINFOFUNCTION, &Request::OnProgress);
   set(CURLOPT_XFERINFODATA, request);
@@ -197,10 +223,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     return StorageError(
         fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)));
   }
-  // A page of HTML or XML in answer to a change comes from a proxy, or is an error.
-  const bool changes = std::string_view(request->method) != "GET";
-  const bool good = request->download != nullptr ? status == 200 : status / 100 == 2;
-  if (good && !(changes && request->answer.starts_with('<'))) return {};
+  if (request->IsConfirmedBy(status)) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()
@@ -272,6 +295,7 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
   std::vector<std::string> paths;
   std::string next;
   size_t pages = 0;
+  const std::string prefix = settings_.prefix + directory + "/";
   do {
     // In this order: libcurl signs the query as it is, the store sorts it.
     std::string query;
@@ -281,7 +305,7 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
       query += "&";
     }
     query += "list-type=2&prefix=";
-    AppendPercentEncoded(settings_.prefix + directory + "/", false, &query);
+    AppendPercentEncoded(prefix, false, &query);
     Request request;
     request.url = UrlOf("") + "?" + query;
     KDB_RETURN_IF_ERROR(Perform(&request, stop));
@@ -291,7 +315,14 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
           fmt::format("{} answered no list of objects", WithoutUserInfo(settings_.endpoint)));
     }
     for (const std::string& key : answer->keys) {
-      if (key.starts_with(settings_.prefix)) paths.push_back(key.substr(settings_.prefix.size()));
+      // Callers delete what is listed.
+      if (!key.starts_with(prefix) || (key + "/").find("/../") != std::string::npos) {
+        return StorageError("an object store lists objects that it was not asked for");
+      }
+      paths.push_back(key.substr(settings_.prefix.size()));
+    }
+    if (answer->truncated && answer->next.empty()) {
+      return StorageError("an object store lists in parts, but not as ListObjectsV2 does");
     }
     next = std::move(answer->next);
     if (paths.size() > kMostListed || ++pages > kMostPages)

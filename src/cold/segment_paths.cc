@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "base/id_source.h"
+
 namespace kalamdb::cold {
 namespace {
 
@@ -51,6 +53,8 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
   // lies in another's.
   return path + "@" + std::to_string(table.id);
 }
+
+std::string NewFileMark() { return RandomHex32().substr(0, 12); }
 
 std::string SegmentFileName(uint64_t number, std::string_view writer) {
   return fmt::format("batch-{}{}{}.parquet", number, writer.empty() ? "" : "-", writer);

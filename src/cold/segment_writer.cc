@@ -31,7 +31,8 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
                ? last->directory()
                : SegmentDirectory(storage, *rows.table, rows.owner,
                                   deps.shards.Of(*rows.table, rows.owner));
-  s.path += "/" + SegmentFileName(number, deps.writer);
+  // A PUT that has timed out may still arrive, and must not replace the file of a later attempt.
+  s.path += "/" + SegmentFileName(number, InDirectory(storage) ? deps.writer : NewFileMark());
   KDB_ASSIGN_OR_RETURN(const std::string path, deps.storages->NewFile(storage, s.path));
   std::error_code error;
   const Result<uint64_t> written = deps.files->Write(rows, path, &stop);
@@ -44,6 +45,38 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   if (error) return FileError("read", path, error);
   KDB_ASSIGN_OR_RETURN(s.checksum, ChecksumOf(path));
   return s;
+}
+
+Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
+                    const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
+                       deps.storages->Find(segments.front()->storage_id));
+  if (InDirectory(storage)) return deps.storages->Save(segments, &stop);
+  // No later file overwrites these, so they count as old files until NameSegment says otherwise.
+  catalog::MetaChange unnamed;
+  for (const Segment* segment : segments) {
+    unnamed.batch.Put(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path), {});
+  }
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(unnamed)));
+  for (size_t i = 0; i < segments.size(); ++i) {
+    const Status saved = deps.storages->Save(segments.subspan(i, 1), &stop);
+    if (saved.ok()) continue;
+    // Or else the records of files that were never sent would pile up during an outage.
+    catalog::MetaChange unsent;
+    for (const Segment* segment : segments.subspan(i + 1)) {
+      unsent.batch.Delete(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path));
+    }
+    if (!unsent.batch.empty()) static_cast<void>(deps.executor->Execute(std::move(unsent)));
+    return saved;
+  }
+  return {};
+}
+
+void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch) {
+  batch->Put(storage::Family::kMeta, catalog::SegmentKey(scope, segment.after),
+             EncodeSegment(segment));
+  if (segment.storage_id == catalog::kLocalStorage) return;
+  batch->Delete(storage::Family::kMeta, catalog::OldFileKey(segment.storage_id, segment.path));
 }
 
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,

@@ -41,9 +41,16 @@ struct FlushDeps {
 inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 
 // Writes the file `number` of an owner's part. The segment is invisible until its record is
-// committed to the store. Save the file before that commit (Storages::Save).
+// committed to the store. Call SaveSegments and then NameSegment.
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop);
+// Makes the files durable. There is at least one, and all belong to one storage. The caller holds
+// the lease on files until it has named them, because the FileCollector deletes those of an object
+// store that nobody has named.
+Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
+                    const StopToken& stop);
+// Adds the record that makes a saved segment part of `scope`.
+void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch);
 // The number of the next file of a part.
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,
                             std::string_view scope);

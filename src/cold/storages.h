@@ -74,9 +74,8 @@ class Storages {
   // Makes files durable in their storage, after they were written to the paths that NewFile
   // returned.
   Status Save(std::span<const Segment* const> segments, const StopToken* stop);
-  // Deletes a file that was written to a path from NewFile. A copy that already reached an object
-  // store stays until the next file of this name overwrites it, so the call never waits for that
-  // store.
+  // Deletes a file that was written to a path from NewFile. It never waits for an object store: a
+  // copy that has reached one is left to the FileCollector (SaveSegments).
   void Discard(const Segment& segment);
   // Writes a small file to a storage, replacing any file at `path`. A power failure may lose it.
   Status WriteText(const std::string& storage_id, const std::string& path, std::string_view text,

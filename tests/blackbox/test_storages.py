@@ -60,7 +60,7 @@ class Storages(unittest.TestCase):
         self.root.sql("DELETE FROM app.remote WHERE id = 4")
         flush(self.root, "app.remote")
         mine = [name for name in self.s3.objects() if "/remote/" in name]
-        self.assertEqual([re.sub(r"\d+", "N", name.rsplit("/", 1)[1]) for name in mine], ["batch-N.parquet", "batch-N.parquet", "manifest.json"])
+        self.assertEqual([re.sub(r"\d+-\w{12}", "N", name.rsplit("/", 1)[1]) for name in mine], ["batch-N.parquet", "batch-N.parquet", "manifest.json"])
         self.assertTrue(mine[0].startswith("of this server/app/remote/"), mine)
         expected = self.root.rows("SELECT id, v FROM app.remote ORDER BY id")
         self.assertEqual((len(expected), expected[3][1]), (499, "new"))
@@ -190,7 +190,9 @@ class Storages(unittest.TestCase):
 
     def test_files_count_as_deleted_only_when_the_store_says_so(self):
         endless = "<ListBucketResult><NextContinuationToken>more</NextContinuationToken></ListBucketResult>"
-        answers = [(404, "<html>no route</html>"), (404, "<Error><Code>NoSuchBucket</Code></Error>"), (200, "<html>maintenance</html>"), (200, endless)]
+        answers = [(404, "<html>no route</html>"), (404, "<Error><Code>NoSuchBucket</Code></Error>"), (200, "\n<html>maintenance</html>"), (200, endless),
+                   (200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
+                   (200, "<ListBucketResult><Contents><Key>of this server/.kalamdb-owner</Key></Contents></ListBucketResult>")]
         for n, answer in enumerate(answers):
             with self.subTest(answer):
                 name = "doomed%d" % n
@@ -203,6 +205,25 @@ class Storages(unittest.TestCase):
                     self.assertNotIn(self.root.value(status), ("failed", "completed"))
                 self.assertEqual(ended(self.root, job)["status"], "completed")
                 self.assertEqual([path for path in self.s3.objects() if "/%s/" % name in path], [])
+        self.assertIn("of this server/.kalamdb-owner", self.s3.objects())
+
+    def test_a_file_counts_as_stored_only_when_the_store_says_so_and_no_attempt_has_the_name_of_another(self):
+        self.root.sql("CREATE TABLE app.tries (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'bucket')")
+        for user in ("ida", "joe"):
+            self.root.sql("EXECUTE AS USER '%s' (INSERT INTO app.tries VALUES (1))" % user)
+
+        def files(user):
+            return {path for path in self.s3.objects() if "/tries/%s/" % user in path and path.endswith(".parquet")}
+
+        with self.s3.fault("/tries/joe/", 200):
+            job = job_of(self.root.sql("STORAGE FLUSH TABLE app.tries"))
+            first = wait_for(lambda: files("ida"))
+            self.assertEqual(ended(self.root, job)["status"], "failed")
+        flush(self.root, "app.tries")
+        wait_for(lambda: len(files("ida")) == len(files("joe")) == 1)
+        self.assertNotEqual(files("ida"), first)
+        shutil.rmtree(self.server.directory + "/data/cache")
+        self.assertEqual(self.root.rows("EXECUTE AS USER 'ida' (SELECT id FROM app.tries)"), [[1]])
 
     def test_a_store_that_says_nothing_holds_up_neither_other_stores_nor_ddl(self):
         with Server() as server, concurrent.futures.ThreadPoolExecutor() as pool:
