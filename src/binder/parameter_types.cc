@@ -306,6 +306,8 @@ class Inference {
     if (!Spend(1)) return kUnknown;
     switch (e.kind) {
       case ExprKind::kLiteral:
+        // A fraction must not turn the exact numbers beside it into DOUBLEs.
+        if (IsFloating(e.value.datum().kind)) return DataType::Of(TypeKind::kDecimal);
         return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
                                                                     : e.value.datum().kind);
       case ExprKind::kParam:
