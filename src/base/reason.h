@@ -61,6 +61,7 @@ enum class Reason : unsigned char {
   kReadOnlyTransaction,
   kActiveTransaction,
   kAccountChanged,   // the token would no longer be accepted
+  kNothingStored,    // an object store has refused the request, or never got it
   kRowTooExpensive,  // for the expression of an index or a route
   kQueryMemory,      // the analytical engine has reached its limit
 };

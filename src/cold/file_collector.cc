@@ -13,11 +13,20 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
+// A commit with an unknown outcome may still name a file that is recorded as old (SaveSegments).
+// After a later commit has succeeded, the store knows.
+Status FileCollector::SettleEarlierWrites() {
+  catalog::MetaChange change;
+  change.batch.Delete(Family::kMeta, catalog::OldFileKey("", ""));  // no file has this key
+  return executor_->Execute(std::move(change));
+}
+
 Result<Collected> FileCollector::Collect(const StopToken& stop) {
   const std::string begin = catalog::OldFileKey("", "").substr(0, 1);
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
   Collected done;
+  bool settled = false;
   std::set<std::string> away;  // storages that have failed
   std::map<std::string, Waiting> still;
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
@@ -39,6 +48,10 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string_view path = std::string_view(key).substr(1);
     if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
     if (away.contains(storage_id)) continue;
+    if (!std::exchange(settled, true)) KDB_RETURN_IF_ERROR(SettleEarlierWrites());
+    std::string nothing;
+    KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
+    if (!is_old) continue;
     if (const Status removed = storages_->Remove(storage_id, std::string(path), &stop);
         !removed.ok()) {
       if (done.failed.ok()) done.failed = removed;

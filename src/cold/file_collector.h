@@ -1,4 +1,5 @@
-// Deletes files of segments that were merged into others, as soon as nobody can read them any more.
+// Deletes the files of segments that were merged into others or never named, as soon as nobody can
+// read them any more.
 #pragma once
 
 #include <cstdint>
@@ -27,6 +28,8 @@ class FileCollector {
   Result<Collected> Collect(const StopToken& stop);
 
  private:
+  Status SettleEarlierWrites();
+
   storage::HotStore* const store_;
   Storages* const storages_;
   shard::CommandExecutor* const executor_;

@@ -220,8 +220,11 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     return StorageError(fmt::format("{} sends more than the file has", endpoint));
   }
   if (done != CURLE_OK) {
-    return StorageError(
-        fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)));
+    const bool unsent = done == CURLE_COULDNT_CONNECT || done == CURLE_COULDNT_RESOLVE_HOST;
+    return {
+        ErrorCode::kStorage,
+        fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)),
+        unsent ? Reason::kNothingStored : Reason::kNone};
   }
   if (request->IsConfirmedBy(status)) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
@@ -232,7 +235,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
   // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
   const bool missing = status == 404 && answer.ok() && answer->code == "NoSuchKey";
-  return missing ? NotFound(message) : StorageError(message);
+  if (missing) return NotFound(message);
+  return {ErrorCode::kStorage, message, status / 100 == 4 ? Reason::kNothingStored : Reason::kNone};
 }
 
 Status ObjectStore::Put(const std::string& path, const std::string& local_file,

@@ -61,9 +61,10 @@ Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segme
   for (size_t i = 0; i < segments.size(); ++i) {
     const Status saved = deps.storages->Save(segments.subspan(i, 1), &stop);
     if (saved.ok()) continue;
-    // Or else the records of files that were never sent would pile up during an outage.
+    // Or else the records of files that never arrived would pile up during an outage.
+    const size_t absent = saved.reason() == Reason::kNothingStored ? i : i + 1;
     catalog::MetaChange unsent;
-    for (const Segment* segment : segments.subspan(i + 1)) {
+    for (const Segment* segment : segments.subspan(absent)) {
       unsent.batch.Delete(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path));
     }
     if (!unsent.batch.empty()) static_cast<void>(deps.executor->Execute(std::move(unsent)));

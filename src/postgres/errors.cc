@@ -92,6 +92,7 @@ std::string_view StateOfReason(Reason reason) {
       return "25001";
     case Reason::kNone:
     case Reason::kAccountChanged:
+    case Reason::kNothingStored:
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
     case Reason::kQueryMemory:

@@ -5,10 +5,12 @@ import os
 import re
 import shutil
 import tempfile
+import time
 import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Server
 from s3server import S3Server
+from test_disk_and_files import set_limit
 from test_history import compact, flush
 from test_jobs import ended, job_of, wait_for
 from uploads import insert
@@ -224,6 +226,39 @@ class Storages(unittest.TestCase):
         self.assertNotEqual(files("ida"), first)
         shutil.rmtree(self.server.directory + "/data/cache")
         self.assertEqual(self.root.rows("EXECUTE AS USER 'ida' (SELECT id FROM app.tries)"), [[1]])
+
+    def test_a_file_that_the_store_has_refused_does_not_keep_its_storage(self):
+        self.bucket(self.root, "refusing", "history/refusing")
+        self.table("refused", "refusing")
+        with self.s3.fault("/refused/", 400, "<Error><Code>InvalidObjectName</Code></Error>"):
+            self.assertEqual(ended(self.root, job_of(self.root.sql("STORAGE FLUSH TABLE app.refused")))["status"], "failed")
+            ended(self.root, job_of(self.root.sql("DROP TABLE app.refused")))
+            self.root.sql("DROP STORAGE refusing")
+
+    def test_no_file_is_deleted_while_the_outcome_of_a_commit_may_be_unknown(self):
+        with Server() as server:
+            root = server.login()
+            self.bucket(root, "s", "history/unsure")
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', STORAGE_ID = 's')")
+            for i in range(2):
+                root.sql("INSERT INTO t VALUES (%d)" % i)
+                flush(root, "default.t")
+            reader = root.post({"sql": "BEGIN; SELECT * FROM t", "transaction": "begin"})[1]["transaction"]
+            compact(root, "default.t")
+
+            def files():
+                return len([path for path in self.s3.objects() if path.startswith("unsure/") and path.endswith(".parquet")])
+
+            set_limit(server, "fsize", "1:unlimited")
+            root.error("INSERT INTO t VALUES (5)")
+            root.post({"sql": "ROLLBACK", "transaction": reader})
+            until = time.monotonic() + 3  # the collector looks every second
+            while time.monotonic() < until:
+                self.assertEqual(files(), 3)
+            set_limit(server, "fsize", "unlimited:unlimited")
+            server.kill()
+            server.start()
+            wait_for(lambda: files() == 1)
 
     def test_a_store_that_says_nothing_holds_up_neither_other_stores_nor_ddl(self):
         with Server() as server, concurrent.futures.ThreadPoolExecutor() as pool:
