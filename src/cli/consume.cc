@@ -120,10 +120,13 @@ class Consumer {
       // The first answer tells how many partitions there are. With several, none is waited for.
       seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
       if (partitions_.size() > 1 || (!answered && reads_all_)) wait = seconds(0);
+      // A new group must begin in all partitions at one moment, which a restart does not forget.
+      const bool begins = !answered && reads_all_ && !options_.group.empty() &&
+                          start_.kind == client::TopicStart::Kind::kLatest;
       const Partition asked = partitions_[turn];
       const Result<client::TopicBatch> batch = consumer_.Poll(
           asked.start, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
-          std::min(wait, left), asked.number);
+          std::min(wait, left), begins ? client::TopicConsumer::kAnyPartition : asked.number);
       if (interrupt_.Take()) return Status::Ok();
       if (!batch.ok()) {
         if (IsPermanent(batch.code())) return batch.status();
@@ -141,8 +144,13 @@ class Consumer {
         partitions_.push_back({std::ssize(partitions_), start_, std::nullopt});
       }
       for (const client::TopicMessage& message : batch->messages) {
-        KDB_RETURN_IF_ERROR(Print(message, &partitions_[turn]));
+        const auto from = begins ? static_cast<size_t>(message.partition) : turn;
+        if (from >= partitions_.size())
+          return Status(ErrorCode::kInvalidInput,
+                        "the server sent a message of an unknown partition");
+        KDB_RETURN_IF_ERROR(Print(message, &partitions_[from]));
       }
+      if (begins) continue;
       partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
@@ -216,7 +224,7 @@ class Consumer {
     if (!options_.group.empty()) {
       std::string line = "Committing offsets... ";
       if (!last_offset_) {
-        line += "✗ Failed: Configuration error: No processed offsets to commit";
+        line += "none, as no message came";
       } else if (const Status status = Acknowledge(); status.ok()) {
         line += fmt::format("✓ Committed offset: {}", *last_offset_);
       } else {

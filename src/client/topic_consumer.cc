@@ -117,13 +117,14 @@ Result<TopicBatch> TopicConsumer::Poll(const TopicStart& start, uint32_t limit,
                                ? fmt::format("{{\"Offset\":{}}}", start.offset)
                            : start.kind == TopicStart::Kind::kEarliest ? "\"Earliest\""
                                                                        : "\"Latest\"";
+  const std::string where = partition == kAnyPartition ? "\"any\"" : std::to_string(partition);
   KDB_ASSIGN_OR_RETURN(
       const HttpResponse response,
       session_->Post(
           "/v1/api/topics/consume",
           fmt::format(R"({{"topic_id":{},"group_id":{},"start":{},"limit":{},"partition_id":{},)"
                       R"("timeout_seconds":{}{}}})",
-                      JsonText(topic_), JsonText(group_), from, limit, partition, wait.count(),
+                      JsonText(topic_), JsonText(group_), from, limit, where, wait.count(),
                       peeks_ ? R"(,"peek":true)" : ""),
           wait));
   if (response.status != 200) return Failure(response);

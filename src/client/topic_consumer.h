@@ -50,6 +50,9 @@ class TopicConsumer {
   TopicConsumer(Session* session, std::string topic, std::string group, bool peeks = false)
       : session_(session), topic_(std::move(topic)), group_(std::move(group)), peeks_(peeks) {}
 
+  // For Poll: the server chooses the partition. It then stores where "latest" is in all of them.
+  static constexpr int64_t kAnyPartition = -1;
+
   // At most `limit` messages of a partition; the server may hold the request for `wait` when there
   // is nothing. Errors: kNotFound (no such topic), kPermissionDenied, kUnauthorized,
   // kNotImplemented and kInvalidInput, which another attempt does not change; kExecution,

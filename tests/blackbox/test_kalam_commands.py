@@ -325,7 +325,20 @@ class TestKalamConsume(ServedCase):
         self.assertLess(time.monotonic() - begun, 10)
         self.assertEqual(r.returncode, 0)
         self.assertIn("Timeout reached", r.stdout)
-        self.assertIn("Committing offsets... ✗ Failed: Configuration error: No processed offsets to commit", r.stdout)
+        self.assertIn("Committing offsets... none, as no message came", r.stdout)
+
+    def test_a_new_group_begins_in_all_partitions_at_once_and_for_good(self):
+        root = self.server.login()
+        self.addCleanup(lambda: self.server.login().sql("DROP TOPIC default.parts"))
+        root.sql("CREATE SHARED TABLE default.spread (id INT PRIMARY KEY); CREATE TOPIC default.parts PARTITIONS 4;"
+                 "ALTER TOPIC default.parts ADD SOURCE default.spread ON INSERT; INSERT INTO default.spread VALUES (0)")
+        self.assertIn("Consumed 0 message", self.kalam("--consume", "--topic", "default.parts", "--group", "g", "--consume-timeout", "1").stdout)
+        root.sql("INSERT INTO default.spread SELECT g FROM generate_series(1, 20) g")
+        self.server.stop()
+        self.server.start()
+        root = self.server.login()
+        self.assertIn("Consumed 20 message", self.kalam("--consume", "--topic", "default.parts", "--group", "g", "--consume-limit", "20", "--consume-timeout", "20").stdout)
+        self.assertEqual(root.value("SELECT sum(lag) FROM system.consumer_groups WHERE topic_id = 'default.parts'"), "0")
 
     def test_three_errors_in_a_row_end_it(self):
         url, asked = self.topic(404, 404, [(1, "Insert", {})], 404, 404, 404)
