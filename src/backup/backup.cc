@@ -50,7 +50,8 @@ class Backup {
     const uint64_t last = former.ok()      ? *NumberOfCopy(former->copy)
                           : copies.empty() ? 0
                                            : std::ranges::max(copies);
-    if (!copies.empty() && std::ranges::max(copies) > last + 1) return HoldsOtherFiles();
+    if (!copies.empty() && std::ranges::max(copies) > last + 1)
+      return HoldsOtherFiles(NameOfCopy(std::ranges::max(copies)));
     copy_ = CopyAt(last + 1);
     std::error_code error;
     fs::remove_all(copy_, error);  // of a try that was cut off
@@ -76,9 +77,10 @@ class Backup {
     return CopyTree(from, to, DatabaseFiles(nullptr));
   }
 
-  [[nodiscard]] Status HoldsOtherFiles() const {
-    return InvalidOperation(fmt::format(
-        "'{}' holds other files; a backup needs a directory of its own", directory_.string()));
+  [[nodiscard]] Status HoldsOtherFiles(std::string_view example) const {
+    return InvalidOperation(
+        fmt::format("'{}' holds other files, such as '{}'; a backup needs a directory of its own",
+                    directory_.string(), example));
   }
 
   [[nodiscard]] Status CheckPlace() const {
@@ -95,10 +97,10 @@ class Backup {
       const std::string name = entry.path().filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         // Another backup, whose directory happens to have such a name.
-        if (ReadMark(entry.path()).ok()) return HoldsOtherFiles();
+        if (ReadMark(entry.path()).ok()) return HoldsOtherFiles(name);
         numbers.push_back(*number);
       } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
-        return HoldsOtherFiles();
+        return HoldsOtherFiles(name);
       }
     }
     if (error) return FileError("read", directory_, error);
@@ -112,7 +114,8 @@ class Backup {
     fs::permissions(copy_, fs::perms::owner_all, unsupported);
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
-    KDB_RETURN_IF_ERROR(source_.store->Checkpoint((copy_ / part::kStore.name).string()));
+    KDB_RETURN_IF_ERROR(source_.store->Checkpoint(
+        copy_ / part::kStore.name, former_.empty() ? former_ : former_ / part::kStore.name));
     const storage::SnapshotPtr after = source_.store->GetSnapshot();
     KDB_RETURN_IF_ERROR(VerifyCheckpoint());
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));

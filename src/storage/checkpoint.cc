@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <vector>
 
@@ -45,7 +46,20 @@ rocksdb::Status CopyFront(rocksdb::Env* env, const std::string& from, const std:
   return s.ok() ? out->Close() : s;
 }
 
-rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string& to) {
+// False also if one of them cannot be read.
+bool HaveSameBytes(const std::string& a, const std::string& b) {
+  std::ifstream first(a, std::ios::binary), second(b, std::ios::binary);
+  std::string one(kCopiedAtOnce, '\0'), other(kCopiedAtOnce, '\0');
+  while (first && second) {
+    first.read(one.data(), kCopiedAtOnce);
+    second.read(other.data(), kCopiedAtOnce);
+    if (first.gcount() != second.gcount() || one != other) return false;
+  }
+  return first.eof() && second.eof();
+}
+
+rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string& to,
+                          const std::string& former) {
   rocksdb::Env* const env = db->GetEnv();
   const std::string& from = db->GetName();
   const KeptFiles kept(db);
@@ -64,7 +78,12 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
     const bool is_manifest = name.starts_with("/MANIFEST-");
     if (is_manifest) manifest = name.substr(1);
     if (name == "/CURRENT") continue;
-    if (name.ends_with(".sst") && env->LinkFile(from + name, to + name).ok()) continue;
+    if (name.ends_with(".sst")) {
+      if (env->LinkFile(from + name, to + name).ok()) continue;
+      // The name is not enough: the former file may be damaged, or from before a restore.
+      const bool unchanged = !former.empty() && HaveSameBytes(from + name, former + name);
+      if (unchanged && env->LinkFile(former + name, to + name).ok()) continue;
+    }
     s = CopyFront(env, from + name, to + name, is_manifest ? manifest_bytes : UINT64_MAX);
     if (!s.ok()) return s;
   }
@@ -76,10 +95,11 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
 
 }  // namespace
 
-Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory) {
+Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory,
+                       const std::string& former) {
   rocksdb::Status s = db->GetEnv()->CreateDir(directory);
   if (s.ok()) {
-    s = CopyStore(db, ledger, directory);
+    s = CopyStore(db, ledger, directory, former);
     if (s.ok()) return {};
     std::error_code ignored;
     std::filesystem::remove_all(directory, ignored);

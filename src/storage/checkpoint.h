@@ -12,6 +12,8 @@
 namespace kalamdb::storage {
 
 // Creates `directory` and syncs its contents; removes it after an error. Writes continue meanwhile.
-Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory);
+// `former`: as in HotStore::Checkpoint.
+Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory,
+                       const std::string& former);
 
 }  // namespace kalamdb::storage

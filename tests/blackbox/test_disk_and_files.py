@@ -74,6 +74,23 @@ class FullDisk(unittest.TestCase):
             with open(log) as f:
                 self.assertIn(f.read().count("not done"), range(1, 50))
 
+    def test_a_second_backup_on_another_disk_shares_the_files_that_are_intact(self):
+        with Server() as server, tempfile.TemporaryDirectory(dir=elsewhere_than(server.directory)) as backup:
+            root = login_with_table(server)
+            root.sql("INSERT INTO n.t SELECT g, md5(g::text) FROM generate_series(1, 5000) g")
+
+            def largest_file():
+                self.assertEqual(ended(root, job_of(root.sql("BACKUP DATABASE TO '%s'" % backup)))["status"], "completed")
+                return self.enterContext(open(max(glob.glob(backup + "/copy-*/rocksdb/*.sst"), key=os.path.getsize), "r+b", buffering=0))
+
+            def is_kept(file):
+                return os.path.sameopenfile(file.fileno(), largest_file().fileno())
+
+            wait_for(lambda: is_kept(largest_file()), 10)  # a compaction may replace the first one
+            damaged = largest_file()
+            damaged.write(b"damage")
+            self.assertFalse(is_kept(damaged))
+
     def test_a_restore_that_finds_no_room_leaves_nothing_behind(self):
         with Server() as server, tempfile.TemporaryDirectory(dir=elsewhere_than(server.directory)) as backup:
             root = server.login()
