@@ -196,7 +196,9 @@ int Run(int argc, char** argv) {
   config->storage.rocksdb.accept_lost_writes = options->accept_lost_writes;
   Ending ending(signals, log->get());
   const Status served = Serve(*config, *options, signals, &ending, log->get());
-  return served.ok() ? 0 : Fatal(served.message());
+  if (served.ok()) return 0;
+  (*log)->Error("server", "the server ends: {}", served.message());
+  return Fatal(served.message());
 }
 
 }  // namespace

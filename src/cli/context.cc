@@ -250,6 +250,13 @@ Status WithDiagnostics(const Context& context, const Status& status) {
                         "of its voters.\n\nTry: curl {}/v1/api/cluster/health",
                         status.message(), url)};
   }
+  if (status.code() == ErrorCode::kTimeout) {
+    return {
+        status.code(),
+        fmt::format("Connection failed: {}\n\nIf the statement needs longer, raise --timeout.\n\n"
+                    "Try: curl {}/v1/api/healthcheck",
+                    status.message(), url)};
+  }
   return {status.code(), fmt::format("Connection failed: {}\n\n"
                                      "Possible issues:\n"
                                      "  - the server is not running at {}\n"

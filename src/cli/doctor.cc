@@ -186,7 +186,7 @@ void LookAtLog(const LoggingSection& logging, Report* report) {
   if (access(path.c_str(), R_OK) != 0) {
     if (errno == ENOENT) {
       return report->Note(fmt::format("The log {} does not exist", path),
-                          "The server makes it for its next line.");
+                          "The server makes it for its next line, if its directory exists.");
     }
     return report->Note(fmt::format("The log {} cannot be read", path),
                         "Run this as the user of the server, or as root.");

@@ -114,6 +114,8 @@ Result<std::string> FlushJobs::Compact(const catalog::TablePtr& table, const Sto
   KDB_ASSIGN_OR_RETURN(const Compacted done, compactor_.Compact(table, 0, stop));
   if (done.before != 0) recurring_->DueBy(clock_->WallMillis());
   KDB_RETURN_IF_ERROR(done.first_failure);
+  if (done.before == 0)
+    return fmt::format("Compaction completed for {}:{} (nothing to merge)", table->ns, table->name);
   return fmt::format(
       "Compaction completed for {}:{} ({} segments became {}, {} former rows dropped)", table->ns,
       table->name, done.before, done.after, done.dropped_rows);

@@ -308,10 +308,8 @@ Result<LogScan> LogLedger::CheckLog(uint64_t number, uint64_t synced) {
   std::unique_ptr<rocksdb::FSSequentialFile> file;
   const IOStatus opened = target()->NewSequentialFile(path, {}, &file, nullptr);
   if (opened.IsPathNotFound() || opened.IsNotFound()) {
-    return Corruption(
-        fmt::format("the write-ahead log '{}' is missing: it held {} or more bytes of writes that "
-                    "were answered",
-                    path, synced));
+    return Corruption(fmt::format(
+        "the write-ahead log '{}' is missing, and may have held writes that were answered", path));
   }
   if (!opened.ok()) return ReadError(path, opened);
   KDB_ASSIGN_OR_RETURN(const LogScan scan, ScanLog([&](std::string* block) -> Status {
