@@ -306,8 +306,6 @@ class Inference {
     if (!Spend(1)) return kUnknown;
     switch (e.kind) {
       case ExprKind::kLiteral:
-        // A fraction must not turn the exact numbers beside it into DOUBLEs.
-        if (IsFloating(e.value.datum().kind)) return DataType::Of(TypeKind::kDecimal);
         return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
                                                                     : e.value.datum().kind);
       case ExprKind::kParam:
@@ -338,17 +336,22 @@ class Inference {
   // The first known type, or the widest of numbers: a driver cuts its value to the type it is told.
   DataType CommonType(const std::vector<sql::ExprPtr>& operands) {
     DataType common;
+    bool has_fraction = false;  // a written one, which leaves the numbers beside it exact
     for (const sql::ExprPtr& operand : operands) {
       if (operand == nullptr) continue;
       const DataType type = TypeOf(*operand);
-      if (common.kind == TypeKind::kNull) {
+      if (operand->kind == ExprKind::kLiteral && IsFloating(type.kind)) {
+        has_fraction = true;
+      } else if (common.kind == TypeKind::kNull) {
         common = type;
       } else if (IsNumeric(common.kind) && IsNumeric(type.kind)) {
         common = expr::PromoteNumeric(common, type);
       }
       if (common.kind != TypeKind::kNull && !IsNumeric(common.kind)) break;
     }
-    return common;
+    if (has_fraction && IsInteger(common.kind)) return DataType::Of(TypeKind::kDecimal);
+    return has_fraction && common.kind == TypeKind::kNull ? DataType::Of(TypeKind::kDouble)
+                                                          : common;
   }
 
   DataType TypeOfCall(const sql::Expr& e) {

@@ -354,7 +354,7 @@ class TestMeanings(PgTest):
         self.db.execute("CREATE TABLE computed (n INT, price NUMERIC(8, 2), at TIMESTAMPTZ)")
         for value, oid in {"extract(year FROM max(at))": 701, "date_trunc('day', max(at))": 1184, "round(max(n), 0)": 1700, "round(max(price), 1)": 1700,
                            "floor(max(n::float8))": 701, "avg(n)": 1700, "sum(n * price)": 1700, "coalesce(max(n), 0.5::float8)": 701,
-                           "date_trunc('day', max(at::date))": 1184, "coalesce(max(price), 0.0)": 1700, "sum(n)": 20, "sum(price)": 1700}.items():
+                           "date_trunc('day', max(at::date))": 1184, "coalesce(max(price), 0.0)": 1700, "max(n) * 0.5": 1700, "0.5": 701, "sum(n)": 20, "sum(price)": 1700}.items():
             self.db.pgconn.prepare(b"", b"SELECT 1 FROM computed HAVING %s = $1" % value.encode())
             self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, value)
 
