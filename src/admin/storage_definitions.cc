@@ -166,8 +166,8 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
   for (it.SeekToFirst(); it.Valid(); it.Next()) ++files;
   KDB_RETURN_IF_ERROR(it.status());
   if (files == 0) return std::string();
-  return fmt::format("{} merged file(s) are still in it; they go when nobody reads them any more",
-                     files);
+  return fmt::format(
+      "{} old file(s) are still in it; they go when nobody reads them and it answers", files);
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ namespace kalamdb::cold {
 using storage::Family;
 
 // A commit with an unknown outcome may still name a file that is recorded as old (SaveSegments).
-// After a later commit has succeeded, the store knows.
+// Once a later commit has succeeded, the records are final.
 Status FileCollector::SettleEarlierWrites() {
   catalog::MetaChange change;
   change.batch.Delete(Family::kMeta, catalog::OldFileKey("", ""));  // no file has this key
@@ -48,7 +48,9 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string_view path = std::string_view(key).substr(1);
     if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
     if (away.contains(storage_id)) continue;
-    if (!std::exchange(settled, true)) KDB_RETURN_IF_ERROR(SettleEarlierWrites());
+    // Files of `local` are never recorded before they are named, and must go on a full disk too.
+    if (storage_id != catalog::kLocalStorage && !std::exchange(settled, true))
+      KDB_RETURN_IF_ERROR(SettleEarlierWrites());
     std::string nothing;
     KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
     if (!is_old) continue;

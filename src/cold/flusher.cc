@@ -10,7 +10,6 @@
 #include "base/fault_point.h"
 #include "base/snowflake.h"
 #include "base/work_meter.h"
-#include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
 #include "shard/command.h"
 #include "storage/keys.h"

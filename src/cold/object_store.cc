@@ -54,7 +54,7 @@ struct ObjectStore::Request {
   bool has_etag = false;
   std::optional<uint64_t> range_begin;  // of the header Content-Range
 
-  // A proxy may answer 200 for a store that it does not reach, so the status alone proves no change.
+  // A proxy may answer 200 for a store that it does not reach, so the status alone proves nothing.
   [[nodiscard]] bool IsConfirmedBy(long status) const {
     if (download != nullptr) return status == 200;
     if (status / 100 != 2) return false;
@@ -220,11 +220,12 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     return StorageError(fmt::format("{} sends more than the file has", endpoint));
   }
   if (done != CURLE_OK) {
-    const bool unsent = done == CURLE_COULDNT_CONNECT || done == CURLE_COULDNT_RESOLVE_HOST;
+    long sent_bytes = 0;
+    curl_->easy_getinfo(handle, CURLINFO_REQUEST_SIZE, &sent_bytes);
     return {
         ErrorCode::kStorage,
         fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)),
-        unsent ? Reason::kNothingStored : Reason::kNone};
+        sent_bytes == 0 ? Reason::kNothingStored : Reason::kNone};
   }
   if (request->IsConfirmedBy(status)) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);

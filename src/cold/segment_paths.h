@@ -16,7 +16,7 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
 // Appends a name to a path, escaping the characters that are special to a file system. Different
 // names never give the same result. A long name is split into nested directories.
 void AppendPathName(std::string_view name, std::string* path);
-// 48 random bits as text, which tell the files of one writer from those of another.
+// 48 random bits as text, which keep a name apart from those of other leaders and other attempts.
 std::string NewFileMark();
 // "batch-7.parquet", or "batch-7-<writer>.parquet".
 std::string SegmentFileName(uint64_t number, std::string_view writer);

@@ -89,7 +89,9 @@ Status StorageOwnership::Claim(const std::string& storage_id, FileStore* files,
 
 void StorageOwnership::Release(const std::string& storage_id, FileStore* files,
                                const StopToken* stop) {
-  const Result<bool> owns = Owns(storage_id, files, stop);
+  Turn turn(this, storage_id);
+  if (!turn.Take(stop).ok()) return;
+  const Result<bool> owns = ReadMark(storage_id, files, stop);
   if (owns.ok() && *owns) static_cast<void>(files->Remove(kOwnerMark, stop));
 }
 

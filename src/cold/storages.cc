@@ -193,7 +193,9 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
   for (const Segment* segment : segments) {
     if (IsReplicated(segment->storage_id)) replicated.push_back(ReplicaPath(segment->path));
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(segment->storage_id));
-    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
+    const Result<std::shared_ptr<FileStore>> opened = OpenOwn(storage, stop);
+    if (!opened.ok()) return {opened.code(), opened.status().message(), Reason::kNothingStored};
+    const std::shared_ptr<FileStore>& files = *opened;
     if (!InDirectory(storage)) {
       const std::string name = CacheName(storage.id, segment->path);
       KDB_RETURN_IF_ERROR(files->Put(segment->path, cache_.PathOf(name), stop));

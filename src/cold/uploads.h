@@ -79,8 +79,8 @@ class Uploads {
     Status failed;
   };
 
-  // Does the slow work, without the lease. It deletes all files but the first of each part, by which
-  // RemoveRest finds the part's directory.
+  // Does the slow work, without the lease. It deletes all files but the first of each directory, by
+  // which RemoveRest finds the part's directory.
   Status RemoveFiles(std::string_view prefix, jobs::FileLease* lease, const StopToken& stop);
   // Deletes the remaining files and their directories. It needs the lease: segments lie there too.
   Status RemoveRest(std::string_view prefix, const StopToken& stop);

@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import tempfile
-import time
 import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Server
@@ -121,7 +120,7 @@ class Storages(unittest.TestCase):
             ended(root, job_of(root.sql("DROP USER gone CASCADE")))
             reader = root.post({"sql": "BEGIN; SELECT id FROM default.t", "transaction": "begin"})[1]["transaction"]
             compact(root, "default.t")
-            self.assertIn("merged file(s)", root.error("DROP STORAGE old").message)
+            self.assertIn("old file(s)", root.error("DROP STORAGE old").message)
             root.post({"sql": "ROLLBACK", "transaction": reader})
             wait_for(lambda: not glob.glob(directory + "/default/**/*.*", recursive=True))  # the manifest too
             wait_for(lambda: root.post({"sql": "DROP STORAGE old"})[0] == 200)
@@ -252,9 +251,8 @@ class Storages(unittest.TestCase):
             set_limit(server, "fsize", "1:unlimited")
             root.error("INSERT INTO t VALUES (5)")
             root.post({"sql": "ROLLBACK", "transaction": reader})
-            until = time.monotonic() + 3  # the collector looks every second
-            while time.monotonic() < until:
-                self.assertEqual(files(), 3)
+            with self.assertRaises(AssertionError):
+                wait_for(lambda: files() < 3, 3)  # the collector looks every second
             set_limit(server, "fsize", "unlimited:unlimited")
             server.kill()
             server.start()
