@@ -101,7 +101,6 @@ bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
 // One server after the other, each for a duty of this node; a server without a cluster has one.
 Status Serve(const ServerConfig& config, const CommandLine& options, int signals, Ending* ending,
              Logger* log) {
-  KDB_RETURN_IF_ERROR(storage::LockDataDirectory(config.storage.data_path));
   SystemClock clock;
   const int64_t started_micros = clock.MonotonicMicros();
   std::unique_ptr<cluster::Node> node;
@@ -194,6 +193,9 @@ int Run(int argc, char** argv) {
     (*log)->Warn("config", "{}", warning);
   }
   config->storage.rocksdb.accept_lost_writes = options->accept_lost_writes;
+  // This refusal is not logged: the log belongs to the server that runs there.
+  if (Status taken = storage::LockDataDirectory(config->storage.data_path); !taken.ok())
+    return Fatal(taken.message());
   Ending ending(signals, log->get());
   const Status served = Serve(*config, *options, signals, &ending, log->get());
   if (served.ok()) return 0;

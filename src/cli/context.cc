@@ -250,20 +250,16 @@ Status WithDiagnostics(const Context& context, const Status& status) {
                         "of its voters.\n\nTry: curl {}/v1/api/cluster/health",
                         status.message(), url)};
   }
-  if (status.code() == ErrorCode::kTimeout) {
-    return {
-        status.code(),
-        fmt::format("Connection failed: {}\n\nIf the statement needs longer, raise --timeout.\n\n"
-                    "Try: curl {}/v1/api/healthcheck",
-                    status.message(), url)};
-  }
+  const std::string_view slow = status.code() == ErrorCode::kTimeout
+                                    ? "  - the statement needs longer (see --timeout)\n"
+                                    : "";
   return {status.code(), fmt::format("Connection failed: {}\n\n"
                                      "Possible issues:\n"
                                      "  - the server is not running at {}\n"
                                      "  - the address or port is wrong (see --url)\n"
-                                     "  - a firewall or proxy is in between\n\n"
+                                     "  - a firewall or proxy is in between\n{}\n"
                                      "Try: curl {}/v1/api/healthcheck",
-                                     status.message(), url, url)};
+                                     status.message(), url, slow, url)};
 }
 
 }  // namespace kalamdb::cli
