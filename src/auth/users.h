@@ -113,7 +113,8 @@ class Users final : public catalog::MetaListener {
   // For the path of each request: its cache holds far more accounts than that of Find.
   Result<AccountState> FindState(std::string_view id);
   // kUnauthorized if the account was dropped, got another role or was logged out everywhere since a
-  // request was admitted with these values. Without `oldest_access` a logout is not noticed. A name that has no account passes.
+  // request was admitted with these values. Without `oldest_access` a logout is not noticed. A name
+  // that has no account passes.
   Status CheckStillAdmits(std::string_view id, Role role, std::optional<uint32_t> oldest_access);
   // The account, dropped or not, that is linked to this subject of another issuer; null: none.
   Result<UserPtr> FindLinked(const ExternalLink& link);

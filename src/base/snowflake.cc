@@ -9,7 +9,7 @@ int64_t SnowflakeGenerator::Next() {
   const int64_t last_millis = last_ >> 22;
   int64_t candidate = (std::max(now, last_millis) << 22) | (worker_ << 12);
   if (candidate <= last_) {
-    const bool same_worker = ((last_ >> 12) & 1023) == worker_;
+    const bool same_worker = ((last_ >> 12) & kMaxNodeId) == worker_;
     // The counter overflowed, or a higher worker id used this millisecond before: take the next
     // one.
     candidate = same_worker && (last_ & 4095) != 4095 ? last_ + 1

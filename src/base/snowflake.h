@@ -15,7 +15,7 @@
 
 namespace kalamdb {
 
-inline constexpr uint64_t kMaxNodeId = 1023;
+inline constexpr uint16_t kMaxNodeId = 1023;
 
 inline constexpr int64_t kSnowflakeEpochMillis = 1704067200000;
 
@@ -30,7 +30,7 @@ class SnowflakeGenerator {
  public:
   // `last`: the highest id that was ever given out before, 0 if none.
   SnowflakeGenerator(const Clock* clock, int worker, int64_t last)
-      : clock_(clock), worker_(worker & 1023), last_(last) {}
+      : clock_(clock), worker_(worker & kMaxNodeId), last_(last) {}
 
   int64_t Next();
   [[nodiscard]] int64_t last() const { return last_; }

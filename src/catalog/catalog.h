@@ -153,9 +153,9 @@ class Catalog : public MetaListener {
   Result<MetaChange> PrepareRenameTable(const TablePtr& old, const std::string& name,
                                         int64_t replaced_millis, TablePtr* renamed);
   Result<MetaChange> PrepareDropTable(const TablePtr& table);
-  // The table without its rows, under another id: commands that were prepared for the former one get
-  // kRetry. `replaced_millis`: see TableInfo; a transaction sets it at its commit. The rows stay where they were until
-  // PrepareDeleteRows, so that live queries can tell which are gone.
+  // The table without its rows, under another id: commands that were prepared for the former one
+  // get kRetry. `replaced_millis`: see TableInfo; a transaction sets it at its commit. The rows
+  // stay where they were until PrepareDeleteRows, so that live queries can tell which are gone.
   Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
                                        TablePtr* emptied);
   // Creates the view, or replaces the view of the same name. kAlreadyExists: a table has that name.

@@ -9,7 +9,6 @@
 #include "catalog/records.h"
 #include "catalog/table_record.h"
 #include "catalog/table_rules.h"
-#include "types/convert.h"
 
 namespace kalamdb::catalog {
 

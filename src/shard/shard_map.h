@@ -35,8 +35,8 @@ Result<int64_t> SnapshotBoundary(const storage::HotStore& store, const ShardMap&
 Result<int64_t> NewestSeq(const storage::HotStore& store, const ShardMap& shards,
                           const storage::Snapshot* snapshot);
 
-// How long a commit should take at most. DDL that ends resumes dates itself so far ahead, and live queries allow
-// for that.
+// How long a commit should take at most. DDL that ends resumes dates itself so far ahead, and live
+// queries allow for that.
 inline constexpr int64_t kCommitMillis = 1000;
 
 // The highest _seq of a tombstone that was removed from `scope` (storage::OwnerPrefix) for good, or

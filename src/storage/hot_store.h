@@ -177,7 +177,8 @@ class HotStore {
   // files keeps; for the quiet step. Blocks.
   void ReleaseMemory();
   // A copy of all that is written by now, in a directory that is made for it. Files are shared with
-  // the store where the file system can do that, or else with the `former` checkpoint, if there is one. Blocks.
+  // the store where the file system can do that, or else with the `former` checkpoint, if there is
+  // one. Blocks.
   Status Checkpoint(const std::string& directory, const std::string& former = {});
   // The number of the newest write. It rises with every write, over restarts too.
   [[nodiscard]] uint64_t LastWrite() const;
