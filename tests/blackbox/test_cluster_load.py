@@ -39,7 +39,8 @@ class TestLoad(ClusterTest):
         self.serve_large_rows()
         self.fill("large")
         shrinking = "".join("UPDATE large SET v = '' WHERE id = %d; DELETE FROM large WHERE id = %d;" % (key, key) for key in range(ROWS))
-        self.assertIn("writes more than", self.root.error("BEGIN; %s COMMIT" % shrinking).message)
+        # The transaction holds the committed rows, which their tombstones keep.
+        self.assertIn("exceeded buffer limit", self.root.error("BEGIN; %s COMMIT" % shrinking).message)
         for key in range(ROWS):
             self.root.sql("DELETE FROM large WHERE id = %d" % key)
 
