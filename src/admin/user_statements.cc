@@ -148,9 +148,11 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
   std::string hash;
   std::optional<uint32_t> proven_generation;
   if (s.change == Change::kPassword && (!IsAdmin(scope.role) || s.former)) {
-    // Nobody may test guesses at a password that they could not change.
-    KDB_ASSIGN_OR_RETURN(const auth::UserPtr other, deps.users->Find(s.user));
-    if (!self && other != nullptr) KDB_RETURN_IF_ERROR(CheckMayChange(scope, *other));
+    if (!self) {
+      // Nobody may test guesses at a password that they could not change.
+      KDB_ASSIGN_OR_RETURN(const auth::UserPtr other, deps.users->Find(s.user));
+      if (other != nullptr) KDB_RETURN_IF_ERROR(CheckMayChange(scope, *other));
+    }
     KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {

@@ -126,8 +126,10 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
     }
   }
   if (rules.ok()) wanted.policy_columns = (*rules)->PolicyColumns(*wanted.schema);
-  KDB_ASSIGN_OR_RETURN(const int64_t after_commit, TimeAfterCommit(deps));
-  if (kind.of_policy) wanted.policies_millis = std::max(after_commit, old->policies_millis + 1);
+  if (kind.of_policy) {
+    KDB_ASSIGN_OR_RETURN(const int64_t after_commit, TimeAfterCommit(deps));
+    wanted.policies_millis = std::max(after_commit, old->policies_millis + 1);
+  }
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
