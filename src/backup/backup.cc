@@ -61,7 +61,7 @@ class Backup {
     if (!bytes.ok()) {
       // If only the last sync has failed, the mark names the new copy.
       const Result<BackupMark> now = ReadMark(directory_);
-      if (!copied.ok() || !now.ok() || now->copy != copy_.filename()) fs::remove_all(copy_, error);
+      if (!now.ok() || now->copy != copy_.filename()) fs::remove_all(copy_, error);
       return bytes;
     }
     for (const uint64_t number : copies) {
