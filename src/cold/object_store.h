@@ -45,7 +45,7 @@ class ObjectStore final : public FileStore {
   struct Request;
   class Lease;
 
-  // OK for a 2xx status; kNotFound if the store says that it has no such object.
+  // OK if the answer confirms the request; kNotFound if the store says that it has no such object.
   Status Perform(Request* request, const StopToken* stop);
   [[nodiscard]] std::string UrlOf(std::string_view path) const;
 

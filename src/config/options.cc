@@ -1,9 +1,10 @@
 #include "config/options.h"
-#include "base/snowflake.h"
 
 #include <fmt/format.h>
 
 #include <type_traits>
+
+#include "base/snowflake.h"
 
 namespace kalamdb::config {
 

@@ -30,8 +30,8 @@ int64_t ResumableSince(const RowSubscription& s, int64_t restored_millis) {
 }
 
 // A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
-// when its shard has had no write since ResumableSince. But DDL sets that
-// time ahead of its commit, so rows may get a lower _seq until it has passed.
+// when its shard has had no write since ResumableSince. But DDL sets that time ahead of its commit,
+// so rows may get a lower _seq until it has passed.
 int64_t PositionAtBoundary(const RowSubscription& s, int64_t restored_millis, int64_t now_millis) {
   const int64_t since = ResumableSince(s, restored_millis);
   const bool passed =
