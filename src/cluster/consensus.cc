@@ -36,37 +36,6 @@ Result<raft_buffer> ToBuffer(std::string_view bytes) {
   return raft_buffer{copy, bytes.size()};
 }
 
-Result<raft_configuration> ToConfiguration(std::string_view encoded) {
-  std::string copy(encoded);
-  const raft_buffer buffer = {copy.data(), copy.size()};
-  raft_configuration out;
-  raft_configuration_init(&out);
-  if (const int code = raft_configuration_decode(&buffer, &out); code != 0) {
-    raft_configuration_close(&out);
-    return Corruption("the members of the group are damaged");
-  }
-  return out;
-}
-
-Result<std::string> Encode(const raft_configuration& configuration) {
-  raft_buffer buffer{};
-  if (const int code = raft_configuration_encode(&configuration, &buffer); code != 0) {
-    return Refused(code);
-  }
-  std::string out(static_cast<const char*>(buffer.base), buffer.len);
-  raft_free(buffer.base);
-  return out;
-}
-
-std::vector<Member> ToMembers(const raft_configuration& configuration) {
-  std::vector<Member> out;
-  for (unsigned i = 0; i < configuration.n; ++i) {
-    const raft_server& server = configuration.servers[i];
-    out.push_back({server.id, server.address, server.role == RAFT_VOTER});
-  }
-  return out;
-}
-
 bool VotesAlone(const std::vector<Member>& members, uint64_t id) {
   return std::ranges::all_of(members, [id](const Member& m) { return m.votes == (m.id == id); });
 }
@@ -110,6 +79,25 @@ uint64_t LastPossibleMatch(const raft_append_entries_result& refusal) {
   return std::min<uint64_t>(refusal.last_log_index, refusal.rejected - 1);
 }
 
+// The library ends the process on a second leader of its term, and stores members before it reads
+// them.
+Status CheckAppend(const raft& r, const ReceivedMessage& received) {
+  const auto refuse = [&](std::string_view what) {
+    return Status(ErrorCode::kInvalidInput,
+                  fmt::format("node {} {}", received.message.server_id, what));
+  };
+  if (r.state == RAFT_LEADER && received.message.append_entries.term == r.current_term) {
+    return refuse("claims to lead in the term of this node");
+  }
+  for (const raft_entry& entry : received.entries) {
+    const std::string_view data(static_cast<const char*>(entry.buf.base), entry.buf.len);
+    if (entry.type == RAFT_CHANGE && !DecodeMembers(data).ok()) {
+      return refuse("has sent a damaged list of members");
+    }
+  }
+  return {};
+}
+
 bool IsBare(const raft_append_entries& m) { return m.prev_log_index == 0 && m.n_entries == 0; }
 
 // Entries up to the base are committed, so that the leader has the same: the message is taken as if
@@ -127,27 +115,6 @@ void SkipKnown(const LogBase& base, raft_append_entries* m) {
 }
 
 }  // namespace
-
-Result<std::string> EncodeMembers(const std::vector<Member>& members) {
-  raft_configuration configuration;
-  raft_configuration_init(&configuration);
-  Result<std::string> out = std::string();
-  for (const Member& member : members) {
-    const int code = raft_configuration_add(&configuration, member.id, member.address.c_str(),
-                                            member.votes ? RAFT_VOTER : RAFT_STANDBY);
-    if (code != 0) out = Status(ErrorCode::kInvalidInput, std::string(Refused(code).message()));
-  }
-  if (out.ok()) out = Encode(configuration);
-  raft_configuration_close(&configuration);
-  return out;
-}
-
-Result<std::vector<Member>> DecodeMembers(std::string_view encoded) {
-  KDB_ASSIGN_OR_RETURN(raft_configuration configuration, ToConfiguration(encoded));
-  std::vector<Member> out = ToMembers(configuration);
-  raft_configuration_close(&configuration);
-  return out;
-}
 
 Consensus::Consensus(ReplicaLog* log, ConsensusHost* host)
     : log_(log), host_(host), raft_(std::make_unique<raft>()) {}
@@ -400,6 +367,7 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
     LetConfirmationEndProbe(*raft_, from, result);
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
+    KDB_RETURN_IF_ERROR(CheckAppend(*raft_, *received));
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
     CopyEntries(received);
     // A refusal names the index before the entries, and 0 means success. So the library's answer to
@@ -557,7 +525,7 @@ Result<LogBase> Consensus::BaseAt(uint64_t index) const {
   base.index = index;
   base.term = entry.term;
   base.members_index = raft_->configuration_committed_index;
-  KDB_ASSIGN_OR_RETURN(base.members, Encode(raft_->configuration_committed));
+  KDB_ASSIGN_OR_RETURN(base.members, EncodeConfiguration(raft_->configuration_committed));
   return base;
 }
 

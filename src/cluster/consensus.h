@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "cluster/members.h"
 #include "cluster/replica_log.h"
 
 struct raft;
@@ -26,16 +27,6 @@ struct raft_update;
 namespace kalamdb::cluster {
 
 struct ReceivedMessage;
-
-struct Member {
-  uint64_t id = 0;
-  std::string address;
-  bool votes = true;  // false: it gets the log and does not count yet
-};
-
-// The encoding of LogBase::members.
-Result<std::string> EncodeMembers(const std::vector<Member>& members);
-Result<std::vector<Member>> DecodeMembers(std::string_view encoded);
 
 // Carries out the decisions of a replica. The replica calls the host from within its own functions,
 // so the host must not call back.

@@ -10,6 +10,15 @@ namespace {
 // Above this size a sync is cheap compared with the write, and joining only costs memory.
 constexpr size_t kMaxJoinedBytes = 1 << 20;
 
+// No election gets that far, and the library's next term would overflow at the end of the range.
+constexpr uint64_t kMaxTerm = uint64_t{1} << 48;
+
+uint64_t ReadTerm(ByteReader* in) {
+  const uint64_t term = in->Varint();
+  if (term > kMaxTerm) in->Bytes(SIZE_MAX);
+  return term;
+}
+
 size_t BytesOf(const std::vector<raft_entry>& entries) {
   size_t bytes = 0;
   for (const raft_entry& entry : entries) bytes += entry.buf.len;
@@ -54,7 +63,7 @@ void AppendFields(std::string* out, const raft_append_entries& m,
 }
 
 void Read(ByteReader* in, raft_request_vote* m) {
-  m->term = in->Varint();
+  m->term = ReadTerm(in);
   m->candidate_id = in->Varint();
   m->last_log_index = in->Varint();
   m->last_log_term = in->Varint();
@@ -63,14 +72,14 @@ void Read(ByteReader* in, raft_request_vote* m) {
 }
 
 void Read(ByteReader* in, raft_request_vote_result* m) {
-  m->term = in->Varint();
+  m->term = ReadTerm(in);
   m->vote_granted = in->Byte() != 0;
   m->pre_vote = in->Byte() != 0;
   m->features = static_cast<unsigned short>(in->Varint());
 }
 
 void Read(ByteReader* in, raft_append_entries_result* m) {
-  m->term = in->Varint();
+  m->term = ReadTerm(in);
   m->rejected = in->Varint();
   m->last_log_index = in->Varint();
   m->features = static_cast<unsigned short>(in->Varint());
@@ -78,7 +87,7 @@ void Read(ByteReader* in, raft_append_entries_result* m) {
 
 void ReadEntries(ByteReader* in, ReceivedMessage* received) {
   raft_append_entries& m = received->message.append_entries;
-  m.term = in->Varint();
+  m.term = ReadTerm(in);
   m.prev_log_index = in->Varint();
   m.prev_log_term = in->Varint();
   m.leader_commit = in->Varint();
@@ -90,7 +99,7 @@ void ReadEntries(ByteReader* in, ReceivedMessage* received) {
   }
   for (uint64_t i = 0; i < count && in->ok(); ++i) {
     raft_entry entry{};
-    entry.term = in->Varint();
+    entry.term = ReadTerm(in);
     const uint8_t kind = in->Byte();
     const std::string_view data = in->LengthPrefixed();
     if (entry.term == 0 || kind < RAFT_COMMAND || kind > RAFT_CHANGE ||
@@ -177,12 +186,12 @@ Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::s
       break;
     case RAFT_INSTALL_SNAPSHOT:
       message.install_snapshot.version = version;
-      message.install_snapshot.term = in.Varint();
+      message.install_snapshot.term = ReadTerm(&in);
       message.install_snapshot.last_index = in.Varint();
       break;
     case RAFT_TIMEOUT_NOW:
       message.timeout_now.version = version;
-      message.timeout_now.term = in.Varint();
+      message.timeout_now.term = ReadTerm(&in);
       message.timeout_now.last_log_index = in.Varint();
       message.timeout_now.last_log_term = in.Varint();
       break;

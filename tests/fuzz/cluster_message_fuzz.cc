@@ -6,6 +6,7 @@
 
 #include "cluster/envelope.h"
 #include "cluster/file_entry.h"
+#include "cluster/members.h"
 #include "cluster/message.h"
 #include "cluster/node_traits.h"
 #include "cluster/reclaim_order.h"
@@ -17,6 +18,7 @@ using namespace kalamdb::cluster;
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   (void)DecodeReclaimOrder(bytes);
+  (void)DecodeMembers(bytes);
   if (const auto envelope = DecodeEnvelope(bytes); envelope.ok()) {
     const auto again = DecodeEnvelope(EncodeEnvelope(*envelope));
     if (!again.ok() || *again != *envelope) std::abort();

@@ -92,6 +92,24 @@ TEST_F(FollowerTest, StoresEntriesThatArriveTogetherWithOneSync) {
   EXPECT_EQ(stored, "abcd");
 }
 
+TEST_F(FollowerTest, StoresNoDamagedListOfMembers) {
+  const std::string whole = WithFourthMember().data;
+  for (const std::string& members : {std::string("junk"), whole.substr(0, whole.size() / 2)}) {
+    const std::string message = Append(1, 1, {{kTerm, EntryKind::kMembers, members}});
+    EXPECT_EQ(replica_->Receive(1, {{message}}, 1000).code(), ErrorCode::kInvalidInput);
+  }
+  EXPECT_EQ(log_.appends, 0);
+}
+
+TEST_F(FollowerTest, TakesNoTermAfterWhichThereIsNoOther) {
+  raft_message message{};
+  message.type = RAFT_APPEND_ENTRIES;
+  message.append_entries.term = UINT64_MAX;
+  EXPECT_EQ(replica_->Receive(1, {{EncodeMessage(message, {})}}, 1000).code(),
+            ErrorCode::kInvalidInput);
+  EXPECT_EQ(replica_->term(), 1U);
+}
+
 TEST_F(FollowerTest, StoresLongEntriesOneByOne) {
   const LogEntry mebibyte = Record(std::string(1 << 20, 'x'));
   Receive({Append(1, 1, {mebibyte}), Append(2, 1, {mebibyte})});
@@ -191,6 +209,12 @@ TEST_F(LeaderTest, SendsAWaitingEntryAsSoonAsTheLateAnswerArrives) {
   EXPECT_TRUE(HasSent("urgent"));
   EXPECT_EQ(replica_->match(1), match);
   EXPECT_EQ(replica_->committed(), match);
+}
+
+TEST_F(LeaderTest, RefusesASecondLeaderOfItsTerm) {
+  const Status taken = replica_->Receive(1, {{Append(1, 1, {Record("a")})}}, kElected + 1);
+  EXPECT_EQ(taken.code(), ErrorCode::kInvalidInput);
+  EXPECT_EQ(replica_->role(), Consensus::Role::kLeader);
 }
 
 // SIMULATED_SEEDS: how many courses; SIMULATED_SEED: only this one.
