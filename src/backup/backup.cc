@@ -57,13 +57,13 @@ class Backup {
     fs::remove_all(copy_, error);  // of a try that was cut off
     const Status copied = Copy();
     Result<uint64_t> bytes =
-        copied.ok() ? WriteMark(directory_, {copy_.filename(), server}, stop_) : copied;
+        copied.ok() ? PrepareMark(directory_, {copy_.filename(), server}, stop_) : copied;
     if (!bytes.ok()) {
-      // If only the last sync has failed, the mark names the new copy.
-      const Result<BackupMark> now = ReadMark(directory_);
-      if (!now.ok() || now->copy != copy_.filename()) fs::remove_all(copy_, error);
+      fs::remove_all(copy_, error);
       return bytes;
     }
+    // After a failure here the mark may name either copy, so both stay.
+    KDB_RETURN_IF_ERROR(PublishMark(directory_));
     for (const uint64_t number : copies) {
       if (CopyAt(number) != copy_) fs::remove_all(CopyAt(number), error);
     }

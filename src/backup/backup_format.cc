@@ -99,8 +99,8 @@ Result<BackupMark> ReadMark(const fs::path& directory) {
   return OpenMark(directory, &file);
 }
 
-Result<uint64_t> WriteMark(const fs::path& directory, const BackupMark& mark,
-                           const StopToken& stop) {
+Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
+                             const StopToken& stop) {
   const fs::path copy = directory / mark.copy;
   const fs::path fresh = directory / kFreshMark;
   std::ofstream file(fresh, std::ios::trunc);
@@ -125,10 +125,13 @@ Result<uint64_t> WriteMark(const fs::path& directory, const BackupMark& mark,
   file.close();
   if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
-  fs::rename(fresh, directory / kMark, error);
-  if (error) return FileError("rename", fresh, error);
-  KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
   return bytes;
+}
+
+Status PublishMark(const fs::path& directory) {
+  std::error_code error;
+  fs::rename(directory / kFreshMark, directory / kMark, error);
+  return error ? FileError("rename", directory / kFreshMark, error) : SyncFileSystem(directory);
 }
 
 Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {

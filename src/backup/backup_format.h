@@ -41,9 +41,12 @@ struct BackupMark {
 };
 // kInvalidOperation: no backup was completed there.
 Result<BackupMark> ReadMark(const std::filesystem::path& directory);
-// Makes the copy that `mark` names the backup, durably. Returns its size in bytes.
-Result<uint64_t> WriteMark(const std::filesystem::path& directory, const BackupMark& mark,
-                           const StopToken& stop);
+// Lists the files of the copy that `mark` names, and makes them and the list durable. The former
+// mark stays in force. Returns the size of the copy in bytes.
+Result<uint64_t> PrepareMark(const std::filesystem::path& directory, const BackupMark& mark,
+                             const StopToken& stop);
+// Makes that copy the backup, durably.
+Status PublishMark(const std::filesystem::path& directory);
 
 // The directory of the backup's copy. kInvalidOperation: a file is missing, or has changed.
 Result<std::filesystem::path> CheckedCopy(const std::filesystem::path& directory,
