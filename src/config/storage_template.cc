@@ -67,6 +67,11 @@ class Checker {
       text.remove_prefix(end + 1);
     }
     if (out.text.find("..") != std::string::npos) return Refuse("must not contain '..'");
+    // Object stores refuse such names, or take them for another name.
+    if (const std::string path = "/" + out.text;
+        path.find("//") != std::string::npos || (path + "/").find("/./") != std::string::npos) {
+      return Refuse("must not have a directory without a name, or named '.'");
+    }
     return out;
   }
 

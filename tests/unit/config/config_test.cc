@@ -383,6 +383,11 @@ TEST(ConfigRefusal, ChecksTemplatesOfTheLocalStorage) {
             start + "User table template: {userId} is required");
   EXPECT_EQ(Refusal(with("user_tables_template = \"../{userId}\"")),
             start + "User table template: must not contain '..'");
+  for (const std::string path : {"a//{userId}", "./{userId}", "{userId}/."}) {
+    EXPECT_EQ(
+        Refusal(with("user_tables_template = \"" + path + "\"")),
+        start + "User table template: must not have a directory without a name, or named '.'");
+  }
   EXPECT_EQ(Refusal(with("user_tables_template = \"{userId}/{colour}\"")),
             start + "User table template: unknown placeholder {colour}");
   auto c = Load(with("user_tables_template = \"{namespace_id}/{table-id}/{user_id}\""));
