@@ -62,6 +62,7 @@ enum class Reason : unsigned char {
   kActiveTransaction,
   kAccountChanged,   // the token would no longer be accepted
   kNothingStored,    // an object store has refused the request, or never got it
+  kNameRefused,      // likewise, because of the name of the object
   kRowTooExpensive,  // for the expression of an index or a route
   kQueryMemory,      // the analytical engine has reached its limit
 };

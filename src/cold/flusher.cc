@@ -195,20 +195,33 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
 
 Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Flushed* flushed) {
   std::map<std::string, std::vector<const Segment*>> by_storage;
+  std::map<const Segment*, std::string> scope_of;
   for (const NewSegment& file : *written) {
     by_storage[file.segment.storage_id].push_back(&file.segment);
+    scope_of[&file.segment] = file.scope;
   }
+  std::map<std::string, Status> failed;  // by scope
   for (const auto& [storage_id, files] : by_storage) {
-    const Status saved = SaveSegments(deps_, files, stop);
-    if (EndsWork(saved, stop)) return saved;
-    if (saved.ok()) continue;
-    std::erase_if(*written, [&, &id = storage_id](const NewSegment& file) {
-      if (file.segment.storage_id != id) return false;
-      deps_.storages->Discard(file.segment);
-      Skip(file.owner, saved, flushed);
-      return true;
-    });
+    for (std::span rest(files); !rest.empty();) {
+      size_t refused = 0;
+      const Status saved = SaveSegments(deps_, rest, stop, &refused);
+      if (EndsWork(saved, stop)) return saved;
+      if (saved.ok()) break;
+      // A name that the store refuses is one owner's problem. Any other error is the storage's.
+      const bool one = saved.reason() == Reason::kNameRefused;
+      for (const Segment* file : one ? rest.subspan(refused, 1) : rest) {
+        failed.try_emplace(scope_of[file], saved);
+      }
+      rest = rest.subspan(one ? refused + 1 : rest.size());
+    }
   }
+  std::erase_if(*written, [&](const NewSegment& file) {
+    const auto failure = failed.find(file.scope);
+    if (failure == failed.end()) return false;
+    deps_.storages->Discard(file.segment);
+    Skip(file.owner, failure->second, flushed);
+    return true;
+  });
   return {};
 }
 

@@ -237,6 +237,11 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
   const bool missing = status == 404 && answer.ok() && answer->code == "NoSuchKey";
   if (missing) return NotFound(message);
+  const bool bad_name =
+      status == 414 ||
+      (status == 400 && answer.ok() &&
+       (answer->code == "KeyTooLongError" || answer->code.ends_with("InvalidObjectName")));
+  if (bad_name) return {ErrorCode::kStorage, message, Reason::kNameRefused};
   return {ErrorCode::kStorage, message, status / 100 == 4 ? Reason::kNothingStored : Reason::kNone};
 }
 

@@ -48,7 +48,7 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
 }
 
 Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
-                    const StopToken& stop) {
+                    const StopToken& stop, size_t* refused) {
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
                        deps.storages->Find(segments.front()->storage_id));
   if (InDirectory(storage)) return deps.storages->Save(segments, &stop);
@@ -61,8 +61,11 @@ Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segme
   for (size_t i = 0; i < segments.size(); ++i) {
     const Status saved = deps.storages->Save(segments.subspan(i, 1), &stop);
     if (saved.ok()) continue;
+    if (refused != nullptr) *refused = i;
     // Or else the records of files that never arrived would pile up during an outage.
-    const size_t absent = saved.reason() == Reason::kNothingStored ? i : i + 1;
+    const bool nothing_stored =
+        saved.reason() == Reason::kNothingStored || saved.reason() == Reason::kNameRefused;
+    const size_t absent = nothing_stored ? i : i + 1;
     catalog::MetaChange unsent;
     for (const Segment* segment : segments.subspan(absent)) {
       unsent.batch.Delete(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path));

@@ -46,9 +46,10 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
                              const StopToken& stop);
 // Makes the files durable. There is at least one, and all belong to one storage. The caller holds
 // the lease on files until it has named them, because the FileCollector deletes those of an object
-// store that nobody has named.
+// store that nobody has named. After Reason::kNameRefused, `*refused` is the position of that file,
+// and those before it are saved.
 Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
-                    const StopToken& stop);
+                    const StopToken& stop, size_t* refused = nullptr);
 // Adds the record that makes a saved segment part of `scope`.
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch);
 // The number of the next file of a part.

@@ -93,6 +93,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kNone:
     case Reason::kAccountChanged:
     case Reason::kNothingStored:
+    case Reason::kNameRefused:
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
     case Reason::kQueryMemory:

@@ -234,6 +234,16 @@ class Storages(unittest.TestCase):
             ended(self.root, job_of(self.root.sql("DROP TABLE app.refused")))
             self.root.sql("DROP STORAGE refusing")
 
+    def test_an_owner_whose_name_the_store_refuses_stops_no_other(self):
+        self.root.sql("CREATE TABLE app.named (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'bucket')")
+        self.root.sql("INSERT INTO app.named VALUES (1); EXECUTE AS USER 'ida' (INSERT INTO app.named VALUES (1)); "
+                      "EXECUTE AS USER 'joe' (INSERT INTO app.named VALUES (1))")
+        with self.s3.fault("/named/joe/", 400, "<Error><Code>KeyTooLongError</Code></Error>"):
+            job = ended(self.root, job_of(self.root.sql("STORAGE FLUSH TABLE app.named")))
+        self.assertEqual(job["status"], "failed")
+        manifests = [path for path in self.s3.objects() if "/named/" in path and path.endswith("manifest.json")]
+        self.assertEqual(sorted(path.split("/")[-3] for path in manifests), ["ida", "root"])
+
     def test_no_file_is_deleted_while_the_outcome_of_a_commit_may_be_unknown(self):
         with Server() as server:
             root = server.login()
