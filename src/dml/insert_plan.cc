@@ -131,7 +131,11 @@ class InsertPlan::Builder final : public ResultSink {
     command.table = plan_.table_;
     command.owner = OwnerOf(*plan_.table_, context_);
     command.want_rows = plan_.returning_ != nullptr;
-    command.duplicates_retry = plan_.conflict_ != nullptr && !plan_.conflict_->indexes.empty();
+    if (plan_.conflict_ != nullptr) {
+      for (const size_t i : plan_.conflict_->indexes) {
+        command.arbiters.push_back(plan_.table_->indexes[i].number);
+      }
+    }
     command.writes = std::move(writes_);
     return command;
   }

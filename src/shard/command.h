@@ -82,9 +82,9 @@ struct RowCommand {
   std::string owner;  // empty for SHARED
   std::vector<RowWrite> writes;
   bool want_rows = false;  // RETURNING: outcome.rows holds the stored rows
-  // ON CONFLICT on a unique index: a row with the same values, which was not there when the command
-  // was prepared, sends it back.
-  bool duplicates_retry = false;
+  // The numbers of the unique indexes that ON CONFLICT names. If a new row meets another one there,
+  // that one came after the command was prepared, and the command is sent back.
+  std::vector<uint32_t> arbiters = {};
   // The table has a new FOREIGN KEY: the writer looks up what each row refers to, also where the
   // row keeps its values or is only entered into indexes.
   bool proves_references = false;

@@ -81,8 +81,11 @@ Status IndexEntries::Claim(const catalog::TableInfo& table, const catalog::Index
                            const std::string& entry) {
   KDB_ASSIGN_OR_RETURN(std::string former, Holder(entry));
   if (former.empty() || former == row.key) return {};
-  disputes_.emplace(entry, Dispute{std::string(row.key), std::move(former),
-                                   UniqueViolation(table, index, values)});
+  const bool retries = row.before.empty() && std::ranges::count(row.arbiters, index.number) != 0;
+  disputes_.emplace(entry,
+                    Dispute{std::string(row.key), std::move(former),
+                            retries ? Status(ErrorCode::kRetry, "a row came with these values")
+                                    : UniqueViolation(table, index, values)});
   return {};
 }
 
@@ -177,7 +180,13 @@ bool IndexEntries::IsRemoved(std::string_view entry) const {
 }
 
 Status IndexEntries::CheckAtEnd() {
-  Status violation = disputes_.empty() ? Status() : std::move(disputes_.begin()->second.violation);
+  Status violation;
+  for (auto& [entry, dispute] : disputes_) {
+    // A retry comes first: ON CONFLICT may skip the row, and its other violations with it.
+    if (violation.ok() || dispute.violation.code() == ErrorCode::kRetry) {
+      violation = std::move(dispute.violation);
+    }
+  }
   disputes_.clear();
   return violation;
 }

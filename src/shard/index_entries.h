@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -35,7 +36,8 @@ struct IndexedRow {
   // For full-text indexes: RowWrite::words. If words are missing, the command is sent back; the
   // statement then decides outside the writer and supplies them.
   std::string_view words = {};
-  bool owner_is_erased = false;  // the postings then go with all of their owner's
+  bool owner_is_erased = false;             // the postings then go with all of their owner's
+  std::span<const uint32_t> arbiters = {};  // as in RowCommand
 };
 
 // Is told, at the end of a batch, of each entry that it has added to an index that FOREIGN KEYs
@@ -59,7 +61,7 @@ class IndexEntries {
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
                 catalog::IndexChoice indexes, storage::WriteBatch* writes);
   // At the end of each command: kAlreadyExists when two rows would have the same
-  // values in a unique index.
+  // values in a unique index, or kRetry if ON CONFLICT has to deal with that.
   Status CheckAtEnd();
   // The key of the row that an entry leads to; empty: there is none.
   Result<std::string> Holder(const std::string& entry) const;

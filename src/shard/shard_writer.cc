@@ -119,7 +119,9 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
       if (!finished) return {ErrorCode::kPostponed, ""};
     }
     status = AddAll(command);
-    if (status.ok()) status = CheckAtEnd(*command, search);
+    // These constraints must hold at the end of a command, but not during it.
+    if (status.ok()) status = index_entries_.CheckAtEnd();
+    if (status.ok()) status = references_.CheckAtEnd(&reads_, search);
     if (status.code() == ErrorCode::kPostponed) status = Postpone(command, search->get());
     if (status.ok() && command->most_changed_bytes != 0 &&
         BytesOfChanges(record_, first_change) > command->most_changed_bytes) {
@@ -140,16 +142,6 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
     topics_.Rollback(topics_mark);
   }
   return status;
-}
-
-// Checks the constraints that must hold at the end of a command, but not during it.
-Status ShardWriter::CheckAtEnd(const Command& command, std::unique_ptr<ReferrerSearch>* search) {
-  Status not_unique = index_entries_.CheckAtEnd();
-  if (not_unique.ok()) return references_.CheckAtEnd(&reads_, search);
-  for (const RowCommand& rows : command.rows) {
-    if (rows.duplicates_retry) return {ErrorCode::kRetry, "a row came with these values"};
-  }
-  return not_unique;
 }
 
 Status ShardWriter::AddAll(Command* command) {
@@ -189,7 +181,8 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
                   &shards_[shard],
                   index,
                   rows->proves_references,
-                  rows->entered_index};
+                  rows->entered_index,
+                  rows->arbiters};
   int64_t purged = 0;
   for (uint32_t i = 0; i < rows->writes.size(); ++i) {
     RowWrite* w = &rows->writes[i];
@@ -351,6 +344,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   IndexedRow row{to.owner, w.key, {}, {}};
   if (!removed) row.after = w.row;
   row.words = w.words;
+  row.arbiters = to.arbiters;
   if (newest != nullptr && !newest->deleted()) {
     if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     row.before = RowBefore(w, newest);

@@ -85,6 +85,7 @@ class ShardWriter {
     uint32_t row_command;
     bool proves_references;
     uint32_t entered_index;
+    std::span<const uint32_t> arbiters;
   };
 
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
@@ -100,7 +101,6 @@ class ShardWriter {
 
   Status AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search);
   Status AddAll(Command* command);
-  Status CheckAtEnd(const Command& command, std::unique_ptr<ReferrerSearch>* search);
   Status AddRows(RowCommand* rows, uint32_t index);
   Status CheckNotFenced(const RowCommand& rows);
   // `purged` rises to the _seq of a tombstone that goes for good.

@@ -98,9 +98,12 @@ Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome*
   } else if (known->second.table != part->table) {
     return TableChangedSinceBegin(table);
   }
-  if (part->duplicates_retry) known->second.duplicates_retry = true;
+  std::vector<uint32_t>& arbiters = known->second.arbiters;
+  for (const uint32_t index : part->arbiters) {
+    if (std::ranges::find(arbiters, index) == arbiters.end()) arbiters.push_back(index);
+  }
   KDB_ASSIGN_OR_RETURN(int64_t* const last_seq, LastSeq(table, part->owner));
-  const Target to{&table, part->owner, known->first, last_seq, part->duplicates_retry};
+  const Target to{&table, part->owner, known->first, last_seq, !part->arbiters.empty()};
   claims_.clear();
   for (RowWrite& w : part->writes) {
     KDB_ASSIGN_OR_RETURN(const storage::StagedRow* const written, WriteRow(to, &w, work, outcome));
@@ -328,7 +331,7 @@ Command Transaction::TakeWrites() {
       const Part& part = parts_.find(staged->scope())->second;
       if (part.table == nullptr) continue;
       scope = staged->scope();
-      commands.push_back({part.table, part.owner, {}, false, part.duplicates_retry});
+      commands.push_back({part.table, part.owner, {}, false, part.arbiters});
       conflict = std::make_shared<FirstCommitterWins>(part.table, /*inserts=*/false);
     }
     RowWrite& w = commands.back().writes.emplace_back();

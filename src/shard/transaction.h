@@ -90,7 +90,7 @@ class Transaction {
   struct Part {
     catalog::TablePtr table;  // null: the transaction has dropped it
     std::string owner;
-    bool duplicates_retry = false;  // as that of RowCommand
+    std::vector<uint32_t> arbiters = {};  // of all its RowCommands
   };
   struct Savepoint {
     std::string name;

@@ -114,3 +114,19 @@ SELECT id, k FROM skipped ORDER BY id
 2|b
 4|f
 5|e
+
+# Only a conflict in the index that ON CONFLICT names is dealt with. Others are ordinary duplicates.
+statement ok
+CREATE TABLE people (id INT PRIMARY KEY, mail TEXT UNIQUE, nick TEXT UNIQUE)
+
+statement count 2
+INSERT INTO people VALUES (1, 'a', 'x'), (2, 'b', 'y')
+
+statement error people_nick_key
+INSERT INTO people VALUES (3, 'c', 'x') ON CONFLICT (mail) DO NOTHING
+
+statement error people_nick_key
+INSERT INTO people VALUES (3, 'b', 'z') ON CONFLICT (mail) DO UPDATE SET nick = 'x'
+
+statement error people_mail_key
+INSERT INTO people VALUES (3, 'b', 'z') ON CONFLICT (mail) DO UPDATE SET mail = 'a'
