@@ -41,11 +41,38 @@ bool AppendValues(const std::vector<Datum>& values, std::string* key) {
 
 }  // namespace
 
-std::string References::Demand::Message() const {
-  const bool of_referrer = referrers.empty();
-  return fmt::format(R"({} on table "{}" violates foreign key constraint "{}"{})",
-                     of_referrer ? "insert or update" : "update or delete", table, constraint,
-                     of_referrer ? "" : ": rows refer to it");
+std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
+                                     const catalog::ReferenceInfo& r, std::string_view owner,
+                                     const StoredRow& row) {
+  const auto values = ValuesOf(table, row, r.columns);
+  if (!values) return std::nullopt;
+  const TableId other = r.table == 0 ? table.id : r.table;
+  ParentKey parent;
+  parent.is_entry = r.key != 0;
+  parent.key =
+      r.key == 0 ? storage::OwnerPrefix(other, owner) : storage::IndexPrefix(other, r.key, owner);
+  const bool is_key = r.key == 0 ? AppendKey(values->front(), &parent.key).ok()
+                                 : AppendValues(*values, &parent.key);
+  if (!is_key) parent.key.clear();
+  return parent;
+}
+
+Status MissingParent(std::string_view table, const std::string& constraint) {
+  return Status(
+             ErrorCode::kConstraintViolation,
+             fmt::format(R"(insert or update on table "{}" violates foreign key constraint "{}")",
+                         table, constraint),
+             Reason::kForeignKeyViolation)
+      .About({.constraint = constraint});
+}
+
+Status References::Demand::Failure() const {
+  if (referrers.empty()) return MissingParent(table, constraint);
+  const std::string message = fmt::format(
+      R"(update or delete on table "{}" violates foreign key constraint "{}": rows refer to it)",
+      table, constraint);
+  if (code == ErrorCode::kRetry) return {code, message};
+  return Status(code, message, Reason::kForeignKeyViolation).About({.constraint = constraint});
 }
 
 Status References::Change(const catalog::TableInfo& table, const IndexedRow& row) {
@@ -54,20 +81,11 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
   for (const catalog::ReferenceInfo& r : table.references) {
     if (row.after.empty()) break;
-    const auto values = ValuesOf(table, after, r.columns);
-    if (!values) continue;
+    std::optional<ParentKey> parent = ParentKeyOf(table, r, row.owner, after);
+    if (!parent) continue;
     const auto old = row.before.empty() ? std::nullopt : ValuesOf(table, before, r.columns);
-    if (old && SameValues(*old, *values)) continue;
-    const TableId other = r.table == 0 ? table.id : r.table;
-    Demand& demand = demands_.emplace_back();
-    demand.table = table.name;
-    demand.constraint = r.name;
-    demand.key.is_entry = r.key != 0;
-    demand.key.key = r.key == 0 ? storage::OwnerPrefix(other, row.owner)
-                                : storage::IndexPrefix(other, r.key, row.owner);
-    const bool is_key = r.key == 0 ? AppendKey(values->front(), &demand.key.key).ok()
-                                   : AppendValues(*values, &demand.key.key);
-    if (!is_key) demand.key.key.clear();
+    if (old && SameValues(*old, *ValuesOf(table, after, r.columns))) continue;
+    demands_.push_back({*std::move(parent), {}, table.name, r.name});
   }
   for (const catalog::ReferrerInfo& r : table.referrers) {
     if (row.before.empty()) break;
@@ -104,7 +122,8 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   return {};
 }
 
-Result<bool> References::IsThere(const Key& key, KnownRows* known, ReadAllowance* reads) const {
+Result<bool> References::IsThere(const ParentKey& key, KnownRows* known,
+                                 ReadAllowance* reads) const {
   if (key.key.empty()) return false;
   if (key.is_entry) {
     KDB_ASSIGN_OR_RETURN(const std::string holder, entries_->Holder(key.key));
@@ -140,10 +159,8 @@ Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSear
       if (found != ReferrerSearch::Found::kYes) continue;
     }
     // Report first the violations that no retry can fix.
-    if (demand.code != ErrorCode::kRetry)
-      return Status(demand.code, demand.Message(), Reason::kForeignKeyViolation)
-          .About({.constraint = demand.constraint});
-    retry = {demand.code, demand.Message()};
+    if (demand.code != ErrorCode::kRetry) return demand.Failure();
+    retry = demand.Failure();
   }
   return retry.ok() && unknown ? Status(ErrorCode::kPostponed, "") : retry;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <vector>
@@ -12,6 +13,18 @@
 #include "shard/referrer_search.h"
 
 namespace kalamdb::shard {
+
+// Where a key is found: a row, or an entry of a unique index. Empty: no row can have it.
+struct ParentKey {
+  std::string key;
+  bool is_entry = false;
+};
+// The key that a row of `owner` names through `reference`; none: one of its values is NULL.
+std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
+                                     const catalog::ReferenceInfo& reference,
+                                     std::string_view owner, const catalog::StoredRow& row);
+// The error for a row whose parent is not there.
+Status MissingParent(std::string_view table, const std::string& constraint);
 
 // Belongs to the commit thread.
 class References {
@@ -31,24 +44,19 @@ class References {
   void Clear() { demands_.clear(); }
 
  private:
-  // Where a key is found: a row, or an entry of a unique index.
-  struct Key {
-    std::string key;
-    bool is_entry = false;
-  };
   struct Demand {
-    Key key;
+    ParentKey key;
     std::string
         referrers;  // prefix of the entries of those that name the key; empty: it has to be there
     std::string table, constraint;  // names: of the table that is written, and of the foreign key
     ErrorCode code = ErrorCode::kConstraintViolation;
 
     // For the client, if the demand is not met.
-    [[nodiscard]] std::string Message() const;
+    [[nodiscard]] Status Failure() const;
   };
   // Whether each parent row exists, by key. Many rows may name one, and it is read once.
   using KnownRows = std::unordered_map<std::string_view, bool>;
-  Result<bool> IsThere(const Key& key, KnownRows* known, ReadAllowance* reads) const;
+  Result<bool> IsThere(const ParentKey& key, KnownRows* known, ReadAllowance* reads) const;
 
   const storage::HotStore* const store_;
   const BatchOverlay* const overlay_;

@@ -10,6 +10,7 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "shard/decision.h"
+#include "shard/staged_references.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -317,7 +318,13 @@ void Transaction::SealSavepoints() {
   staged_.ForgetHistory();
 }
 
-Command Transaction::TakeWrites() {
+Result<Command> Transaction::TakeWrites() {
+  // The writer would also accept a parent that somebody else has made since, and whose key the
+  // transaction has held only long enough to pass a policy.
+  for (const auto& [prefix, part] : parts_) {
+    if (!staged_.trusted() || part.table == nullptr || part.table->owned()) continue;
+    KDB_RETURN_IF_ERROR(CheckStagedReferences(view(), *part.table));
+  }
   Command all;
   all.topics = std::move(topic_writes_);
   std::vector<RowCommand>& commands = all.rows;

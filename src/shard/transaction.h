@@ -73,8 +73,8 @@ class Transaction {
 
   // Returns the command that commits all writes; it is empty if there are none. The transaction is
   // of no use afterwards. kRetry from the writer means that a table was changed since the first
-  // write to it.
-  Command TakeWrites();
+  // write to it. kConstraintViolation: see staged_references.h.
+  Result<Command> TakeWrites();
 
   // An INSERT, UPDATE or DELETE runs. It counts even if it finds no row to write.
   void NoteWritingStatement() { has_writing_statement_ = true; }
