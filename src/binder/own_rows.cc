@@ -7,11 +7,11 @@
 namespace kalamdb::query {
 
 Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
-                        const catalog::TableInfo& table) {
+                        const catalog::TableInfo& table, const storage::Snapshot* snapshot) {
   const std::string all = storage::TablePrefix(table.id);
   const std::string own = storage::OwnerPrefix(table.id, user);
   storage::Iterator it =
-      store.NewIterator(storage::Family::kRows, all, storage::PrefixEnd(all), nullptr);
+      store.NewIterator(storage::Family::kRows, all, storage::PrefixEnd(all), snapshot);
   it.SeekToFirst();
   if (it.Valid() && it.key().starts_with(own)) it.Seek(storage::PrefixEnd(own));
   KDB_RETURN_IF_ERROR(it.status());

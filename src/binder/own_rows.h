@@ -11,8 +11,9 @@ namespace kalamdb::query {
 // Whether this role may change a table, or its sequences, only while nobody else has rows in it.
 inline bool NeedsOnlyOwnRows(Role role) { return !IsTrusted(role); }
 // kPermissionDenied if others than `user` have rows in the table. Those of a SHARED table are not
-// the user's.
+// the user's. A null `snapshot` means now.
 Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
-                        const catalog::TableInfo& table);
+                        const catalog::TableInfo& table,
+                        const storage::Snapshot* snapshot = nullptr);
 
 }  // namespace kalamdb::query

@@ -54,8 +54,11 @@ class Committer {
   virtual Status RelyOn(const std::string& /*key*/) { return {}; }
   // The same for the rows of this table.
   virtual void RelyOnRows(TableId) {}
-  // COMMIT fails if others than `user` have rows in the table by then (binder/own_rows.h).
-  virtual void RelyOnOwnRows(TableId, const std::string& /*user*/) {}
+  // Fails if others than `user` have rows in the transaction's snapshot of the table, which new
+  // rules are tried on. COMMIT fails if they have rows by then (binder/own_rows.h).
+  virtual Status RelyOnOwnRows(const catalog::TableInfo&, const std::string& /*user*/) {
+    return {};
+  }
   // The new counter of a sequence is deleted unless the transaction commits.
   virtual void KeepCounter(int64_t /*counter*/) {}
 };

@@ -45,7 +45,7 @@ Status CheckMayAlter(const Deps& deps, const Scope& scope, const catalog::TableI
 
 Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
   if (!query::NeedsOnlyOwnRows(scope.role)) return {};
-  deps.committer->RelyOnOwnRows(table.id, scope.user);
+  KDB_RETURN_IF_ERROR(deps.committer->RelyOnOwnRows(table, scope.user));
   return query::CheckOnlyOwnRows(*deps.sources.store, scope.user, table);
 }
 

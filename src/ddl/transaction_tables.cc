@@ -67,6 +67,11 @@ storage::ReadView TransactionTables::RowsToJudge(const Deps&, TableId table) {
   return work_.view();
 }
 
+Status TransactionTables::RelyOnOwnRows(const catalog::TableInfo& table, const std::string& user) {
+  sole_users_[table.id].insert(user);
+  return query::CheckOnlyOwnRows(*deps_.sources.store, user, table, work_.view().snapshot());
+}
+
 bool TransactionTables::HasMade(TableId table) const {
   const auto staged = catalog_.tables().find(table);
   return staged != catalog_.tables().end() && staged->second.committed == nullptr;

@@ -40,9 +40,7 @@ class TransactionTables final : public Committer {
   [[nodiscard]] bool HasMadeIndex(TableId table, const catalog::IndexInfo& index) const override;
   Status RelyOn(const std::string& key) override { return catalog_.RelyOn(key); }
   void RelyOnRows(TableId table) override { relied_on_.insert(table); }
-  void RelyOnOwnRows(TableId table, const std::string& user) override {
-    sole_users_[table].insert(user);
-  }
+  Status RelyOnOwnRows(const catalog::TableInfo& table, const std::string& user) override;
   void KeepCounter(int64_t counter) override { new_counters_.push_back(counter); }
 
   // Commits the changes together with the transaction's rows, within the limits of the caller's
