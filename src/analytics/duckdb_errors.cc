@@ -30,7 +30,7 @@ constexpr Words kWordsOfValues[] = {
     {"interval out of range", Reason::kTimeOutOfRange},
     {"cannot take square root", Reason::kPowerArgument},
     {"cannot take logarithm", Reason::kLogarithmArgument},
-    {"More than one row returned by a subquery", Reason::kSubqueryRows},
+    {"More than one row returned by a subquery", Reason::kCardinality},
     {"invalid input syntax for type interval", Reason::kTimeFormat},
     {"invalid input", Reason::kInvalidText},
     {"Could not convert string", Reason::kInvalidText},

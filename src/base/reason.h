@@ -57,13 +57,14 @@ enum class Reason : unsigned char {
   kVectorText,
   kVectorSearchArguments,
   // --- running
-  kSubqueryRows,  // more than one where a value is expected
+  kCardinality,  // more than one row where one is expected
   kReadOnlyTransaction,
   kActiveTransaction,
   kAccountChanged,   // the token would no longer be accepted
   kNothingStored,    // an object store has refused the request, or never got it
   kNameRefused,      // likewise, because of the name of the object
   kRowTooExpensive,  // for the expression of an index or a route
+  kPageOfSegments,   // the row engine declines a run whose LIMIT or OFFSET may exclude rows
   kQueryMemory,      // the analytical engine has reached its limit
 };
 

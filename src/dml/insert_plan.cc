@@ -263,7 +263,8 @@ class InsertPlan::Builder final : public ResultSink {
   // The statement itself has written the row that this one conflicts with.
   [[nodiscard]] Status ResolveConflictWithOwnRow() const {
     if (plan_.conflict_->do_nothing) return {};
-    return ExecutionError("ON CONFLICT DO UPDATE command cannot affect row a second time");
+    return {ErrorCode::kExecution, "ON CONFLICT DO UPDATE command cannot affect row a second time",
+            Reason::kCardinality};
   }
 
   // Whether a row with the same values in one of the target indexes was found, and dealt with.

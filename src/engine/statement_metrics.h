@@ -29,7 +29,7 @@ class StatementMetrics {
     std::atomic<uint64_t> total_micros{0};
   };
   std::array<Durations, kKinds> durations_;
-  std::array<std::atomic<uint64_t>, static_cast<size_t>(ErrorCode::kNeedsPool) + 1> errors_{};
+  std::array<std::atomic<uint64_t>, kErrorCodes> errors_{};
 };
 
 }  // namespace kalamdb::engine

@@ -84,7 +84,7 @@ std::string_view StateOfReason(Reason reason) {
       return "54000";
     case Reason::kUndefinedLanguage:
       return "42704";
-    case Reason::kSubqueryRows:
+    case Reason::kCardinality:
       return "21000";
     case Reason::kReadOnlyTransaction:
       return "25006";
@@ -96,6 +96,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kNameRefused:
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
+    case Reason::kPageOfSegments:
     case Reason::kQueryMemory:
       break;
   }

@@ -143,7 +143,10 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   KDB_ASSIGN_OR_RETURN(RowLimit limit, EvalLimit(context));
   if (limit.limit == 0) return sink.Begin(columns_);
   KDB_ASSIGN_OR_RETURN(const bool analytical, IsForAnalytics(context, limit));
-  if (analytical) return NeedsAnalytics(IsPage() ? kPageOfSegments : "rows in segments");
+  if (analytical) {
+    return {ErrorCode::kNeedsAnalytics, "rows in segments",
+            IsPage() ? Reason::kPageOfSegments : Reason::kNone};
+  }
   if (aggregated_) return RunAggregated(context, limit, sink, truncated);
   if (!sort_exprs_.empty()) return RunSorted(context, limit, sink, truncated);
   return RunStreamed(context, limit, sink, truncated);

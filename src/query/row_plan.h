@@ -13,9 +13,6 @@
 
 namespace kalamdb::query {
 
-// The message with which a run declines if LIMIT or OFFSET may exclude some of its rows.
-inline constexpr std::string_view kPageOfSegments = "a page of rows in segments";
-
 // One output cell. Plain columns are read without an evaluation.
 struct OutputExpr {
   expr::ExprPtr expr;

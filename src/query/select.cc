@@ -72,7 +72,7 @@ bool EngineFallback::TryNext(Status* outcome, PlanOptions* options, RunContext* 
   if (declined && options->engine == EngineChoice::kAuto) {
     options->engine = EngineChoice::kAnalyticsOnly;
     moved_ = true;
-    page_ = outcome->message() == kPageOfSegments;
+    page_ = outcome->reason() == Reason::kPageOfSegments;
     return true;
   }
   if (outcome->reason() != Reason::kQueryMemory && !(moved_ && MayBeOfEngine(*outcome, page_)))
