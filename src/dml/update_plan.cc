@@ -490,9 +490,9 @@ class SelectionPlanner {
   [[nodiscard]] Status CheckConstant(const expr::Expr& value) const {
     if (value.node() == expr::Node::kConstant || !HasOnlyLiterals(value)) return Status::Ok();
     Arena arena;
-    expr::EvalFrame frame;
-    frame.arena = &arena;
-    frame.work = options_.work;
+    RunContext planning;
+    planning.work = options_.work;
+    expr::EvalFrame frame = MakeFrame(plan_->sources_, planning, &arena);
     (void)value.Eval(frame);
     return std::move(frame.error);
   }

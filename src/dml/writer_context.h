@@ -31,6 +31,7 @@ struct WriterContext {
   // With decide_before_submit the run's own thread decides, so it lends these. Else they are null.
   const expr::SequenceSource* sequences = nullptr;
   WorkMeter* run_work = nullptr;
+  MemoryBudget* memory = nullptr;
   std::shared_ptr<const RowRules> rules;
   mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kNeedsPool
 
@@ -44,6 +45,7 @@ struct WriterContext {
         ids(sources.ids),
         sequences(context.decide_before_submit ? context.sequences : nullptr),
         run_work(context.decide_before_submit ? context.work : nullptr),
+        memory(context.decide_before_submit ? sources.memory : nullptr),
         rules(std::move(its_rules)),
         writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
                     ErrorCode::kNeedsPool, "too much work to write") {}

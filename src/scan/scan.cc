@@ -80,16 +80,17 @@ Status LookUp(const Sources& sources, const ScanSpec& spec, const RunContext& co
 
 }  // namespace
 
-expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Arena* arena) {
+expr::EvalFrame MakeFrame(IdSource* ids, MemoryBudget* memory, const RunContext& context,
+                          Arena* arena) {
   expr::EvalFrame frame;
   frame.params = context.params;
   frame.user = context.user;
   frame.role = context.role;
   frame.now_micros = context.now_micros;
-  frame.ids = sources.ids;
+  frame.ids = ids;
   frame.sequences = context.sequences;
   frame.arena = arena;
-  arena->set_budget(sources.memory);
+  arena->set_budget(memory);
   frame.work = context.work;
   return frame;
 }

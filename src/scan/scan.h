@@ -117,6 +117,10 @@ Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& ta
                      const StopToken& stop, const RowVisitor& visit);
 
 // The frame that a statement's expressions run in. `context` and `arena` outlive it.
-expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Arena* arena);
+expr::EvalFrame MakeFrame(IdSource* ids, MemoryBudget* memory, const RunContext& context,
+                          Arena* arena);
+inline expr::EvalFrame MakeFrame(const Sources& sources, const RunContext& context, Arena* arena) {
+  return MakeFrame(sources.ids, sources.memory, context, arena);
+}
 
 }  // namespace kalamdb::query

@@ -130,6 +130,13 @@ class TestBudget(MemoryTest):
 
         self.say("peak of repeated values", self.peak_of(server, send), 320)
 
+    def test_a_write_by_key_computes_within_the_budget(self):
+        _, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE m.counts (id INT PRIMARY KEY, n BIGINT); INSERT INTO m.counts VALUES (1, 4000000)")
+        for sql in ("UPDATE m.counts SET n = length(repeat('x', n)) WHERE id = 1", "DELETE FROM m.counts WHERE id = 1 AND length(repeat('x', n)) = 0",
+                    "INSERT INTO m.counts VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET n = length(repeat('x', counts.n))"):
+            self.assertRegex(root.error(sql).message, "memory|MiB")
+
     def test_only_a_statement_that_can_fit_is_told_to_retry(self):
         _, root = self.start(WITH_BUDGET)
         refusal = root.error("SELECT length(repeat('x', 4000000))")
