@@ -17,7 +17,8 @@ size_t PreparedDml::ChangedRows(const shard::CommandOutcome& outcome) const {
     case DmlKind::kUpdate:
       return outcome.updated;
     case DmlKind::kDelete:
-      return distinct_keys_ == 0 ? outcome.deleted : std::min(distinct_keys_, outcome.deleted);
+      return most_reported_rows_ == 0 ? outcome.deleted
+                                      : std::min(most_reported_rows_, outcome.deleted);
   }
   return 0;
 }

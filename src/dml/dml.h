@@ -50,9 +50,9 @@ class PreparedDml {
   friend class RowSelectionPlan;
   std::shared_ptr<const ReturningList> returning_;
   std::shared_ptr<const MemoryClaim> memory_;  // accounts for `rows`, even after a move
-  // STREAM deletes count keys, not events, and others only their own rows. 0: count what the writer
-  // did.
-  size_t distinct_keys_ = 0;
+  // What a DELETE reports at most: a STREAM table counts keys and not events, and a cascade does not
+  // count. 0: report what the writer did.
+  size_t most_reported_rows_ = 0;
 };
 
 // Immutable, shared between threads and runs, like SelectPlan: typed by the kinds of the
@@ -65,14 +65,11 @@ class DmlPlan {
   // EngineChoice::kAnalyticsOnly. The params that `context` points at are copied where the writer
   // needs them.
   virtual Result<PreparedDml> Prepare(const RunContext& context) const = 0;
-  [[nodiscard]] virtual DmlKind kind() const = 0;
   [[nodiscard]] virtual const catalog::TablePtr& table() const = 0;
   // Columns of RETURNING; empty: none.
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns() const = 0;
   // Whether Prepare reads rows: context.view must then be a snapshot.
   [[nodiscard]] virtual bool needs_snapshot() const = 0;
-  // Whether Prepare runs DuckDB and belongs on a worker thread.
-  [[nodiscard]] virtual bool analytical() const = 0;
   [[nodiscard]] virtual bool stale() const = 0;
   [[nodiscard]] virtual size_t memory_bytes() const = 0;
   // As SelectPlan::Explain.

@@ -25,7 +25,6 @@ using expr::ExprPtr;
 class InsertPlan final : public DmlPlan {
  public:
   Result<PreparedDml> Prepare(const RunContext& context) const override;
-  [[nodiscard]] DmlKind kind() const override { return DmlKind::kInsert; }
   [[nodiscard]] const catalog::TablePtr& table() const override { return table_; }
   [[nodiscard]] const std::vector<ResultColumn>& columns() const override {
     static const std::vector<ResultColumn> kNone;
@@ -34,9 +33,6 @@ class InsertPlan final : public DmlPlan {
   [[nodiscard]] bool needs_snapshot() const override {
     return source_ != nullptr || table_->row_security ||
            (conflict_ != nullptr && !conflict_->indexes.empty());
-  }
-  [[nodiscard]] bool analytical() const override {
-    return source_ != nullptr && source_->analytical();
   }
   [[nodiscard]] bool stale() const override {
     return table_->stale.load(std::memory_order_acquire) ||

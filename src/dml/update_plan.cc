@@ -5,8 +5,8 @@
 //   selection      what needs the analytical engine: a SELECT of key, _seq and the SET values that
 //                  it has to compute
 //
-// Rows that change between a scan and the commit are looked at again by the writer, where predicate
-// and SET are soon done: a statement over many rows gets through beside a stream of small ones.
+// If a row changes between a scan and the commit, the writer evaluates WHERE and SET again, provided
+// that this is cheap. So a statement over many rows gets through beside a stream of small ones.
 #include <unordered_set>
 
 #include "binder/assigned_literals.h"
@@ -41,15 +41,11 @@ constexpr size_t kMaxKeyedWrites = 1024;
 class RowSelectionPlan final : public DmlPlan {
  public:
   Result<PreparedDml> Prepare(const RunContext& context) const override;
-  [[nodiscard]] DmlKind kind() const override { return kind_; }
   [[nodiscard]] const catalog::TablePtr& table() const override { return table_; }
   [[nodiscard]] const std::vector<ResultColumn>& columns() const override {
     return returning_ == nullptr ? no_columns_ : returning_->columns();
   }
   [[nodiscard]] bool needs_snapshot() const override { return !keyed_ || table_->row_security; }
-  [[nodiscard]] bool analytical() const override {
-    return selection_ != nullptr && selection_->analytical();
-  }
   [[nodiscard]] bool stale() const override {
     return table_->stale.load(std::memory_order_acquire) ||
            (selection_ != nullptr && selection_->stale());
@@ -339,11 +335,11 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
                            PrepareMutation(context, rules, command.writes.size(), frame));
       for (shard::RowWrite& write : command.writes) write.mutation = mutation;
     }
-    prepared.distinct_keys_ = builder.distinct_keys();
+    prepared.most_reported_rows_ = builder.distinct_keys();
   }
   if (!command.writes.empty()) prepared.rows.push_back(std::move(command));
   if (acts && !prepared.rows.empty()) {
-    prepared.distinct_keys_ = prepared.rows[0].writes.size();
+    prepared.most_reported_rows_ = prepared.rows[0].writes.size();
     KDB_RETURN_IF_ERROR(FollowReferences(sources_, context, &prepared.rows, &memory));
   }
   prepared.memory_ = memory.Keep();
