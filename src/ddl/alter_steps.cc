@@ -16,6 +16,7 @@
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "scan/row_rules.h"
+#include "sql/named_type.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -83,15 +84,24 @@ Status RetypeIdentity(const Deps& deps, const Scope& scope, const sql::AlterTabl
   return sequence ? ChangeSequence(deps, scope, *sequence, options) : Status();
 }
 
-// Whether the statement may give a DECIMAL more places in a table with CHECKs.
-bool RescalesUnderChecks(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
-  if (s.column.type.kind != TypeKind::kDecimal) return false;
-  const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s.name);
-  return table.ok() && !(*table)->checks.empty();
+// Whether a CHECK reads the column and may judge it differently under the new type: a DECIMAL with
+// more places has another text, and AT TIME ZONE means the opposite for TIMESTAMPTZ.
+bool RetypesUnderCheck(const catalog::TableInfo& table, const sql::AlterTable& s) {
+  const std::optional<size_t> ordinal = table.schema->Find(s.column.name);
+  if (!ordinal || table.schema->column(*ordinal).type == s.column.type) return false;
+  return std::ranges::any_of(table.checks, [&s](const catalog::CheckInfo& check) {
+    return check.column.empty() && sql::ReadsColumn(check.text, s.column.name);
+  });
 }
 
-// Changes the type, and tests the existing rows if the new one can break a rule: VARCHAR(n) with a
-// new or shorter length, or a DECIMAL with more places, which has another text in a CHECK.
+bool MayBreakRule(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+  if (s.column.max_length != 0) return true;
+  const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s.name);
+  return table.ok() && RetypesUnderCheck(**table, s);
+}
+
+// Changes the type, and tests the existing rows if the new one can break a CHECK, or is VARCHAR(n)
+// with a new or shorter length.
 Result<Report> RetypeAndTestRows(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                                  const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr before, FindToAlter(deps, scope, s.name));
@@ -101,9 +111,7 @@ Result<Report> RetypeAndTestRows(const Deps& deps, const Scope& scope, const sql
   const Column& former = before->schema->column(*ordinal);
   const uint32_t length = s.column.max_length;
   const bool shortens = length != 0 && (former.max_length == 0 || length < former.max_length);
-  const bool rescales =
-      former.type.kind == TypeKind::kDecimal && former.type.scale < s.column.type.scale;
-  if (!shortens && !rescales) return report;
+  if (!shortens && !RetypesUnderCheck(*before, s)) return report;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, *table), *table, stop));
   return report;
@@ -167,8 +175,7 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
   const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
                      (s.cascade || RulesOf(scope.dialect).drop_column_cascades);
   const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
-  const bool tests_rows =
-      modifies && (s.column.max_length != 0 || RescalesUnderChecks(deps, scope, s));
+  const bool tests_rows = modifies && MayBreakRule(deps, scope, s);
   const bool retypes = tests_rows || (modifies && IdentityOf(deps, scope, s));
   if (!drops && !retypes) return AlterDefinition(deps, scope, s, stop);
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {

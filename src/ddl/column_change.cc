@@ -225,6 +225,14 @@ class Change {
     return nullptr;
   }
 
+  // The same among the indexes with an expression or a condition.
+  [[nodiscard]] const catalog::IndexInfo* ExpressionIndexOf(const Column& column) const {
+    for (const catalog::IndexInfo& index : table_.indexes) {
+      if (!index.plain() && catalog::IndexReads(table_, index, column)) return &index;
+    }
+    return nullptr;
+  }
+
   Status Rename(Column* column) {
     out_.what = fmt::format("RENAME COLUMN {} TO {}", column->name, s_.new_name);
     if (s_.new_name == column->name) {
@@ -234,8 +242,7 @@ class Change {
     if (schema_.Find(s_.new_name)) {
       return Refuse(fmt::format("Column '{}' already exists", s_.new_name));
     }
-    const catalog::IndexInfo* const index = IndexOf(*column);
-    if (index != nullptr && !index->plain()) {
+    if (const catalog::IndexInfo* const index = ExpressionIndexOf(*column)) {
       return Refuse(fmt::format("Cannot rename column '{}': an expression of index '{}' names it",
                                 column->name, index->name));
     }
@@ -287,10 +294,9 @@ class Change {
               std::ranges::count(table_.checks, column->name, &catalog::CheckInfo::column) != 0;
     if (column->type != to) {
       // Expressions may have other values over a wider type, and their entries would be wrong.
-      for (const catalog::IndexInfo& index : table_.indexes) {
-        if (index.plain() || !catalog::IndexReads(table_, index, *column)) continue;
+      if (const catalog::IndexInfo* const index = ExpressionIndexOf(*column)) {
         return Refuse(fmt::format("Cannot modify column '{}': an expression of index '{}' reads it",
-                                  column->name, index.name));
+                                  column->name, index->name));
       }
       if (!ComputesAlike(column->type, to)) KDB_RETURN_IF_ERROR(CheckNoRuleReads(*column));
       const bool converts = Unmarked(column->type) != Unmarked(to);

@@ -341,3 +341,22 @@ query
 SELECT a FROM dated WHERE b IS NULL
 ----
 x
+
+# A CHECK is tested again under the column's new type.
+statement ok
+CREATE TABLE zoned (id INT PRIMARY KEY, at TIMESTAMP CHECK (at AT TIME ZONE 'Europe/Berlin' < '2020-01-01 12:00'), n INT CHECK (n > 0))
+
+statement ok
+INSERT INTO zoned VALUES (1, '2020-01-01 12:00', 1)
+
+statement error zoned_at_check
+ALTER TABLE zoned ALTER at TYPE TIMESTAMPTZ
+
+statement ok
+ALTER TABLE zoned ALTER n TYPE BIGINT
+
+statement ok
+CREATE INDEX ON zoned (n); CREATE INDEX doubled ON zoned ((n * 2))
+
+statement error an expression of index 'doubled'
+ALTER TABLE zoned RENAME n TO m
