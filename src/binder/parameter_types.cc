@@ -16,6 +16,9 @@ namespace {
 using sql::ExprKind;
 
 constexpr DataType kUnknown{};
+// A written fraction such as 0.5, or arithmetic on such alone. It is a DOUBLE that leaves the numbers
+// beside it exact.
+constexpr DataType kFraction{TypeKind::kDouble, 1};
 // Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
 constexpr int64_t kMostSteps = 200'000;
 constexpr int kMostNestedViews = 4;
@@ -29,6 +32,13 @@ bool TakesCount(const sql::Expr& call, size_t argument) {
   if (function == "split_part") return argument == 2;
   return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
                                              "trunc", "lag", "lead", "nth_value"});
+}
+
+// The type for operands whose common type is `common`, in a place that expects `expected`.
+DataType InPlace(const DataType& common, const DataType& expected) {
+  if (common.kind == TypeKind::kNull) return expected;
+  const bool exact = expected.kind == TypeKind::kDecimal || IsInteger(expected.kind);
+  return common == kFraction && exact ? DataType::Of(TypeKind::kDecimal) : common;
 }
 
 class Inference {
@@ -284,15 +294,14 @@ class Inference {
     // The operands with a known type set that of the others. Otherwise arithmetic uses `expected`.
     DataType common = CommonType(e.args);
     const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
-    if (common.kind == TypeKind::kNull && computes) common = expected;
+    if (computes) common = InPlace(common, expected);
     for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
   }
 
   void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
     if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least"})) {
-      common = CommonType(e.args);
-      if (common.kind == TypeKind::kNull) common = expected;
+      common = InPlace(CommonType(e.args), expected);
     }
     for (size_t i = 0; i < e.args.size(); ++i) {
       Visit(e.args[i], TakesCount(e, i) ? DataType::Of(TypeKind::kInt) : common);
@@ -306,6 +315,7 @@ class Inference {
     if (!Spend(1)) return kUnknown;
     switch (e.kind) {
       case ExprKind::kLiteral:
+        if (IsFloating(e.value.datum().kind)) return kFraction;
         return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
                                                                     : e.value.datum().kind);
       case ExprKind::kParam:
@@ -318,11 +328,15 @@ class Inference {
         return e.array_depth > 0 ? DataType::ListOf(e.type) : e.type;
       case ExprKind::kCall:
         return TypeOfCall(e);
+      case ExprKind::kCase: {
+        DataType common = e.else_ != nullptr ? TypeOf(*e.else_) : kUnknown;
+        for (size_t i = 1; i < e.args.size(); i += 2) common = Wider(common, TypeOf(*e.args[i]));
+        return common;
+      }
       case ExprKind::kExtract:
         return DataType::Of(TypeKind::kDouble);
       case ExprKind::kOperator:
-        if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
-        return CommonType(e.args);
+        return TypeOfOperator(e);
       case ExprKind::kSubquery: {
         if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknown;
         const Table rows = Columns("", *e.subquery, {});
@@ -333,25 +347,50 @@ class Inference {
     }
   }
 
-  // The first known type, or the widest of numbers: a driver cuts its value to the type it is told.
+  // The first known type, or the widest of numbers or of instants: a driver cuts its value to the
+  // type that it is told.
   DataType CommonType(const std::vector<sql::ExprPtr>& operands) {
     DataType common;
-    bool has_fraction = false;  // a written one, which leaves the numbers beside it exact
     for (const sql::ExprPtr& operand : operands) {
       if (operand == nullptr) continue;
-      const DataType type = TypeOf(*operand);
-      if (operand->kind == ExprKind::kLiteral && IsFloating(type.kind)) {
-        has_fraction = true;
-      } else if (common.kind == TypeKind::kNull) {
-        common = type;
-      } else if (IsNumeric(common.kind) && IsNumeric(type.kind)) {
-        common = expr::PromoteNumeric(common, type);
-      }
-      if (common.kind != TypeKind::kNull && !IsNumeric(common.kind)) break;
+      common = Wider(common, TypeOf(*operand));
+      const bool may_widen = common.kind == TypeKind::kNull || common.kind == TypeKind::kDate;
+      if (!may_widen && !IsNumeric(common.kind)) break;
     }
-    if (has_fraction && IsInteger(common.kind)) return DataType::Of(TypeKind::kDecimal);
-    return has_fraction && common.kind == TypeKind::kNull ? DataType::Of(TypeKind::kDouble)
-                                                          : common;
+    return common;
+  }
+
+  static DataType Wider(const DataType& a, const DataType& b) {
+    if (a.kind == TypeKind::kNull) return b;
+    if (a.kind == TypeKind::kDate && IsDateTimeKind(b.kind)) return b;
+    if (a == kFraction && b.kind != TypeKind::kNull && !IsNumeric(b.kind)) return b;
+    if (!IsNumeric(a.kind) || !IsNumeric(b.kind)) return a;
+    if (a != kFraction && b != kFraction) return expr::PromoteNumeric(a, b);
+    const DataType& other = a == kFraction ? b : a;
+    return IsInteger(other.kind) ? DataType::Of(TypeKind::kDecimal) : other;
+  }
+
+  DataType TypeOfOperator(const sql::Expr& e) {
+    if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
+    if (e.args.size() != 2 || e.args[0] == nullptr || e.args[1] == nullptr) {
+      return CommonType(e.args);
+    }
+    const DataType left = TypeOf(*e.args[0]), right = TypeOf(*e.args[1]);
+    const DataType common = Wider(left, right);
+    const auto either = [&](auto is) { return is(left.kind) || is(right.kind); };
+    if (e.name == "||" && (IsNumeric(common.kind) || IsInstant(common.kind))) {
+      if (either([](TypeKind k) { return k == TypeKind::kList; })) return kUnknown;
+      return DataType::Of(TypeKind::kText);
+    }
+    if (e.name == "^" && IsInteger(common.kind)) return DataType::Of(TypeKind::kDouble);
+    if (!IsOneOf(e.name, {"+", "-"}) || !either(IsInstant)) return common;
+    if (IsInstant(left.kind) && IsInstant(right.kind)) {
+      return common.kind == TypeKind::kDate ? DataType::Of(TypeKind::kInt) : kUnknown;
+    }
+    const DataType& instant = IsInstant(left.kind) ? left : right;
+    // Only days keep a date a date; a time or an interval makes it a timestamp.
+    const bool keeps_type = instant.kind != TypeKind::kDate || either(IsInteger);
+    return keeps_type ? instant : DataType::Of(TypeKind::kTimestamp);
   }
 
   DataType TypeOfCall(const sql::Expr& e) {
@@ -417,6 +456,7 @@ std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sour
   }
   for (DataType& type : types) {
     if (type.kind == TypeKind::kNull) type = DataType::Of(TypeKind::kText);
+    if (type == kFraction) type = DataType::Of(TypeKind::kDouble);
   }
   return types;
 }

@@ -354,9 +354,19 @@ class TestMeanings(PgTest):
         self.db.execute("CREATE TABLE computed (n INT, price NUMERIC(8, 2), at TIMESTAMPTZ)")
         for value, oid in {"extract(year FROM max(at))": 701, "date_trunc('day', max(at))": 1184, "round(max(n), 0)": 1700, "round(max(price), 1)": 1700,
                            "floor(max(n::float8))": 701, "avg(n)": 1700, "sum(n * price)": 1700, "coalesce(max(n), 0.5::float8)": 701,
-                           "date_trunc('day', max(at::date))": 1184, "coalesce(max(price), 0.0)": 1700, "max(n) * 0.5": 1700, "0.5": 701, "sum(n)": 20, "sum(price)": 1700}.items():
+                           "date_trunc('day', max(at::date))": 1184, "coalesce(max(price), 0.0)": 1700, "max(n) * 0.5": 1700, "0.5": 701, "sum(n)": 20, "sum(price)": 1700,
+                           "max(at::date) + max(at::time)": 1114, "max(at::date) + interval '1 hour'": 1114, "max(at::date) + 1": 1082,
+                           "coalesce(max(at::date), max(at))": 1184, "max(at::date) - min(at::date)": 23, "max(n) ^ 2": 701, "max(n) || 'x'": 25,
+                           "CASE WHEN true THEN max(price) ELSE 0 END": 1700}.items():
             self.db.pgconn.prepare(b"", b"SELECT 1 FROM computed HAVING %s = $1" % value.encode())
             self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, value)
+
+    def test_a_parameter_beside_a_written_fraction_is_exact_where_the_place_is(self):
+        self.db.execute("CREATE TABLE exact (n BIGINT, price NUMERIC(8, 2), x FLOAT8)")
+        for sql, oid in {"UPDATE exact SET price = greatest($1, 0.0)": 1700, "UPDATE exact SET n = coalesce($1, 0.0)": 1700,
+                         "SELECT 1 FROM exact WHERE price = $1 + 0.1": 1700, "SELECT 1 FROM exact WHERE x = $1 * 1.5": 701}.items():
+            self.db.pgconn.prepare(b"", sql.encode())
+            self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, sql)
 
     def test_float_has_64_bits(self):
         self.db.execute("""CREATE TABLE prices (p numeric(10, 2), x float8 CHECK (x::float <= 0.1));
