@@ -164,13 +164,21 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   }
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
   KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
-  if (restored) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, runtime_.clock.WallMillis()));
+  const std::string rewound_mark = data.Path(storage::part::kRewound);
+  KDB_ASSIGN_OR_RETURN(const bool marked, FileExists(rewound_mark));
+  const bool rewound = restored || (marked && !runtime_.follows);
+  if (rewound) {
+    KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, runtime_.clock.WallMillis()));
+    // A mark that stays only makes clients load once more.
+    std::error_code ignored;
+    std::filesystem::remove(rewound_mark, ignored);
+  }
   KDB_ASSIGN_OR_RETURN(restored_millis,
                        catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
   KDB_ASSIGN_OR_RETURN(int64_t mark,
                        catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
-  // Before the restore, the server may have issued ids that the backup does not know.
-  if (restored)
+  // The server may have issued ids that this data does not know.
+  if (rewound)
     mark = std::max(mark, SnowflakeFloor(runtime_.clock.WallMillis() + IdSource::kMostAheadMillis));
   ids = std::make_unique<IdSource>(&runtime_.clock, pipeline.worker_id, mark,
                                    [this](int64_t next) { ReserveIds(next); });

@@ -39,7 +39,7 @@ class DataLayer {
   std::unique_ptr<shard::RowCounts> row_counts;
   std::unique_ptr<IdSource> ids;
   bool restored = false;        // a backup took the data's place at this start
-  int64_t restored_millis = 0;  // when one last did; 0: never
+  int64_t restored_millis = 0;  // when one last did, or the data was rewound otherwise; 0: never
 
  private:
   Status OpenFiles();

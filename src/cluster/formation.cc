@@ -46,6 +46,13 @@ Status ChangeMember(const storage::DataDirectory& data, std::string_view history
   return WriteFileDurably(data.Path(part::kMember), history, 0644);
 }
 
+// For a server that goes on without its log: its cluster may have been further than its store.
+Status MarkRewoundIfMember(const storage::DataDirectory& data) {
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> history, ReadMember(data));
+  if (!history || *history == kNoHistory) return {};
+  return WriteFileDurably(data.Path(part::kRewound), "", 0644);
+}
+
 Status MarkAsMember(const storage::DataDirectory& data, uint64_t history) {
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(part::kLocalStorage)));
   for (const std::filesystem::path path :
@@ -160,12 +167,16 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
         data.root()));
   }
   KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
+  KDB_RETURN_IF_ERROR(MarkRewoundIfMember(data));
   return Open(options, clock, log);
 }
 
 Status PrepareToRunAlone(const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
-  if (!has_log) return ChangeMember(data, kNoHistory);
+  if (!has_log) {
+    KDB_RETURN_IF_ERROR(MarkRewoundIfMember(data));
+    return ChangeMember(data, kNoHistory);
+  }
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
       "the section back, or move {0}/log away to leave the cluster for good",

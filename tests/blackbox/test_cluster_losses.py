@@ -6,7 +6,7 @@ import time
 import unittest
 
 from clusters import Cluster, health, log_of, until
-from kalamdb import GENEROUS
+from kalamdb import GENEROUS, Live
 from test_cluster_changes import ClusterTest, files
 from test_history import flush
 from test_jobs import ended, job_of
@@ -93,6 +93,7 @@ class TestLosses(ClusterTest):
 
     def test_a_survivor_begins_a_new_cluster_when_most_voters_are_lost(self):
         survivor, *lost = self.serve()
+        position = int(self.root.value("SELECT max(_seq) FROM t"))
         for node in lost:
             node.kill()
         self.assertGreater(health(survivor)["last_applied"], 0)
@@ -104,6 +105,11 @@ class TestLosses(ClusterTest):
             shutil.rmtree(node.directory + "/data")
             node.start()
         self.assert_all_have_the_rows()
+        # A client may know writes that the survivor never got.
+        for node in self.cluster.nodes:
+            live = Live(node, self.root.token)
+            self.addCleanup(live.close)
+            self.assertEqual(live.subscribe("SELECT * FROM default.t", {"from": position}).next()["code"], "RESUME_TOO_OLD")
 
     def test_a_copy_has_the_files_that_the_leader_keeps_behind_a_link(self):
         first, second, _ = self.serve()
