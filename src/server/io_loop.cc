@@ -61,12 +61,11 @@ IoLoop::IoLoop(int index, ServerContext* context) : index_(index), context_(cont
   deadlines_.set_duration(DeadlineClass::kAcceptPause, 200);
   void* pages =
       mmap(nullptr, kScratchBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  scratch_ = pages == MAP_FAILED ? nullptr : static_cast<char*>(pages);
+  if (pages == MAP_FAILED) throw std::bad_alloc();  // as for any other memory of the start
+  scratch_ = static_cast<char*>(pages);
 }
 
-IoLoop::~IoLoop() {
-  if (scratch_) munmap(scratch_, kScratchBytes);
-}
+IoLoop::~IoLoop() { munmap(scratch_, kScratchBytes); }
 
 void IoLoop::Start() {
   // The id is known before the thread runs anything, so that InThread needs no lock.
@@ -489,7 +488,7 @@ void IoLoop::ReleaseMemory() {
   heads_.Clear();
   spare_queues_.Clear();
   std::exchange(last_token_, {});
-  if (scratch_) madvise(scratch_, kScratchBytes, MADV_DONTNEED);
+  madvise(scratch_, kScratchBytes, MADV_DONTNEED);
   ReleaseThreadMemory();
 }
 
