@@ -9,7 +9,8 @@ export function Account({close}: {close: () => void}) {
   const [run, busy, problem] = useAction(async () => {
     const user = db.user!.id;
     await db.sql(`ALTER USER ${quote(user)} SET PASSWORD ${quote(password)} REPLACE ${quote(old)}`);
-    // The new password ended all logins, this one too.
+    // A new password alone leaves access tokens and sockets alive. This ends all logins, this one too.
+    await db.sql(`ALTER USER ${quote(user)} LOGOUT`);
     await db.login(user, password);
     close();
   });

@@ -7,6 +7,7 @@ import {Dialog, Field, Grid, Problem, useAction, useRows} from './parts';
 import {db, isAdmin, name, quote, shown, visible, written, type Column, type Row} from './server';
 
 const PAGE = 100;
+const RETRY_MILLIS = 5000;
 const isSystem = (schema: string) => schema === 'system' || schema === 'information_schema';
 const comesWithIt = (schema: string) => isSystem(schema) || schema === 'dba';
 
@@ -57,6 +58,7 @@ interface Order {
 /** Rows of a window into a table; `fresh` has the keys of those that changed last. */
 function useWindow(from: string, order: Order | null, size: number, keys: string[], live: boolean) {
   const [state, setState] = useState<{rows: Row[] | null; refused: boolean}>({rows: null, refused: false});
+  const [attempt, setAttempt] = useState(0);
   const fresh = useRef(new Map<string, string>());
   const keyOf = useCallback((row: Row) => JSON.stringify(keys.length > 0 ? keys.map(key => row[key]) : row._seq), [keys]);
   useEffect(() => {
@@ -68,10 +70,18 @@ function useWindow(from: string, order: Order | null, size: number, keys: string
       fresh.current = new Map(turn > 1 ? changes.filter(({type}) => type !== 'delete').map(({row}) => [keyOf(row), mark]) : []);
       setState({rows: order?.descending ? rows.reverse() : rows, refused: false});
     };
-    const onError = () => setState({rows: null, refused: true});
-    return db.live(`SELECT * FROM ${from}`, show,
-                   {onError, orderBy: order?.by, ...(order?.descending ?? false ? {last: size} : {first: size})});
-  }, [from, order, size, live, keyOf]);
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const onError = () => {
+      setState({rows: null, refused: true});
+      timer = setTimeout(() => setAttempt(attempt + 1), RETRY_MILLIS);  // a table that was dropped may come back
+    };
+    const stop = db.live(`SELECT * FROM ${from}`, show,
+                         {onError, orderBy: order?.by, ...(order?.descending ?? false ? {last: size} : {first: size})});
+    return () => {
+      clearTimeout(timer);
+      stop();
+    };
+  }, [from, order, size, live, keyOf, attempt]);
   return {...state, keyOf, fresh: (row: Row) => fresh.current.get(keyOf(row))};
 }
 
@@ -142,8 +152,9 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
   const [texts, setTexts] = useState<Record<string, string | null>>(before);
   const editable = row === null || keys.length > 0;
   const [files, setFiles] = useState<Record<string, File | undefined>>({});
-  const uploaded = columns.filter(column => files[column.name]);
-  const typed = columns.filter(column => !files[column.name] && texts[column.name] !== before[column.name]);
+  // Not just truthy: every object has a `constructor`.
+  const uploaded = columns.filter(column => files[column.name] instanceof File);
+  const typed = columns.filter(column => !uploaded.includes(column) && texts[column.name] !== before[column.name]);
   const changed = [...typed, ...uploaded];
   const condition = (first: number) => keys.map((key, i) => `${name(key)} = $${first + i}`).join(' AND ');
   // As texts, which the server converts to exactly the column's type.
