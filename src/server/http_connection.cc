@@ -37,17 +37,14 @@ std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
 
 HttpConnection* HttpConnection::Accept(IoLoop* loop, net::Transport transport,
                                        const IpAddress& peer) {
-  ServerContext& context = *loop->context();
-  const bool limited =
-      context.connections_per_address.Limits(peer) && !context.proxies.Trusted(peer);
-  uint32_t current = 0;
-  if (limited && !context.connections_per_address.Open(peer, &current)) {
+  const AddressSlot slot = TakeAddressSlot(loop, peer);
+  if (slot.refused) {
     TurnAway(loop, std::move(transport), peer,
-             TooManyConnections(current, context.connections_per_address.limit()));
+             TooManyConnections(slot.open, loop->context()->connections_per_address.limit()));
     return nullptr;
   }
   auto* connection = new HttpConnection(loop, std::move(transport), peer);  // the loop's reference
-  connection->counted_ = limited;
+  connection->counted_ = slot.counted;
   return connection->Open() ? connection : nullptr;
 }
 
@@ -270,7 +267,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
 
 net::Transport HttpConnection::HandOver() {
   moved_ = true;
-  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
+  ReleaseAddressSlot();
   return Release();
 }
 
@@ -301,8 +298,7 @@ std::shared_ptr<ReplyChannel> HttpConnection::Defer() {
 
 void HttpConnection::TakeBack() {
   answer_ = std::move(channel_->answer());
-  channel_->Detach();
-  channel_.reset();
+  DropChannel();
 }
 
 void HttpConnection::OnAnswer(Response&& response) {
@@ -351,8 +347,7 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
   if (end && sends_chunks_) queue_.Append("0\r\n\r\n");
   channel_->SetUnsent(queue_.bytes());
   if (Flush() && end) {
-    channel_->Detach();
-    channel_.reset();
+    DropChannel();
     EndRequest();
     if (!answer_.keep_alive) ending_ = true;
     DrivePending();
@@ -463,10 +458,6 @@ void HttpConnection::ChooseWait() {
   WaitReadable();
 }
 
-void HttpConnection::OnProgress() {
-  if (channel_) channel_->SetUnsent(queue_.bytes());
-}
-
 void HttpConnection::OnReadDeadline(DeadlineClass which) {
   if (which == DeadlineClass::kKeepAlive) return Close();
   GiveUp(Response::Empty(408));
@@ -474,9 +465,8 @@ void HttpConnection::OnReadDeadline(DeadlineClass which) {
 
 void HttpConnection::OnClose() {
   EndRequest();
-  if (channel_) channel_->Detach();
-  channel_.reset();
-  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
+  DropChannel();
+  ReleaseAddressSlot();
 }
 
 void HttpConnection::OnShutdown() {

@@ -16,8 +16,8 @@
 #include "base/chunked_body.h"
 #include "live_protocol/protocol.h"
 #include "net/request_parser.h"
+#include "server/answered_stream.h"
 #include "server/body_stream.h"
-#include "server/reply_channel.h"
 #include "server/response.h"
 #include "server/route.h"
 
@@ -75,7 +75,6 @@ class HttpConnection final : public AnsweredStream {
 
   void OnReadable() override;
   void OnResume() override { DrivePending(); }
-  void OnProgress() override;
   void OnReadDeadline(DeadlineClass which) override;
   void OnSendStalled() override { Close(); }
   void OnClose() override;
@@ -121,16 +120,14 @@ class HttpConnection final : public AnsweredStream {
   std::unique_ptr<Pending> pending_;
   // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
-  std::shared_ptr<ReplyChannel> channel_;  // of the request being computed
-  AnswerContext answer_;                   // of the request at hand, while it is not deferred
-  bool answered_ = true;                   // no request is at hand
-  bool asks_issuer_ = false;               // the request at hand will be begun anew
-  bool ending_ = false;                    // nothing more is read; closed once the queue is empty
-  bool unread_ = false;                    // ... and bytes of the client may lie unread: linger
-  bool sends_chunks_ = false;              // the answer at hand
-  bool moved_ = false;                     // its socket has another owner
-  bool admitted_ = false;                  // by cluster::Gate::Admit
-  bool counted_ = false;                   // in ServerContext::connections_per_address
+  AnswerContext answer_;       // of the request at hand, while it is not deferred
+  bool answered_ = true;       // no request is at hand
+  bool asks_issuer_ = false;   // the request at hand will be begun anew
+  bool ending_ = false;        // nothing more is read; closed once the queue is empty
+  bool unread_ = false;        // ... and bytes of the client may lie unread: linger
+  bool sends_chunks_ = false;  // the answer at hand
+  bool moved_ = false;         // its socket has another owner
+  bool admitted_ = false;      // by cluster::Gate::Admit
 };
 
 }  // namespace kalamdb::server

@@ -53,16 +53,12 @@ class ChannelOutlet final : public postgres::Outlet {
 
 void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                                bool crowded) {
-  ServerContext& context = *loop->context();
-  const bool limited =
-      context.connections_per_address.Limits(peer) && !context.proxies.Trusted(peer);
-  uint32_t current = 0;
-  const bool counted = limited && context.connections_per_address.Open(peer, &current);
+  const AddressSlot slot = TakeAddressSlot(loop, peer);
   auto* c = new PostgresConnection(loop, std::move(transport), peer);  // the loop's reference
-  c->counted_ = counted;
+  c->counted_ = slot.counted;
   if (!c->Open()) return;
-  if (crowded || (limited && !counted) ||
-      context.guard.BanSeconds(peer, IoLoop::NowMillis()) != 0) {
+  if (crowded || slot.refused ||
+      loop->context()->guard.BanSeconds(peer, IoLoop::NowMillis()) != 0) {
     c->Refuse(postgres::kTooManyConnections, "too many connections");
     if (c->FlushAnswers()) c->ChooseWait();
     return;
@@ -255,7 +251,7 @@ bool PostgresConnection::RunOn(workers::WorkerPool* pool, workers::Job job) {
     outlet.Complete({});
   };
   if (pool->Submit(std::move(job)) == workers::WorkerPool::Admission::kTaken) return true;
-  std::exchange(channel_, nullptr)->Detach();
+  DropChannel();
   return false;
 }
 
@@ -274,8 +270,7 @@ void PostgresConnection::CancelStatement() {
 
 void PostgresConnection::OnAnswer(Response&& response) {
   if (closed() || channel_ == nullptr) return;
-  channel_->Detach();
-  channel_.reset();
+  DropChannel();
   loop_->answers() += response.body;
   OnFinished();
 }
@@ -301,8 +296,7 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
   if (end && channels_ != nullptr) channels_->OnResultEnd();
   channel_->SetUnsent(queue_.bytes());
   if (!Flush() || !end) return;
-  channel_->Detach();
-  channel_.reset();
+  DropChannel();
   OnFinished();
 }
 
@@ -357,10 +351,6 @@ void PostgresConnection::FlushTurn() {
   Drive({});
 }
 
-void PostgresConnection::OnProgress() {
-  if (channel_) channel_->SetUnsent(queue_.bytes());
-}
-
 void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 
 void PostgresConnection::LeavePlace() {
@@ -371,10 +361,9 @@ void PostgresConnection::LeavePlace() {
 }
 
 void PostgresConnection::OnClose() {
-  if (channel_) channel_->Detach();
-  channel_.reset();
+  DropChannel();
   LeavePlace();
-  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
+  ReleaseAddressSlot();
   channels_ = nullptr;
 }
 

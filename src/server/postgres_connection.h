@@ -10,8 +10,8 @@
 #include "auth/authenticator.h"
 #include "base/memory_share.h"
 #include "postgres/session.h"
+#include "server/answered_stream.h"
 #include "server/postgres_channels.h"
-#include "server/reply_channel.h"
 #include "workers/worker_pool.h"
 
 namespace kalamdb::server {
@@ -65,7 +65,6 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnReadable() override;
   void OnResume() override { Drive({}); }
   void OnDrained() override;
-  void OnProgress() override;
   void OnReadDeadline(DeadlineClass which) override;
   void OnSendStalled() override { Close(); }
   void OnClose() override;
@@ -114,7 +113,6 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void LeavePlace();
 
   Phase phase_ = Phase::kGreeting;
-  bool counted_ = false;          // in ServerContext::connections_per_address
   bool revoked_ = false;          // its account has changed: it ends when it is idle
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
   uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not there
@@ -125,7 +123,6 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   std::unique_ptr<postgres::Session> session_;
   std::unique_ptr<PostgresChannels> channels_;  // null: it listens to nothing
   std::unique_ptr<Throttled> throttled_;
-  std::shared_ptr<ReplyChannel> channel_;  // of what is computed for it
 };
 
 }  // namespace kalamdb::server

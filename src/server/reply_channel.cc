@@ -4,6 +4,7 @@
 #include <chrono>
 #include <optional>
 
+#include "server/answered_stream.h"
 #include "workers/workers.h"
 
 namespace kalamdb::server {

@@ -20,20 +20,7 @@
 
 namespace kalamdb::server {
 
-// A connection that waits for answers; its loop's thread.
-class AnsweredStream : public Stream {
- public:
-  virtual void OnAnswer(Response&& response) = 0;
-  // Instead. Only a request of HTTP can begin again.
-  virtual void OnRestart(Restart&&) { Close(); }
-  // Instead, for an answer in parts.
-  virtual void OnStreamBegin(const Response& head) = 0;
-  // `broken`: nothing follows, and it is not complete.
-  virtual void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) = 0;
-
- protected:
-  using Stream::Stream;
-};
+class AnsweredStream;
 
 // Shared by the computing side and the connection. One thread at a time computes; the loop's thread
 // delivers.

@@ -1,0 +1,32 @@
+#include "server/answered_stream.h"
+
+#include <utility>
+
+#include "server/server_context.h"
+
+namespace kalamdb::server {
+
+AnsweredStream::AddressSlot AnsweredStream::TakeAddressSlot(IoLoop* loop, const IpAddress& peer) {
+  ServerContext& context = *loop->context();
+  AddressSlot slot;
+  if (!context.connections_per_address.Limits(peer) || context.proxies.Trusted(peer)) return slot;
+  slot.counted = context.connections_per_address.Open(peer, &slot.open);
+  slot.refused = !slot.counted;
+  return slot;
+}
+
+void AnsweredStream::ReleaseAddressSlot() {
+  if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
+}
+
+void AnsweredStream::DropChannel() {
+  if (channel_ == nullptr) return;
+  channel_->Detach();
+  channel_.reset();
+}
+
+void AnsweredStream::OnProgress() {
+  if (channel_ != nullptr) channel_->SetUnsent(queue_.bytes());
+}
+
+}  // namespace kalamdb::server

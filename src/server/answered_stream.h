@@ -1,0 +1,47 @@
+// What connections of HTTP and of PostgreSQL's wire share: they wait for answers that other threads
+// compute, and they count against the limit of their address.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "server/reply_channel.h"
+#include "server/response.h"
+#include "server/stream.h"
+
+namespace kalamdb::server {
+
+// Belongs to its loop's thread.
+class AnsweredStream : public Stream {
+ public:
+  virtual void OnAnswer(Response&& response) = 0;
+  // Instead. Only a request of HTTP can begin again.
+  virtual void OnRestart(Restart&&) { Close(); }
+  // Instead, for an answer in parts.
+  virtual void OnStreamBegin(const Response& head) = 0;
+  // `broken`: nothing follows, and it is not complete.
+  virtual void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) = 0;
+
+ protected:
+  using Stream::Stream;
+
+  struct AddressSlot {
+    bool refused = false;  // the address has as many connections as it may have
+    bool counted = false;  // false also if the address has no limit
+    uint32_t open = 0;     // how many it had before
+  };
+  // Counts a new connection of `peer`. The connection then keeps `counted` in `counted_`.
+  static AddressSlot TakeAddressSlot(IoLoop* loop, const IpAddress& peer);
+  void ReleaseAddressSlot();
+  // Nothing more arrives through the channel, if there is one.
+  void DropChannel();
+
+  std::shared_ptr<ReplyChannel> channel_;  // of the answer that is being computed
+  bool counted_ = false;
+
+ private:
+  void OnProgress() override;
+};
+
+}  // namespace kalamdb::server
