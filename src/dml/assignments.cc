@@ -2,6 +2,7 @@
 
 #include "dml/default_value.h"
 #include "dml/dml_target.h"
+#include "expr/functions.h"
 
 namespace kalamdb::query {
 
@@ -11,16 +12,42 @@ Status KeyCannotChange(const Column& key) {
   return InvalidOperation(fmt::format("UPDATE cannot modify primary key column '{}'", key.name));
 }
 
+// The value may become an item of a select list, which would also take these calls.
+Status CheckOneValue(const sql::Expr& e) {
+  const auto* const function =
+      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
+  if (function != nullptr && function->kind != expr::FunctionKind::kScalar) {
+    return InvalidSql("aggregate, window and set-returning functions are not allowed in UPDATE",
+                      Reason::kGrouping)
+        .At(e.location);
+  }
+  for (const sql::ExprPtr& arg : e.args) {
+    if (arg != nullptr) KDB_RETURN_IF_ERROR(CheckOneValue(*arg));
+  }
+  if (e.operand != nullptr) KDB_RETURN_IF_ERROR(CheckOneValue(*e.operand));
+  return e.else_ == nullptr ? Status() : CheckOneValue(*e.else_);
+}
+
 }  // namespace
 
-Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
-                       const std::vector<BoundAssignment>& earlier, sql::Dialect dialect) {
+Result<size_t> FindAssigned(const catalog::TableInfo& table, const sql::Assignment& assignment,
+                            const std::vector<BoundAssignment>& earlier, sql::Dialect dialect) {
+  if (const std::optional<size_t> found = table.schema->Find(assignment.column);
+      found && table.schema->column(*found).is_system()) {
+    return Status(ErrorCode::kSystemColumn,
+                  fmt::format("UPDATE cannot modify system column '{}'", assignment.column));
+  }
+  KDB_ASSIGN_OR_RETURN(const size_t ordinal,
+                       FindTargetColumn(table, assignment.column).At(assignment.location));
   const Column& column = table.schema->column(ordinal);
   if (column.primary_key && !RulesOf(dialect).sets_key_to_itself) return KeyCannotChange(column);
   if (std::ranges::find(earlier, ordinal, &BoundAssignment::ordinal) != earlier.end()) {
     return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
   }
-  return {};
+  if (assignment.value == nullptr) return ordinal;
+  KDB_RETURN_IF_ERROR(CheckTakesValues(table, ordinal));
+  KDB_RETURN_IF_ERROR(CheckOneValue(*assignment.value));
+  return ordinal;
 }
 
 Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,

@@ -24,9 +24,9 @@ inline size_t BytesOf(const std::vector<BoundAssignment>& assignments) {
     bytes += sizeof item + (item.value ? item.value->bytes() : 0);
   return bytes;
 }
-// Whether SET may assign to the column, after the assignments `earlier`.
-Status CheckAssignable(const catalog::TableInfo& table, size_t ordinal,
-                       const std::vector<BoundAssignment>& earlier, sql::Dialect dialect);
+// The ordinal of the column, if SET may make this assignment after those that are `earlier`.
+Result<size_t> FindAssigned(const catalog::TableInfo& table, const sql::Assignment& assignment,
+                            const std::vector<BoundAssignment>& earlier, sql::Dialect dialect);
 // The old row with `assignments` applied, evaluated with frame.row = old row, encoded by the
 // table's current schema. Empty when no value differs, unless `always`. `rules`: of the table, or
 // null.

@@ -143,13 +143,8 @@ Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
     scope.allow_excluded = true;
     for (const sql::Assignment& assignment : conflict.set) {
       BoundAssignment item;
-      KDB_ASSIGN_OR_RETURN(item.ordinal,
-                           FindTargetColumn(table, assignment.column).At(assignment.location));
-      if (assignment.value != nullptr) {
-        KDB_RETURN_IF_ERROR(CheckTakesValues(table, item.ordinal));
-      }
+      KDB_ASSIGN_OR_RETURN(item.ordinal, FindAssigned(table, assignment, bound->set, dialect));
       const Column& column = schema.column(item.ordinal);
-      KDB_RETURN_IF_ERROR(CheckAssignable(table, item.ordinal, bound->set, dialect));
       if (assignment.value != nullptr) {
         KDB_ASSIGN_OR_RETURN(
             item.value, OverOwnRow(ExprBinder(scope).BindForColumn(*assignment.value, column)));
