@@ -42,8 +42,8 @@ class Issuers {
 
   [[nodiscard]] bool Trusts(std::string_view issuer) const;
   // Returns the token's claims if its issuer signed it for us; the caller has to check the times.
-  // kUnauthorized: refused, with the reason. kUnavailable: the keys could not be fetched. kRetry:
-  // the issuer must be asked, so call again with Patience::kSome.
+  // kUnauthorized: refused, with the reason. kUnavailable: the keys could not be fetched.
+  // kNeedsPool: the issuer must be asked, so call again with Patience::kSome.
   Result<VerifiedClaims> Verify(const Jwt& jwt, Patience patience);
   // Where people log in. Waits for the issuer.
   Result<std::string> AuthorizationEndpoint(std::string_view issuer);

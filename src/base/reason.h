@@ -65,6 +65,7 @@ enum class Reason : unsigned char {
   kNameRefused,      // likewise, because of the name of the object
   kRowTooExpensive,  // for the expression of an index or a route
   kPageOfSegments,   // the row engine declines a run whose LIMIT or OFFSET may exclude rows
+  kReported,         // the shell has printed the error already
   kQueryMemory,      // the analytical engine has reached its limit
 };
 

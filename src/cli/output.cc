@@ -87,12 +87,12 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
 }
 
 void Output::PrintError(const Status& status) const {
-  if (status.ok() || status.code() == ErrorCode::kRetry) return;
+  if (status.ok() || status.reason() == Reason::kReported) return;
   PrintDiagnostic(fmt::format("Error: {}", status.message()));
 }
 
 void Output::PrintTypedError(const Status& status) const {
-  if (status.ok() || status.code() == ErrorCode::kRetry) return;
+  if (status.ok() || status.reason() == Reason::kReported) return;
   Write(stderr, Red(fmt::format("✗ {}", status.message())) + "\n");
 }
 

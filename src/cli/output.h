@@ -48,7 +48,8 @@ class Output {
   // `text`, escaped, in red when colours are on. It is for the Write functions.
   [[nodiscard]] std::string Red(std::string_view text) const;
 
-  static Status Reported() { return {ErrorCode::kRetry, "reported"}; }
+  // A failure that the user has been told of already.
+  static Status Reported() { return {ErrorCode::kInternal, "reported", Reason::kReported}; }
   // To where answers go: a file, the pager when it is longer than the terminal, or standard output.
   [[nodiscard]] Status WriteAnswer(std::string_view text) const;
 

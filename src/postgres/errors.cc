@@ -97,6 +97,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
     case Reason::kPageOfSegments:
+    case Reason::kReported:
     case Reason::kQueryMemory:
       break;
   }
