@@ -58,6 +58,7 @@ void SqlLayer::OpenLive() {
   hub_deps.clock = &runtime_.clock;
   hub_deps.log = runtime_.log;
   hub_deps.sources = sources;
+  hub_deps.sources.virtual_tables = nullptr;  // system tables report no changes
   hub_deps.send_memory = runtime_.send_memory.get();
   hub_deps.shards = data_.executor->shards();
   hub_deps.restored_millis = data_.restored_millis;

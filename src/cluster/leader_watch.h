@@ -20,7 +20,7 @@ class LeaderWatch {
     uint64_t term = 0;
     uint64_t id = 0;  // 0: unknown
     std::string address;
-    bool serves_here = false;  // it is this node, and takes requests
+    bool serves_here = false;  // it is this node, and takes requests; a change wakes those who wait
     bool operator==(const Leader&) const = default;
   };
   // What one attempt to forward a request needs.

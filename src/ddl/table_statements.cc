@@ -40,6 +40,7 @@ Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& 
   return CheckTableLimit(deps, ns, tables);
 }
 
+// Existing clients know this text, also from a single server.
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
   return fmt::format("CREATE TABLE via Raft consensus: {} table {}.{} created successfully",
                      TableKindName(kind), ns, table);

@@ -16,7 +16,7 @@ namespace kalamdb::engine {
 struct InlineLimits {
   uint64_t units;            // of planning and of running, each (base/work_meter.h)
   size_t planned_bytes;      // of a text that is not planned yet
-  size_t transaction_bytes;  // of a whole transaction: most often planned each time
+  size_t transaction_bytes;  // of the text of a whole transaction
 };
 
 // Thread-safe.

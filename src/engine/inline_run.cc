@@ -33,7 +33,7 @@ bool BelongsOnWorker(ErrorCode code) {
          code == ErrorCode::kNeedsAnalytics;
 }
 
-bool IsLong(const std::vector<shard::RowCommand>& rows) {
+bool ExceedsInlineRows(const std::vector<shard::RowCommand>& rows) {
   size_t count = 0, bytes = 0;
   for (const shard::RowCommand& part : rows) {
     count += part.writes.size();
@@ -55,14 +55,15 @@ bool HasShortAnswer(const query::PreparedDml& prepared, bool in_transaction) {
   if (!prepared.returning()) return true;
   // A staged deletion does not carry its row, so its length is not known here.
   if (in_transaction && prepared.kind == query::DmlKind::kDelete) return false;
-  return !prepared.returning_computes() && !IsLong(prepared.rows) &&
+  return !prepared.returning_computes() && !ExceedsInlineRows(prepared.rows) &&
          !MayShowLongDefaults(prepared.rows);
 }
 
 // Staging computes the entries of indexes, and the budget does not count that work.
 shard::CommandOutcome StageIfShort(const StatementSteps& steps, const query::DmlPlan& plan,
                                    std::vector<shard::RowCommand> rows) {
-  if (IsLong(rows) || !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
+  if (ExceedsInlineRows(rows) ||
+      !std::ranges::all_of(plan.table()->indexes, &catalog::IndexInfo::plain))
     return {NeedsWorker()};
   return steps.Stage(std::move(rows));
 }

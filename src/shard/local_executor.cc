@@ -158,7 +158,11 @@ void LocalExecutor::Impl::Submit(Command&& command) {
           queue.push_back({std::move(command), bytes, ++submitted});
         }
         command.done = nullptr;
-        (oversized ? holds_oversized = true : held_bytes += bytes);
+        if (oversized) {
+          holds_oversized = true;
+        } else {
+          held_bytes += bytes;
+        }
       }
       wake_up = std::exchange(sleeping, false) || (awaited != 0 && NeedsNoDelay());
       if (wake_up) awaited = 0;

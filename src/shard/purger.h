@@ -23,7 +23,7 @@ struct Purged {
   std::string worked_off;             // end of the part of the queue that is empty now
 };
 
-// One step at a time: the horizon of a table rises with its own steps.
+// Not thread-safe: run one step at a time.
 class Purger {
  public:
   Purger(storage::HotStore* store, catalog::Catalog* catalog, CommandExecutor* executor,

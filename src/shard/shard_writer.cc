@@ -183,7 +183,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
                   rows->proves_references,
                   rows->entered_index,
                   rows->arbiters};
-  int64_t purged = 0;
+  int64_t horizon = 0;
   for (uint32_t i = 0; i < rows->writes.size(); ++i) {
     RowWrite* w = &rows->writes[i];
     const bool stream = w->op == WriteOp::kStreamInsert || w->op == WriteOp::kStreamDelete ||
@@ -192,9 +192,9 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
       return InternalError(fmt::format("{}: wrong kind of write", table.qualified()));
     }
     KDB_RETURN_IF_ERROR(CheckRecordSize());
-    KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i) : AddWrite(to, w, i, &purged));
+    KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i) : AddWrite(to, w, i, &horizon));
   }
-  return purged == 0 ? Status::Ok() : RaiseHorizon(to, purged);
+  return horizon == 0 ? Status::Ok() : RaiseHorizon(to, horizon);
 }
 
 Status ShardWriter::CheckNotFenced(const RowCommand& rows) {
@@ -208,7 +208,7 @@ Status ShardWriter::CheckNotFenced(const RowCommand& rows) {
           fmt::format("the rows of '{}' are being erased; retry", rows.owner)};
 }
 
-Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged) {
+Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* horizon) {
   BuildKey(to, w->key);
   std::string_view stored;
   if (ceiling_.MayHold(row_key_) &&
@@ -224,7 +224,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
     KDB_ASSIGN_OR_RETURN(view, RowView::Parse(stored));
     newest = &view;
   }
-  if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, purged);
+  if (w->op == WriteOp::kErase) return Erase(to, *w, index, newest, horizon);
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
   if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
   const size_t brought = w->row.size();
@@ -238,14 +238,15 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
     KDB_RETURN_IF_ERROR(CountReplaced(stored.size() - std::min(stored.size(), w->row.size())));
   }
   if (action == Mutation::Action::kInsert) KDB_RETURN_IF_ERROR(reads_.Charge(stored.size()));
-  bool moves = false;
+  bool may_hide_row = false;
   if (to.table->row_security && newest != nullptr) {
-    KDB_ASSIGN_OR_RETURN(moves, ChangesPolicyColumn(*to.table, *w, *newest));
+    KDB_ASSIGN_OR_RETURN(may_hide_row, ChangesPolicyColumn(*to.table, *w, *newest));
   }
   KDB_RETURN_IF_ERROR(Put(to, w, index, KindOfChange(action), newest));
   // A client that missed this change, or the tombstone that it replaces, cannot be told later which
   // row it was.
-  if (moves) *purged = std::max(*purged, newest->deleted() ? newest->seq() : to.shard->seq.last());
+  if (may_hide_row)
+    *horizon = std::max(*horizon, newest->deleted() ? newest->seq() : to.shard->seq.last());
   return {};
 }
 
@@ -364,7 +365,7 @@ void ShardWriter::AddChange(const Target& to, uint32_t index, RowChange::Kind ki
 
 // Not synced: after a power loss the job erases these rows again.
 Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
-                          const RowView* newest, int64_t* purged) {
+                          const RowView* newest, int64_t* horizon) {
   if (newest == nullptr || newest->seq() != w.expected_seq) return Status::Ok();
   const size_t write = record_.writes().bytes();
   record_.writes().Delete(Family::kRows, row_key_);
@@ -381,7 +382,7 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   }
   // A client that saw the tombstone knows of the deletion. No client knows that a live row is gone.
   const int64_t seq = to.shard->seq.Next();
-  *purged = std::max(*purged, newest->deleted() ? newest->seq() : seq);
+  *horizon = std::max(*horizon, newest->deleted() ? newest->seq() : seq);
   AddChange(to, index, newest->deleted() ? RowChange::Kind::kPurge : RowChange::Kind::kDelete, seq,
             write, newest->bytes());
   overlay_.Set(row_key_, {});

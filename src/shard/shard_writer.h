@@ -103,8 +103,8 @@ class ShardWriter {
   Status AddAll(Command* command);
   Status AddRows(RowCommand* rows, uint32_t index);
   Status CheckNotFenced(const RowCommand& rows);
-  // `purged` rises to the _seq of a tombstone that goes for good.
-  Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* purged);
+  // `horizon` rises to the _seq of a tombstone that goes for good.
+  Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* horizon);
   // In a cluster: refuses to go on with a command whose part of the record has become too long.
   [[nodiscard]] Status CheckRecordSize() const;
   // Counts an old row that the record will hold, and that the command did not bring.
@@ -128,7 +128,7 @@ class ShardWriter {
   // The cold row `replaced`, which its segment still holds, is not the newest version any more.
   void AddSuperseded(const Target& to, int64_t replaced);
   Status Erase(const Target& to, const RowWrite& w, uint32_t index, const RowView* newest,
-               int64_t* purged);
+               int64_t* horizon);
   void AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq, size_t write,
                  std::string_view old_row);
   // Remembers that tombstones up to `seq` may be gone.
