@@ -1,5 +1,8 @@
 #include "assembly/data_layer.h"
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <fmt/format.h>
 
 #include <filesystem>
@@ -164,17 +167,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   }
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
   KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
-  const std::string rewound_mark = data.Path(storage::part::kRewound);
-  KDB_ASSIGN_OR_RETURN(const bool marked, FileExists(rewound_mark));
-  const bool rewound = restored || (marked && !runtime_.follows);
-  if (rewound) {
-    KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, runtime_.clock.WallMillis()));
-    // A mark that stays only makes clients load once more.
-    std::error_code ignored;
-    std::filesystem::remove(rewound_mark, ignored);
-  }
-  KDB_ASSIGN_OR_RETURN(restored_millis,
-                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  KDB_ASSIGN_OR_RETURN(const bool rewound, NoteRewind());
   KDB_ASSIGN_OR_RETURN(int64_t mark,
                        catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
   // The server may have issued ids that this data does not know.
@@ -183,6 +176,23 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   ids = std::make_unique<IdSource>(&runtime_.clock, pipeline.worker_id, mark,
                                    [this](int64_t next) { ReserveIds(next); });
   return {};
+}
+
+Result<bool> DataLayer::NoteRewind() {
+  KDB_ASSIGN_OR_RETURN(restored_millis,
+                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  const std::string mark = runtime_.data.Path(storage::part::kRewound);
+  struct stat file {};
+  const bool marked = ::stat(mark.c_str(), &file) == 0;
+  // A follower cannot store the time. It keeps its mark until a leader has stored a later one.
+  const bool rewound =
+      restored || (marked && (!runtime_.follows || restored_millis / 1000 < file.st_mtime));
+  if (rewound) restored_millis = runtime_.clock.WallMillis();
+  if (rewound && runtime_.follows) return true;
+  if (rewound) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, restored_millis));
+  // A mark that stays only makes clients load once more.
+  if (marked) ::unlink(mark.c_str());
+  return rewound;
 }
 
 void DataLayer::StartFollowing() {
