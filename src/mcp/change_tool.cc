@@ -74,8 +74,8 @@ ToolResult WaitForChanges(const ToolCall& call) {
   if (reload) {
     result["reload"] = true;
     result["note"] =
-        "The changes since the old cursor cannot be listed. Read the rows again with query, and go "
-        "on with the new cursor.";
+        "The changes since the old cursor cannot be listed. Read the rows again with query, those "
+        "with _seq <= the new cursor, and go on with that cursor.";
   }
   return result;
 }
