@@ -29,6 +29,10 @@ namespace kalamdb::vectors {
 class IndexFiles;
 }
 
+namespace kalamdb::shard {
+class StagedReferences;
+}
+
 namespace kalamdb::query {
 
 // The parts of the server that queries read. Not owned; outlives every plan.
@@ -90,6 +94,7 @@ struct RunContext {
   TakenValues* taken_values = nullptr;              // of the request; may be null
   // The catalog that virtual tables show in a transaction with DDL; null: use Sources::catalog.
   catalog::Catalog* catalog = nullptr;
+  shard::StagedReferences* references = nullptr;  // of the transaction; null: there is none
 
   [[nodiscard]] bool must_be_short() const { return work != nullptr && work->bounded(); }
 };

@@ -119,6 +119,7 @@ query::RunContext StatementSteps::Context() const {
   context.max_writes = MostWritesOf(committed_, scope());
   if (session_.transaction) {
     context.view = session_.transaction->work->view();
+    context.references = session_.transaction->work->references();
     context.catalog = deps().sources.catalog;
   } else {
     context.view = storage::ReadView(committed_.sources.store);

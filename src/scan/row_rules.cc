@@ -8,7 +8,6 @@
 #include "binder/definition_text.h"
 #include "binder/expr_binder.h"
 #include "scan/file_rights.h"
-#include "shard/staged_references.h"
 #include "sql/named_type.h"
 #include "sql/parser.h"
 #include "types/type_marks.h"
@@ -256,13 +255,7 @@ RowGate::RowGate(const Sources& sources, const catalog::TableInfo& table, const 
       rules_(RowRules::Of(sources, table)) {
   frame_.context = &look_ups_;
   if (!rules_.ok() || *rules_ == nullptr) return;
-  Status bad = (*rules_)->CheckSnapshot(sources, table, context);
-  for (const LookedUpTable& other : (*rules_)->looked_up()) {
-    if (!bad.ok()) break;
-    bad = shard::CheckBeforeLookUp(CatalogOf(sources, context), context.view, other.table,
-                                   context.work);
-  }
-  if (!bad.ok()) {
+  if (Status bad = (*rules_)->CheckSnapshot(sources, table, context); !bad.ok()) {
     rules_ = std::move(bad);
     return;
   }

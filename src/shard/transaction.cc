@@ -10,7 +10,6 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "shard/decision.h"
-#include "shard/staged_references.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -57,6 +56,8 @@ Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards,
       max_bytes_(max_bytes),
       snapshot_(store->GetSnapshot()),
       memory_(ClaimOfTransaction(memory)),
+      references_(store, snapshot_, &staged_,
+                  [this](TableId id) { return WrittenSharedTable(id); }),
       last_seqs_(static_cast<size_t>(shards.Count())) {}
 
 CommandOutcome Transaction::Write(std::vector<RowCommand> rows, WorkMeter* work) {
@@ -111,6 +112,11 @@ Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome*
     if (part->want_rows) outcome->rows.push_back(written == nullptr ? "" : written->row);
   }
   return claims_.empty() ? Status() : CheckUnique(to);
+}
+
+catalog::TablePtr Transaction::WrittenSharedTable(TableId id) const {
+  const auto part = parts_.find(storage::OwnerPrefix(id, ""));
+  return part == parts_.end() ? nullptr : part->second.table;
 }
 
 Result<int64_t*> Transaction::LastSeq(const catalog::TableInfo& table, std::string_view owner) {
@@ -196,6 +202,7 @@ Status Transaction::Keep(const storage::StagedRowPtr& row) {
 }
 
 Status Transaction::Follow(TableId id, const catalog::TablePtr& table, const StopToken* stop) {
+  references_.OnTableChanged(id);
   const std::string prefix = storage::TablePrefix(id);
   for (auto at = parts_.lower_bound(prefix); at != parts_.end() && at->first.starts_with(prefix);
        ++at) {
@@ -299,6 +306,7 @@ Status Transaction::RollbackTo(std::string_view name) {
   if (found->sealed)
     return NotImplemented("ROLLBACK TO cannot take back DDL: roll back the whole transaction");
   staged_.Rollback(found->mark);
+  references_.OnRollback();
   topic_writes_.resize(found->topic_writes);
   savepoints_.erase(std::next(found), savepoints_.end());
   return {};
@@ -319,11 +327,9 @@ void Transaction::SealSavepoints() {
 }
 
 Result<Command> Transaction::TakeWrites() {
-  // The writer would also accept a parent that somebody else has made since, and whose key the
-  // transaction has held only long enough to pass a policy.
   for (const auto& [prefix, part] : parts_) {
-    if (!staged_.trusted() || part.table == nullptr || part.table->owned()) continue;
-    KDB_RETURN_IF_ERROR(CheckStagedReferences(view(), *part.table));
+    if (part.table == nullptr || part.table->owned()) continue;
+    KDB_RETURN_IF_ERROR(references_.CheckAtCommit(*part.table));
   }
   Command all;
   all.topics = std::move(topic_writes_);

@@ -17,6 +17,7 @@
 #include "base/status.h"
 #include "shard/command.h"
 #include "shard/shard_map.h"
+#include "shard/staged_references.h"
 #include "storage/read_view.h"
 
 namespace kalamdb::shard {
@@ -43,6 +44,9 @@ class Transaction {
   [[nodiscard]] storage::ReadView NewestView() const {
     return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
   }
+
+  // For the look-ups of policies.
+  StagedReferences* references() { return &references_; }
 
   // The transaction itself has changed the table, or dropped it (null). The rows that it wrote
   // enter new indexes, and are committed under this version, or not at all. Savepoints must be
@@ -73,7 +77,7 @@ class Transaction {
 
   // Returns the command that commits all writes; it is empty if there are none. The transaction is
   // of no use afterwards. kRetry from the writer means that a table was changed since the first
-  // write to it. kConstraintViolation: see staged_references.h.
+  // write to it. Errors: see staged_references.h.
   Result<Command> TakeWrites();
 
   // An INSERT, UPDATE or DELETE runs. It counts even if it finds no row to write.
@@ -121,6 +125,8 @@ class Transaction {
   Status CheckUnique(const Target& to) const;
   [[nodiscard]] Result<bool> IsTaken(const Target& to, const std::string& entry,
                                      const std::string& row_key) const;
+  // Null: no row of it was written, it is dropped, or it is no SHARED table.
+  [[nodiscard]] catalog::TablePtr WrittenSharedTable(TableId id) const;
   Result<int64_t*> LastSeq(const catalog::TableInfo& table, std::string_view owner);
   [[nodiscard]] std::vector<Savepoint>::iterator Find(std::string_view name);
 
@@ -131,6 +137,7 @@ class Transaction {
   MemoryClaim memory_;
   storage::StagedRows staged_;
   std::map<std::string, Part, std::less<>> parts_;  // by storage::OwnerPrefix
+  StagedReferences references_;
   // By shard, of what was staged; 0: nothing was. Rows have these _seq for the transaction alone:
   // above those of its snapshot, and not above those that the writer will give them.
   std::vector<int64_t> last_seqs_;

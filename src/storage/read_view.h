@@ -66,17 +66,6 @@ class ReadView {
   // The moment of its reads; null: each reads the newest state.
   [[nodiscard]] const Snapshot* snapshot() const { return snapshot_.get(); }
   [[nodiscard]] bool of_transaction() const { return staged_ != nullptr; }
-  // See StagedRows::NoteTrust. Only for the view of a transaction.
-  void NoteTrustInOwnRows() const { staged_->NoteTrust(); }
-  // Calls `visit` with each row of `scope` (OwnerPrefix) that the transaction has written.
-  template <typename Visit>
-  void ForEachOwn(std::string_view scope, const Visit& visit) const {
-    if (staged_ == nullptr) return;
-    for (auto row = staged_->by_key().lower_bound(scope);
-         row != staged_->by_key().end() && row->first.starts_with(scope); ++row) {
-      visit(*row->second);
-    }
-  }
   // Calls `visit` with the _seq of each committed row of `scope` (OwnerPrefix) that the transaction
   // has replaced.
   template <typename Visit>
@@ -97,6 +86,15 @@ class ReadView {
 
  private:
   friend class ViewWalk;
+
+  template <typename Visit>
+  void ForEachOwn(std::string_view scope, const Visit& visit) const {
+    if (staged_ == nullptr) return;
+    for (auto row = staged_->by_key().lower_bound(scope);
+         row != staged_->by_key().end() && row->first.starts_with(scope); ++row) {
+      visit(*row->second);
+    }
+  }
 
   const HotStore* store_ = nullptr;
   SnapshotPtr snapshot_;

@@ -1,7 +1,6 @@
 // Rows that a transaction has written and not committed: what it alone sees above its snapshot.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -12,7 +11,7 @@
 
 namespace kalamdb::storage {
 
-// Does not change while it is staged, except for `has_parents`.
+// Does not change while it is staged.
 struct StagedRow {
   std::string key;         // of kRows
   std::string seq_key;     // of kSeqs
@@ -22,8 +21,6 @@ struct StagedRow {
   int64_t replaces = 0;
   bool generated = false;  // the key was made for this row
   bool upserted = false;   // ON CONFLICT has found no row under the key, and inserted it
-  // Its FOREIGN KEYs were checked (shard/staged_references.h). Readers access it atomically.
-  mutable bool has_parents = false;
   // Keys of kSeqs under which the table's indexes find the row; none of a deleted one.
   std::vector<std::string> entries;
   std::string replaced;  // the whole committed row, when the table compares rows
@@ -60,10 +57,6 @@ class StagedRows {
   // The size of all rows, including those that Rollback may bring back.
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
-  // Whether a policy has looked into staged rows. Rollback does not take that back.
-  void NoteTrust() const { trusted_.store(true, std::memory_order_relaxed); }
-  [[nodiscard]] bool trusted() const { return trusted_.load(std::memory_order_relaxed); }
-
   // What was staged at some moment; Rollback takes back what came later.
   [[nodiscard]] size_t mark() const { return changes_.size(); }
   void Rollback(size_t mark);
@@ -86,7 +79,6 @@ class StagedRows {
   Order by_key_, by_seq_, by_entry_;  // their keys are views into the rows
   std::vector<Change> changes_;
   size_t bytes_ = 0;
-  mutable std::atomic<bool> trusted_{false};
 };
 
 }  // namespace kalamdb::storage

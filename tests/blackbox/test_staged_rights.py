@@ -55,6 +55,32 @@ class TestStagedRights(unittest.TestCase):
             self.assertIn("violates foreign key", old.run("COMMIT"))
         self.assertEqual(self.root.rows("SELECT who FROM members"), [])
 
+    def test_a_parent_that_is_rolled_back_no_longer_counts(self):
+        self.shared("tickets", "room TEXT PRIMARY KEY", "true")
+        self.shared("members", "room TEXT REFERENCES tickets, who TEXT", "who = CURRENT_USER")
+        self.messages()
+        self.root.sql("INSERT INTO messages VALUES (1, 'den')")
+        transaction = Transaction(self.ann)
+        self.assertEqual(transaction.run("INSERT INTO members VALUES ('den', 'ann')", "SAVEPOINT a", "INSERT INTO tickets VALUES ('den')", "SELECT id FROM messages"), [[1]])
+        self.assertIn("violates foreign key", transaction.run("ROLLBACK TO a", "INSERT INTO messages VALUES (2, 'den')"))
+
+    def test_a_new_row_keeps_the_parent_that_its_policy_saw(self):
+        self.shared("rooms", "name TEXT PRIMARY KEY, owner TEXT, topic TEXT", "owner = CURRENT_USER")
+        self.shared("members", "room TEXT REFERENCES rooms, who TEXT", "room IN (SELECT name FROM rooms WHERE owner = CURRENT_USER)")
+        self.ann.sql("INSERT INTO rooms VALUES ('den', 'ann', ''), ('hall', 'ann', '')")
+        late, harmless = Transaction(self.ann), Transaction(self.ann)
+        self.ann.sql("DELETE FROM rooms WHERE name = 'den'; UPDATE rooms SET topic = 'news' WHERE name = 'hall'")
+        self.bob.sql("INSERT INTO rooms VALUES ('den', 'bob', '')")
+        self.assertIn("changed since the transaction began", late.run("INSERT INTO members VALUES ('den', 'ann')", "COMMIT"))
+        self.assertEqual(harmless.run("INSERT INTO members VALUES ('hall', 'ann')", "COMMIT"), [])
+
+    def test_a_child_may_come_first_if_no_look_up_sees_it(self):
+        self.root.sql("CREATE SHARED TABLE rooms (name TEXT PRIMARY KEY); CREATE POLICY make ON rooms FOR INSERT WITH CHECK (true)")
+        self.shared("members", "room TEXT REFERENCES rooms, who TEXT", "who = CURRENT_USER")
+        self.root.sql("CREATE POLICY see ON rooms FOR SELECT USING (name IN (SELECT room FROM members WHERE who = CURRENT_USER))")
+        self.ann.sql("BEGIN; INSERT INTO members VALUES ('den', 'ann'); INSERT INTO rooms VALUES ('den'); COMMIT")
+        self.assertEqual(self.ann.rows("SELECT name FROM rooms"), [["den"]])
+
     def test_a_check_is_not_tried_on_rows_that_others_had_at_the_snapshot(self):
         self.ann.sql("CREATE STREAM TABLE events (id INT PRIMARY KEY, v TEXT) WITH (TTL_SECONDS = 3600)")
         self.bob.sql("INSERT INTO events VALUES (1, 'pin')")
