@@ -228,7 +228,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
     if (table.committed == nullptr) continue;
     KDB_RETURN_IF_ERROR(Prove(table, stop, &command.rows));
   }
-  KDB_ASSIGN_OR_RETURN(shard::Command written, work_.TakeWrites());
+  shard::Command written = work_.TakeWrites();
   for (shard::RowCommand& part : written.rows) command.rows.push_back(std::move(part));
   command.topics = std::move(written.topics);
   for (shard::RowCommand& part : command.rows) KDB_RETURN_IF_ERROR(Complete(&part, stop));

@@ -1,5 +1,6 @@
 #include "dml/dml_target.h"
 
+#include "shard/shard_map.h"
 #include "sql/names.h"
 
 namespace kalamdb::query {
@@ -69,6 +70,20 @@ Status CheckRowBytes(std::span<const Datum> values) {
 
 std::string OwnerOf(const catalog::TableInfo& table, const RunContext& context) {
   return table.owned() ? std::string(context.user) : std::string();
+}
+
+Status NoteLookUps(const Sources& sources, const RunContext& context, const RowRules* rules,
+                   shard::RowCommand* command) {
+  const catalog::TableInfo& table = *command->table;
+  if (table.references.empty() || !PoliciesApply(table, context) || rules == nullptr ||
+      rules->looked_up().empty() || context.view.snapshot() == nullptr) {
+    return {};
+  }
+  // Policies belong to SHARED tables, whose shard has the same name in every map.
+  KDB_ASSIGN_OR_RETURN(command->judged_at,
+                       shard::SnapshotBoundary(*sources.store, shard::ShardMap(),
+                                               *context.view.snapshot(), table, ""));
+  return {};
 }
 
 void AttachColdRow(const catalog::TableInfo& table, const RowView& row, bool deletes,

@@ -8,6 +8,7 @@
 
 #include "binder/binder.h"
 #include "dml/dml.h"
+#include "scan/row_rules.h"
 
 namespace kalamdb::query {
 
@@ -29,6 +30,10 @@ Status CheckRowBytes(std::span<const Datum> values);
 
 // The owner under which a run writes to `table`.
 std::string OwnerOf(const catalog::TableInfo& table, const RunContext& context);
+
+// Sets RowCommand::judged_at where that applies. `rules`: of the table, or null.
+Status NoteLookUps(const Sources& sources, const RunContext& context, const RowRules* rules,
+                   shard::RowCommand* command);
 
 // Adds to `write` what the writer needs to know of a row that it changes or deletes. The writer
 // cannot read the row itself, because the row is in a segment.

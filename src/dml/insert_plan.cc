@@ -367,6 +367,7 @@ Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   prepared.kind = DmlKind::kInsert;
   prepared.returning_ = returning_;
   shard::RowCommand command = builder.Take();
+  KDB_RETURN_IF_ERROR(NoteLookUps(sources_, context, rules.get(), &command));
   prepared.memory_ = builder.memory().Keep();
   if (context.decide_before_submit) {
     WriteMemory memory(sources_, context);

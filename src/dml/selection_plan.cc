@@ -233,6 +233,9 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   command.table = table_;
   command.owner = OwnerOf(*table_, context);
   command.want_rows = returning_ != nullptr;
+  if (kind_ == DmlKind::kUpdate) {
+    KDB_RETURN_IF_ERROR(NoteLookUps(sources_, context, rules.get(), &command));
+  }
   WriteMemory memory(sources_, context);
   bool done = false;
   if (keyed_) {

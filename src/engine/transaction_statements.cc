@@ -89,10 +89,9 @@ Result<shard::Command> BeginCommit(const EngineDeps& deps, Session* session) {
   OpenTransaction& t = *session->transaction;
   Status refused = CheckMayCommit(t);
   if (refused.ok()) {
-    Result<shard::Command> writes = t.work->TakeWrites();
-    refused = writes.status();
-    if (refused.ok() && !writes->empty()) refused = CheckMayCommitChanges(*session);
-    if (refused.ok()) refused = CheckTransactionWrites(deps, *session, *writes);
+    shard::Command writes = t.work->TakeWrites();
+    if (!writes.empty()) refused = CheckMayCommitChanges(*session);
+    if (refused.ok()) refused = CheckTransactionWrites(deps, *session, writes);
     if (refused.ok()) return writes;
   }
   session->transaction.End();

@@ -34,10 +34,6 @@ class LookUpExpr final : public expr::Expr {
     type_ = DataType::Of(TypeKind::kBoolean);
     title_ = fmt::format("(row of {})", scan_.table->qualified());
     name_ = title_;
-    std::vector<size_t> ordinals;
-    if (scan_.predicate != nullptr) AppendColumns(*scan_.predicate, &ordinals);
-    for (const size_t ordinal : ordinals)
-      columns_.push_back(scan_.table->schema->column(ordinal).id);
     for (const ExprPtr& e : outer_) {
       uses_columns_ = uses_columns_ || e->uses_columns();
       size_ += e->size();
@@ -95,7 +91,7 @@ class LookUpExpr final : public expr::Expr {
   Result<bool> Find(const ScanSpec& scan, const RunContext& context, std::span<const Value> values,
                     WorkMeter* work) const {
     if (context.references != nullptr && context.view.of_transaction()) {
-      KDB_RETURN_IF_ERROR(context.references->BeforeLookUp(scan_.table, columns_, work));
+      KDB_RETURN_IF_ERROR(context.references->BeforeLookUp(scan_.table->id, work));
     }
     RunContext inner = context;
     inner.skips_policies = true;
@@ -125,7 +121,6 @@ class LookUpExpr final : public expr::Expr {
   const ScanSpec scan_;
   const std::optional<ScanSpec> unknown_;
   const std::vector<ExprPtr> outer_;
-  std::vector<uint32_t> columns_;  // ids of those that it reads
   std::string title_;
 };
 

@@ -93,6 +93,9 @@ struct RowCommand {
   uint64_t watched = 0;
   // The number of the one index that kEnterIndexes is for. 0: all that are being built.
   uint32_t entered_index = 0;
+  // Policies have allowed the rows by looking into other tables, as those were at this _seq. The
+  // command is sent back if a row gets a parent that somebody else has made since (decision 067).
+  std::optional<int64_t> judged_at = {};
 };
 
 // What a command does to a topic, beside the messages that its rows become. The command fails with

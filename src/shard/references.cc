@@ -33,6 +33,18 @@ bool SameValues(const std::vector<Datum>& a, const std::vector<Datum>& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), SameValue);
 }
 
+// Whether a row begins to hold a key that others may refer to, though its insert_seq is old: it
+// comes back after a deletion, or gets other values.
+bool TakesKey(const catalog::TableInfo& table, const StoredRow* before, const StoredRow& after) {
+  if (before == nullptr) {
+    return !table.referrers.empty() && after.view().insert_seq() != after.view().seq();
+  }
+  return std::ranges::any_of(table.referrers, [&](const catalog::ReferrerInfo& r) {
+    const auto old = ValuesOf(table, *before, r.columns), now = ValuesOf(table, after, r.columns);
+    return now && !(old && SameValues(*old, *now));
+  });
+}
+
 // A value that is too long for a key names none.
 bool AppendValues(const std::vector<Datum>& values, std::string* key) {
   return std::all_of(values.begin(), values.end(),
@@ -75,7 +87,8 @@ Status References::Demand::Failure() const {
   return Status(code, message, Reason::kForeignKeyViolation).About({.constraint = constraint});
 }
 
-Status References::Change(const catalog::TableInfo& table, const IndexedRow& row) {
+Status References::Change(const catalog::TableInfo& table, const IndexedRow& row,
+                          std::optional<int64_t> judged_at) {
   StoredRow before(table), after(table);
   if (!row.before.empty()) KDB_RETURN_IF_ERROR(before.Set(row.before));
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
@@ -85,7 +98,13 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (!parent) continue;
     const auto old = row.before.empty() ? std::nullopt : ValuesOf(table, before, r.columns);
     if (old && SameValues(*old, *ValuesOf(table, after, r.columns))) continue;
-    demands_.push_back({*std::move(parent), {}, table.name, r.name});
+    Demand& demand = demands_.emplace_back(Demand{*std::move(parent), {}, table.name, r.name});
+    demand.parents = r.table == 0 ? table.id : r.table;
+    demand.judged_at = judged_at;
+  }
+  if (!row.after.empty() && !table.owned() &&
+      TakesKey(table, row.before.empty() ? nullptr : &before, after)) {
+    NoteKeyTaken(table.id, after.view().seq());
   }
   for (const catalog::ReferrerInfo& r : table.referrers) {
     if (row.before.empty()) break;
@@ -122,26 +141,45 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   return {};
 }
 
-Result<bool> References::IsThere(const ParentKey& key, KnownRows* known,
-                                 ReadAllowance* reads) const {
-  if (key.key.empty()) return false;
-  if (key.is_entry) {
-    KDB_ASSIGN_OR_RETURN(const std::string holder, entries_->Holder(key.key));
-    return !holder.empty();
-  }
-  const auto is_live = [](std::string_view row) -> Result<bool> {
-    if (row.empty()) return false;
+void References::NoteKeyTaken(TableId table, int64_t seq) {
+  int64_t& last = key_taken_at_[table % key_taken_at_.size()];
+  last = std::max(last, seq);
+}
+
+Result<References::Version> References::VersionOf(const std::string& key, KnownRows* known,
+                                                  ReadAllowance* reads) const {
+  const auto of = [](std::string_view row) -> Result<Version> {
+    if (row.empty()) return Version();
     KDB_ASSIGN_OR_RETURN(const RowView view, RowView::Parse(row));
-    return !view.deleted();
+    return view.deleted() ? Version() : Version{view.seq(), view.insert_seq()};
   };
-  if (const std::string_view* const written = overlay_->Find(key.key)) return is_live(*written);
-  if (const auto at = known->find(key.key); at != known->end()) return at->second;
+  if (const std::string_view* const written = overlay_->Find(key)) return of(*written);
+  if (const auto at = known->find(key); at != known->end()) return at->second;
   std::string row;
-  KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key.key, nullptr, &row).status());
+  KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key, nullptr, &row).status());
   KDB_RETURN_IF_ERROR(reads->Charge(row.size()));
-  KDB_ASSIGN_OR_RETURN(const bool live, is_live(row));
-  known->emplace(key.key, live);
-  return live;
+  KDB_ASSIGN_OR_RETURN(const Version version, of(row));
+  known->emplace(key, version);
+  return version;
+}
+
+Result<bool> References::IsThere(const Demand& demand, KnownRows* known,
+                                 ReadAllowance* reads) const {
+  if (demand.key.key.empty()) return false;
+  std::string holder;
+  if (demand.key.is_entry) {
+    KDB_ASSIGN_OR_RETURN(holder, entries_->Holder(demand.key.key));
+    if (holder.empty() || !demand.judged_at) return !holder.empty();
+    holder.insert(0, storage::OwnerPrefix(demand.parents, ""));
+  }
+  KDB_ASSIGN_OR_RETURN(const Version parent,
+                       VersionOf(demand.key.is_entry ? holder : demand.key.key, known, reads));
+  if (parent.seq == 0) return false;
+  if (!demand.judged_at || parent.seq <= *demand.judged_at || parent.seq > own_after_) return true;
+  const int64_t key_taken_at = key_taken_at_[demand.parents % key_taken_at_.size()];
+  if (std::max(parent.insert_seq, key_taken_at) <= *demand.judged_at) return true;
+  return Status(ErrorCode::kRetry, fmt::format("the row that \"{}\" refers to was made or replaced",
+                                               demand.constraint));
 }
 
 Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSearch>* search) {
@@ -150,7 +188,7 @@ Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSear
   bool unknown = false;
   KnownRows known;
   for (const Demand& demand : demands) {
-    KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand.key, &known, reads));
+    KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand, &known, reads));
     if (is_there) continue;
     if (!demand.referrers.empty()) {
       if (*search == nullptr) *search = std::make_unique<ReferrerSearch>(store_, entries_);

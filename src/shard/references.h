@@ -2,6 +2,7 @@
 // and go in any order.
 #pragma once
 
+#include <array>
 #include <memory>
 #include <optional>
 #include <string>
@@ -34,10 +35,13 @@ class References {
       : store_(store), overlay_(overlay), entries_(entries) {}
 
   // Notes what must hold after a change: the keys that the new row names exist, and no row names a
-  // key that is gone.
-  Status Change(const catalog::TableInfo& table, const IndexedRow& row);
+  // key that is gone. `judged_at`: as in RowCommand.
+  Status Change(const catalog::TableInfo& table, const IndexedRow& row,
+                std::optional<int64_t> judged_at = {});
+  // Before each command. Its own rows in SHARED tables get a higher _seq than `last_shared_seq`.
+  void Begin(int64_t last_shared_seq) { own_after_ = last_shared_seq; }
   // At the end of each command. kConstraintViolation; kRetry when a row has come
-  // that ON DELETE would have changed. kPostponed: `search`, which is made when it is needed, has
+  // that ON DELETE would have changed, or a parent that policies have not seen. kPostponed: `search`, which is made when it is needed, has
   // to advance first.
   Status CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSearch>* search);
   // Forgets the notes of a command that was abandoned.
@@ -50,18 +54,31 @@ class References {
         referrers;  // prefix of the entries of those that name the key; empty: it has to be there
     std::string table, constraint;  // names: of the table that is written, and of the foreign key
     ErrorCode code = ErrorCode::kConstraintViolation;
+    TableId parents = 0;
+    std::optional<int64_t> judged_at = {};
 
     // For the client, if the demand is not met.
     [[nodiscard]] Status Failure() const;
   };
-  // Whether each parent row exists, by key. Many rows may name one, and it is read once.
-  using KnownRows = std::unordered_map<std::string_view, bool>;
-  Result<bool> IsThere(const ParentKey& key, KnownRows* known, ReadAllowance* reads) const;
+  struct Version {
+    int64_t seq = 0;  // 0: there is no live row
+    int64_t insert_seq = 0;
+  };
+  // By the key of a parent row. Many rows may name one, and it is read once.
+  using KnownRows = std::unordered_map<std::string, Version>;
+  Result<Version> VersionOf(const std::string& key, KnownRows* known, ReadAllowance* reads) const;
+  // kRetry: it is there, but may have come after Demand::judged_at.
+  Result<bool> IsThere(const Demand& demand, KnownRows* known, ReadAllowance* reads) const;
+  // `table` has a row of `seq` whose key another row may have had, or that had another key.
+  void NoteKeyTaken(TableId table, int64_t seq);
 
   const storage::HotStore* const store_;
   const BatchOverlay* const overlay_;
   IndexEntries* const entries_;
   std::vector<Demand> demands_;
+  int64_t own_after_ = 0;
+  // By table id modulo the size: the last _seq of NoteKeyTaken. Tables that share a place cause a needless retry at worst.
+  std::array<int64_t, 64> key_taken_at_{};
 };
 
 }  // namespace kalamdb::shard

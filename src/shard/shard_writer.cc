@@ -148,6 +148,7 @@ Status ShardWriter::AddAll(Command* command) {
   added_bytes_ = replaced_bytes_ = 0;
   command_start_ = record_.mark();
   reads_.Reset();
+  references_.Begin(shards_.back().seq.last());  // the last shard is that of SHARED tables
   if (command->fenced_owner != nullptr) fenced_owners_.push_back(command->fenced_owner);
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
@@ -182,7 +183,8 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
                   index,
                   rows->proves_references,
                   rows->entered_index,
-                  rows->arbiters};
+                  rows->arbiters,
+                  rows->judged_at};
   int64_t horizon = 0;
   for (uint32_t i = 0; i < rows->writes.size(); ++i) {
     RowWrite* w = &rows->writes[i];
@@ -351,7 +353,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
     row.before = RowBefore(w, newest);
     row.before_seq = newest->seq();
   }
-  KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
+  KDB_RETURN_IF_ERROR(references_.Change(*to.table, row, to.judged_at));
   return index_entries_.Change(*to.table, row, {}, &record_.writes());
 }
 

@@ -86,6 +86,7 @@ class ShardWriter {
     bool proves_references;
     uint32_t entered_index;
     std::span<const uint32_t> arbiters;
+    std::optional<int64_t> judged_at;
   };
 
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)

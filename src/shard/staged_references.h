@@ -1,8 +1,7 @@
-// What a transaction's FOREIGN KEYs must hold beyond the writer's check, once policies depend on them.
+// The FOREIGN KEYs of rows that a transaction has written, and that a policy is about to see.
 //
-// The writer checks at COMMIT that the rows which are left have some parent. But a policy grants
-// rights at once, from the transaction's view. So a staged row must have its parents before a policy
-// sees it, and a new row must keep the parent that the policies have seen (decision 067).
+// The writer checks references at COMMIT, and only of the rows that are left by then. But a policy
+// grants rights at once. So a staged row must have its parents before a policy sees it (decision 067).
 #pragma once
 
 #include <cstdint>
@@ -10,12 +9,11 @@
 #include <map>
 #include <mutex>
 #include <set>
-#include <span>
+#include <vector>
 
 #include "base/status.h"
 #include "base/work_meter.h"
-#include "catalog/stored_row.h"
-#include "shard/references.h"
+#include "catalog/table.h"
 #include "storage/read_view.h"
 
 namespace kalamdb::shard {
@@ -25,48 +23,31 @@ class StagedReferences {
  public:
   // The SHARED table as the transaction has written it; null: it has not.
   using WrittenTable = std::function<catalog::TablePtr(TableId)>;
-  // `store` and `staged` outlive it.
-  StagedReferences(const storage::HotStore* store, const storage::SnapshotPtr& snapshot,
-                   const storage::StagedRows* staged, WrittenTable written)
-      : store_(store),
-        staged_(staged),
-        view_(store, snapshot, staged),
-        written_(std::move(written)) {}
+  // `staged`, which `view` shows, outlives it.
+  StagedReferences(storage::ReadView view, const storage::StagedRows* staged, WrittenTable written)
+      : view_(std::move(view)), staged_(staged), written_(std::move(written)) {}
 
-  // Call it before a policy reads the `columns` (ids) of `table`. kConstraintViolation: a staged row
-  // of that table lacks a parent, or a staged parent does. The threads of one statement may call it
-  // together. `work` may be null.
-  Status BeforeLookUp(const catalog::TablePtr& table, std::span<const uint32_t> columns,
-                      WorkMeter* work);
+  // Call it before a policy reads `table`. kConstraintViolation: a staged row of that table lacks a
+  // parent, or a staged parent does. The threads of one statement may call it together. `work` may be null.
+  Status BeforeLookUp(TableId table, WorkMeter* work);
   // Staged rows were taken back, and parents may be among them.
   void OnRollback() { checked_until_.clear(); }
   // The transaction has changed the table. A new index of it lacks the committed rows, so references
   // to it are left to the writer.
   void OnTableChanged(TableId table) { changed_.insert(table); }
-  // Call it at COMMIT for each written table. kConstraintViolation: as above. kConflict: somebody
-  // has changed what policies have read of a parent.
-  [[nodiscard]] Status CheckAtCommit(const catalog::TableInfo& table) const;
 
  private:
-  struct LookedUp {
-    catalog::TablePtr table;
-    std::set<uint32_t> columns;
-  };
-  using VisitParent =
-      std::function<Status(const catalog::ReferenceInfo&, TableId parent_table, const ParentKey&)>;
-  // Of the live rows that were staged after the _seq `after`. Returns the _seq of the last row.
-  Result<int64_t> ForEachParent(const catalog::TableInfo& table, int64_t after,
-                                const VisitParent& visit) const;
+  // Checks the rows that were staged since the last check, and returns the _seq of the last one.
+  // Adds the tables of their staged parents to `open`.
+  Result<int64_t> CheckNewRows(const catalog::TableInfo& table, std::vector<TableId>* open,
+                               WorkMeter* work);
 
-  const storage::HotStore* const store_;
-  const storage::StagedRows* const staged_;
   const storage::ReadView view_;
+  const storage::StagedRows* const staged_;
   const WrittenTable written_;
-  std::mutex mutex_;  // of BeforeLookUp
-  std::map<TableId, LookedUp> looked_up_;
+  std::mutex mutex_;                          // of BeforeLookUp
   std::map<TableId, int64_t> checked_until_;  // staged rows up to this _seq had their parents
   std::set<TableId> changed_;
-  bool saw_staged_rows_ = false;
 };
 
 }  // namespace kalamdb::shard

@@ -56,8 +56,7 @@ Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards,
       max_bytes_(max_bytes),
       snapshot_(store->GetSnapshot()),
       memory_(ClaimOfTransaction(memory)),
-      references_(store, snapshot_, &staged_,
-                  [this](TableId id) { return WrittenSharedTable(id); }),
+      references_(view(), &staged_, [this](TableId id) { return WrittenSharedTable(id); }),
       last_seqs_(static_cast<size_t>(shards.Count())) {}
 
 CommandOutcome Transaction::Write(std::vector<RowCommand> rows, WorkMeter* work) {
@@ -100,6 +99,7 @@ Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome*
   } else if (known->second.table != part->table) {
     return TableChangedSinceBegin(table);
   }
+  if (part->judged_at) known->second.judged_at = part->judged_at;
   std::vector<uint32_t>& arbiters = known->second.arbiters;
   for (const uint32_t index : part->arbiters) {
     if (std::ranges::find(arbiters, index) == arbiters.end()) arbiters.push_back(index);
@@ -326,11 +326,7 @@ void Transaction::SealSavepoints() {
   staged_.ForgetHistory();
 }
 
-Result<Command> Transaction::TakeWrites() {
-  for (const auto& [prefix, part] : parts_) {
-    if (part.table == nullptr || part.table->owned()) continue;
-    KDB_RETURN_IF_ERROR(references_.CheckAtCommit(*part.table));
-  }
+Command Transaction::TakeWrites() {
   Command all;
   all.topics = std::move(topic_writes_);
   std::vector<RowCommand>& commands = all.rows;
@@ -345,6 +341,7 @@ Result<Command> Transaction::TakeWrites() {
       if (part.table == nullptr) continue;
       scope = staged->scope();
       commands.push_back({part.table, part.owner, {}, false, part.arbiters});
+      commands.back().judged_at = part.judged_at;
       conflict = std::make_shared<FirstCommitterWins>(part.table, /*inserts=*/false);
     }
     RowWrite& w = commands.back().writes.emplace_back();

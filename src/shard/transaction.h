@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -77,8 +78,8 @@ class Transaction {
 
   // Returns the command that commits all writes; it is empty if there are none. The transaction is
   // of no use afterwards. kRetry from the writer means that a table was changed since the first
-  // write to it. Errors: see staged_references.h.
-  Result<Command> TakeWrites();
+  // write to it.
+  Command TakeWrites();
 
   // An INSERT, UPDATE or DELETE runs. It counts even if it finds no row to write.
   void NoteWritingStatement() { has_writing_statement_ = true; }
@@ -94,7 +95,8 @@ class Transaction {
   struct Part {
     catalog::TablePtr table;  // null: the transaction has dropped it
     std::string owner;
-    std::vector<uint32_t> arbiters = {};  // of all its RowCommands
+    std::vector<uint32_t> arbiters = {};    // of all its RowCommands
+    std::optional<int64_t> judged_at = {};  // likewise
   };
   struct Savepoint {
     std::string name;

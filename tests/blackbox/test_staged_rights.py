@@ -52,7 +52,7 @@ class TestStagedRights(unittest.TestCase):
         self.bob.sql("INSERT INTO rooms VALUES (1, 'den', 'bob')")
         for give_up, old in transactions.items():
             self.assertEqual(old.run("INSERT INTO rooms VALUES (2, 'den', 'ann')", "INSERT INTO members VALUES ('den', 'ann')", give_up), [])
-            self.assertIn("violates foreign key", old.run("COMMIT"))
+            self.assertIn("made or replaced since the transaction began", old.run("COMMIT"))
         self.assertEqual(self.root.rows("SELECT who FROM members"), [])
 
     def test_a_parent_that_is_rolled_back_no_longer_counts(self):
@@ -68,11 +68,23 @@ class TestStagedRights(unittest.TestCase):
         self.shared("rooms", "name TEXT PRIMARY KEY, owner TEXT, topic TEXT", "owner = CURRENT_USER")
         self.shared("members", "room TEXT REFERENCES rooms, who TEXT", "room IN (SELECT name FROM rooms WHERE owner = CURRENT_USER)")
         self.ann.sql("INSERT INTO rooms VALUES ('den', 'ann', ''), ('hall', 'ann', '')")
-        late, harmless = Transaction(self.ann), Transaction(self.ann)
-        self.ann.sql("DELETE FROM rooms WHERE name = 'den'; UPDATE rooms SET topic = 'news' WHERE name = 'hall'")
-        self.bob.sql("INSERT INTO rooms VALUES ('den', 'bob', '')")
-        self.assertIn("changed since the transaction began", late.run("INSERT INTO members VALUES ('den', 'ann')", "COMMIT"))
-        self.assertEqual(harmless.run("INSERT INTO members VALUES ('hall', 'ann')", "COMMIT"), [])
+        insert = "INSERT INTO members VALUES ('%s', 'ann')"
+        harmless = Transaction(self.ann)
+        self.ann.sql("UPDATE rooms SET topic = 'news' WHERE name = 'hall'; INSERT INTO rooms VALUES ('attic', 'ann', '')")
+        self.assertEqual(harmless.run(insert % "hall", "UPDATE rooms SET topic = 'mine' WHERE name = 'den'", insert % "den", "COMMIT"), [])
+        late = Transaction(self.ann)
+        self.ann.sql("DELETE FROM rooms WHERE name = 'attic'")
+        self.bob.sql("INSERT INTO rooms VALUES ('attic', 'bob', '')")
+        self.assertIn("made or replaced since the transaction began", late.run(insert % "attic", "COMMIT"))
+
+    def test_a_parent_that_a_policy_has_missed_is_not_accepted(self):
+        self.shared("rooms", "id INT PRIMARY KEY, name TEXT UNIQUE", "true")
+        self.shared("members", "room TEXT REFERENCES rooms (name)", "NOT EXISTS (SELECT 1 FROM rooms WHERE name = room)")
+        self.bob.sql("INSERT INTO rooms VALUES (1, NULL)")
+        for name, change in (("den", "INSERT INTO rooms VALUES (2, 'den')"), ("hall", "UPDATE rooms SET name = 'hall' WHERE id = 1")):
+            early = Transaction(self.ann)
+            self.bob.sql(change)
+            self.assertIn("made or replaced", early.run("INSERT INTO members VALUES ('%s')" % name, "COMMIT"))
 
     def test_a_child_may_come_first_if_no_look_up_sees_it(self):
         self.root.sql("CREATE SHARED TABLE rooms (name TEXT PRIMARY KEY); CREATE POLICY make ON rooms FOR INSERT WITH CHECK (true)")

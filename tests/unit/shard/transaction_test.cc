@@ -18,7 +18,11 @@ class TransactionTest : public ShardFixture {
   CommandOutcome Write(Transaction& t, std::vector<RowWrite> writes) {
     return t.Write(std::move(CommandOf(table_, "ann", std::move(writes)).rows));
   }
-  CommandOutcome Commit(Transaction& t) { return executor_->Execute(t.TakeWrites().Take()); }
+  CommandOutcome Commit(Transaction& t) {
+    Command command;
+    command = t.TakeWrites();
+    return executor_->Execute(std::move(command));
+  }
   // "v" of the row as `view` has it; "-": none.
   std::string Read(const storage::ReadView& view, int64_t id) {
     std::string row;
