@@ -61,6 +61,22 @@ bool ComparesOtherwise(std::string_view op, const std::vector<Fragment>& args) {
   return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(args);
 }
 
+// Whether a BIGINT is compared with both a floating-point number and a possibly large integer.
+// DuckDB would compare all of them as doubles.
+bool MixesLargeAndFloating(const std::vector<const sql::Expr*>& asts,
+                           const std::vector<Fragment>& args) {
+  constexpr int64_t kExactInDouble = int64_t{1} << 53;
+  bool floating = false, large = false;
+  for (size_t i = 1; i < args.size(); ++i) {
+    const bool is_small =
+        asts[i]->kind == sql::ExprKind::kLiteral && IsInteger(asts[i]->value.datum().kind) &&
+        asts[i]->value.datum().i > -kExactInDouble && asts[i]->value.datum().i < kExactInDouble;
+    floating |= args[i].type && IsFloating(args[i].type->kind);
+    large |= !is_small && (args[i].Is(TypeKind::kBigInt) || args[i].text_value);
+  }
+  return args[0].Is(TypeKind::kBigInt) && floating && large;
+}
+
 std::optional<DataType> CommonType(const std::vector<Fragment>& args, size_t from, size_t step) {
   std::optional<DataType> type;
   for (size_t i = from; i < args.size(); i += step) {
@@ -354,6 +370,9 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   for (const sql::ExprPtr& arg : e.args) asts.push_back(arg.get());
 
   if ((op == "and" || op == "or") && n >= 1) return WriteJunction(op == "and", e, args, scope);
+  if (((op == "in" && n > 2) || (op == "between" && n == 3)) && MixesLargeAndFloating(asts, args)) {
+    return WriteEvaluated(op, asts, args);
+  }
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
     if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);

@@ -21,22 +21,17 @@ class InNode final : public Operation {
     for (size_t i = 1; i < args_.size(); ++i) {
       if (!IsConstant(*args_[i])) return;
     }
-    // When one number is floating-point, all are compared as doubles: only then do they have one
-    // consistent order.
-    const bool doubles = std::any_of(args_.begin(), args_.end(), [](const ExprPtr& arg) {
-      return IsFloating(arg->type().kind);
-    });
-    sorted_.reserve(args_.size());
     for (size_t i = 1; i < args_.size(); ++i) {
       const Datum& d = args_[i]->constant().datum();
       if (d.null) {
         null_item_ = true;
       } else {
-        sorted_.push_back(doubles ? Datum::Real(TypeKind::kDouble, ToDouble(d)) : d);
+        (IsFloating(d.kind) ? floating_ : exact_).push_back(d);
       }
     }
     // Not hashed: the author of the list could choose values that collide in one bucket.
-    std::sort(sorted_.begin(), sorted_.end(), Before);
+    std::ranges::sort(exact_, Before);
+    std::ranges::sort(floating_, Before);
     searchable_ = true;
   }
   Datum Eval(EvalFrame& frame) const override {
@@ -44,7 +39,10 @@ class InNode final : public Operation {
     if (x.null) return Null();
     if (searchable_) {
       if (x.has_bytes() && !frame.Spend(x.s.size)) return Null();
-      if (std::binary_search(sorted_.begin(), sorted_.end(), x, Before)) return Datum::Bool(true);
+      if (std::ranges::binary_search(exact_, x, Before) ||
+          std::ranges::binary_search(floating_, x, Before)) {
+        return Datum::Bool(true);
+      }
       return null_item_ ? Null() : Datum::Bool(false);
     }
     bool unknown = false;
@@ -67,8 +65,10 @@ class InNode final : public Operation {
   }
 
  private:
-  bool searchable_ = false;    // all items are constants
-  std::vector<Datum> sorted_;  // those that are not NULL; their bytes are in args_
+  bool searchable_ = false;  // all items are constants
+  // Those that are not NULL, sorted; their bytes are in args_. Floating-point numbers stand apart,
+  // because one of them can equal several large integers.
+  std::vector<Datum> exact_, floating_;
   bool null_item_ = false;
 };
 
@@ -154,7 +154,7 @@ uint64_t UnitsToSpellOut(const Datum& array) {
   return kUnitsPerByte * array.text().size() + kUnitsPerElement * elements;
 }
 
-// Until the array is known.
+// The node stays like this until the array is known.
 class AnyNode final : public Operation {
  public:
   AnyNode(std::string_view name, std::vector<ExprPtr> args)
