@@ -51,7 +51,11 @@ Status Ensure(catalog::Catalog* catalog, shard::CommandExecutor* executor, int64
   catalog::TablePtr made;
   Result<catalog::TablePtr> found = catalog->FindTable(kDbaNamespace, name);
   if (found.ok()) {
-    if ((*found)->options.access_level == options.access_level) return {};
+    // A start may close a table again, but never opens one that an administrator has closed.
+    if (options.access_level == AccessLevel::kPublic ||
+        (*found)->options.access_level == options.access_level) {
+      return {};
+    }
     catalog::TableOptions restored = (*found)->options;
     restored.access_level = options.access_level;
     KDB_ASSIGN_OR_RETURN(

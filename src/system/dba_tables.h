@@ -12,7 +12,7 @@ using sql::kDbaNamespace;
 inline constexpr std::string_view kNotificationsTable = "notifications";
 inline constexpr std::string_view kStatsTable = "stats";
 
-// Creates what is missing, and gives an existing table its access level back. Columns that an
+// Creates what is missing, and closes `stats` again if somebody has opened it. Columns that an
 // administrator added stay. Waits for commits: at start or on worker threads.
 Status EnsureDbaTables(catalog::Catalog* catalog, shard::CommandExecutor* executor,
                        int64_t now_millis);

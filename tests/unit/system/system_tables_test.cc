@@ -502,6 +502,18 @@ TEST_F(SystemTablesTest, InformationSchemaListsFunctions) {
   EXPECT_TRUE(names.contains("count"));
 }
 
+TEST_F(SystemTablesTest, AStartDoesNotOpenNotificationsThatWereClosed) {
+  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
+  const catalog::TablePtr table = catalog_->FindTable("dba", "notifications").Take();
+  catalog::TableOptions closed = table->options;
+  closed.access_level = AccessLevel::kPrivate;
+  catalog::TablePtr altered;
+  Commit(catalog_->PrepareAlterTable(table, table->schema, closed, kNowMillis, &altered).Take());
+  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
+  EXPECT_EQ(catalog_->FindTable("dba", "notifications").Take()->options.access_level,
+            AccessLevel::kPrivate);
+}
+
 TEST_F(SystemTablesTest, DbaTablesAreMadeOnceAndGetTheirAccessLevelBack) {
   ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
   auto stats = catalog_->FindTable("dba", "stats");
