@@ -12,6 +12,17 @@
 namespace kalamdb::mcp {
 namespace {
 
+// The end of a long answer holds its status and its error.
+constexpr size_t kEndBytes = 64 << 10;
+
+// Reads the last bytes of an answer as a reply without results.
+Result<client::SqlReply> ParseEnd(std::string_view end) {
+  const size_t at = end.rfind(R"(],"status":)");
+  if (at == std::string_view::npos)
+    return ExecutionError("The answer of the database has no status.");
+  return client::ParseSqlReply(200, fmt::format(R"({{"results":[{})", end.substr(at)));
+}
+
 // What stays of several statements that were not atomic, for whoever would send them again.
 std::string WhatStays(const std::vector<std::string>& statements, const client::SqlReply& reply) {
   constexpr const char* kNothing = "No statement has taken effect.";
@@ -142,18 +153,25 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
                              !statement.writes, statement.atomic);
   Answer answer;
   client::HttpResponse response;
-  // Giving up the connection also ends a SELECT in the server.
   request.take_piece = [&](client::HttpResponse* partial) {
-    answer.cut = partial->status == 200 && partial->body.size() > statement.most_bytes;
-    if (answer.cut) response.body = CloseAfterLastRow(partial->body);
-    return !answer.cut;
+    std::string& body = partial->body;
+    if (!answer.cut && partial->status == 200 && body.size() > statement.most_bytes) {
+      answer.cut = true;
+      response.body = CloseAfterLastRow(body);
+    }
+    if (answer.cut && body.size() > kEndBytes) body.erase(0, body.size() - kEndBytes);
+    // Giving up the connection ends the statement in the server, so a write is read to its end.
+    return !answer.cut || statement.writes;
   };
   Result<client::HttpResponse> whole = service_.Send(request, stop);
   if (!answer.cut) {
     KDB_ASSIGN_OR_RETURN(response, std::move(whole));
-  } else if (response.body.empty()) {
-    return answer;
+  } else if (statement.writes) {
+    KDB_RETURN_IF_ERROR(whole.status());
+    KDB_ASSIGN_OR_RETURN(const client::SqlReply end, ParseEnd(whole->body));
+    if (!end.ok()) return end.ToStatus();
   }
+  if (answer.cut && response.body.empty()) return answer;
   KDB_ASSIGN_OR_RETURN(answer.reply,
                        client::ParseSqlReply(answer.cut ? 200 : response.status, response.body));
   if (answer.reply.ok()) return answer;
