@@ -6,7 +6,8 @@
 
 namespace kalamdb::expr {
 
-Result<LikePattern> LikePattern::Compile(std::string_view pattern, std::string_view escape) {
+Result<LikePattern> LikePattern::Compile(std::string_view pattern, std::string_view escape,
+                                         bool lowers) {
   if (!escape.empty() && CharBytes(escape) != escape.size()) {
     return ExecutionError("invalid escape string: it must be empty or one character");
   }
@@ -56,6 +57,8 @@ Result<LikePattern> LikePattern::Compile(std::string_view pattern, std::string_v
     if (!escaped && c == "_") {
       if (!item.bytes.empty()) close_item();
       ++item.skip;
+    } else if (lowers) {
+      AppendLower(&item.bytes, c);
     } else {
       item.bytes.append(c);
     }
@@ -179,11 +182,7 @@ class LikeNode final : public Operation {
  private:
   static Result<LikePattern> Compile(bool fold_case, std::string_view pattern,
                                      std::string_view escape) {
-    if (!fold_case) return LikePattern::Compile(pattern, escape);
-    std::string lower_pattern, lower_escape;
-    AppendLower(&lower_pattern, pattern);
-    AppendLower(&lower_escape, escape);
-    return LikePattern::Compile(lower_pattern, lower_escape);
+    return LikePattern::Compile(pattern, escape, fold_case);
   }
   [[nodiscard]] bool Test(const LikePattern& pattern, std::string_view text,
                           EvalFrame& frame) const {

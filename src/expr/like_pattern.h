@@ -14,8 +14,9 @@ namespace kalamdb::expr {
 class LikePattern {
  public:
   // `escape`: one character, or empty for none. Errors: kExecution, when it is longer or the
-  // pattern has more than kMaxWildcards.
-  static Result<LikePattern> Compile(std::string_view pattern, std::string_view escape);
+  // pattern has more than kMaxWildcards. `lowers`: it is for texts in lower case.
+  static Result<LikePattern> Compile(std::string_view pattern, std::string_view escape,
+                                     bool lowers = false);
   // False also when `frame` has failed: it is too much work, or the text gets as far as an escape
   // character at the end of the pattern.
   bool Matches(std::string_view text, EvalFrame& frame) const;

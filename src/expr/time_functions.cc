@@ -9,6 +9,7 @@
 #include "expr/number_format.h"
 #include "expr/scalar.h"
 #include "expr/time_format.h"
+#include "types/interval_text.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -57,34 +58,18 @@ struct UnitName {
 };
 constexpr UnitName kUnits[] = {
     {"microsecond", Unit::kMicrosecond},
-    {"microseconds", Unit::kMicrosecond},
-    {"us", Unit::kMicrosecond},
     {"millisecond", Unit::kMillisecond},
-    {"milliseconds", Unit::kMillisecond},
-    {"ms", Unit::kMillisecond},
     {"second", Unit::kSecond},
-    {"seconds", Unit::kSecond},
-    {"sec", Unit::kSecond},
     {"minute", Unit::kMinute},
-    {"minutes", Unit::kMinute},
-    {"min", Unit::kMinute},
     {"hour", Unit::kHour},
-    {"hours", Unit::kHour},
     {"day", Unit::kDay},
-    {"days", Unit::kDay},
     {"week", Unit::kWeek},
-    {"weeks", Unit::kWeek},
     {"month", Unit::kMonth},
-    {"months", Unit::kMonth},
     {"quarter", Unit::kQuarter},
     {"year", Unit::kYear},
-    {"years", Unit::kYear},
     {"decade", Unit::kDecade},
-    {"decades", Unit::kDecade},
     {"century", Unit::kCentury},
-    {"centuries", Unit::kCentury},
     {"millennium", Unit::kMillennium},
-    {"millenniums", Unit::kMillennium},
     {"epoch", Unit::kEpoch},
     {"dow", Unit::kDow},
     {"isodow", Unit::kIsoDow},
@@ -96,8 +81,9 @@ constexpr UnitName kUnits[] = {
 bool FindUnit(std::string_view name, Unit* unit) {
   if (name.size() > 16) return false;
   const std::string lower = AsciiLower(name);
+  const std::string_view full = FullUnitName(lower);
   for (const UnitName& u : kUnits) {
-    if (u.name == lower) {
+    if (u.name == full) {
       *unit = u.unit;
       return true;
     }
@@ -276,7 +262,7 @@ Datum MakeDate(const ScalarCall& call, Args a) {
 }
 Datum MakeTime(const ScalarCall& call, Args a) {
   const double second = ToDouble(a[2]);
-  if (!ValidTime(a[0].i, a[1].i, second)) {
+  if (!ValidTime(a[0].i, a[1].i, second) || MicrosOf(a[0].i, a[1].i, second) == kDay) {
     return call.Fail(
         fmt::format("time field value out of range: {}:{:02}:{}", a[0].i, a[1].i, second),
         Reason::kTimeFieldOutOfRange);

@@ -15,15 +15,21 @@ bool ParseArrayText(std::string_view text, ArrayElements* elements) {
     std::string element;
     const bool quoted = text.front() == '"';
     size_t i = quoted ? 1 : 0;
+    size_t escaped_until = 0;  // of `element`: no blank before it is trimmed
     for (; i < text.size() && text[i] != (quoted ? '"' : ','); ++i) {
       if (!quoted && (text[i] == '{' || text[i] == '}')) return false;
-      if (text[i] == '\\' && ++i == text.size()) return false;
+      if (text[i] == '\\') {
+        if (++i == text.size()) return false;
+        escaped_until = element.size() + 1;
+      }
       element += text[i];
     }
     if (quoted ? i++ == text.size() : i == 0) return false;
-    const std::string_view plain = quoted ? element : Trim(element);
+    while (!quoted && element.size() > escaped_until && IsBlank({&element.back(), 1}))
+      element.pop_back();
     elements->emplace_back();
-    if (quoted || plain.size() != 4 || AsciiLower(plain) != "null") elements->back() = plain;
+    if (quoted || escaped_until != 0 || !EqualsIgnoreCase(element, "null"))
+      elements->back() = std::move(element);
     text = Trim(text.substr(i));
     if (text.empty()) break;
     if (text[0] != ',' || text.size() == 1) return false;

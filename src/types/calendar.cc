@@ -135,22 +135,21 @@ bool ToInt64(Int128 v, int64_t* out) {
   return *out == v;
 }
 
-// The date and time as they are written, in microseconds, which may lie outside of what a timestamp
-// holds. `offset`: as of TakeOffset.
-bool ParseLocalTime(std::string_view text, Int128* micros, int64_t* offset) {
-  *offset = 0;
+// A date and time as they are written.
+struct LocalTime {
+  int64_t days = 0;
+  int64_t micros = 0;  // a whole day if the fraction of 23:59:59 was rounded up
+  int64_t offset = 0;  // as of TakeOffset
+};
+
+bool ParseLocalTime(std::string_view text, LocalTime* t) {
   text = Trim(text);
   const bool before_christ = RemoveEra(&text);
   Scanner in(text);
-  int64_t days = 0;
-  if (!TakeDate(&in, before_christ, &days)) return false;
-  *micros = static_cast<Int128>(days) * kMicrosPerDay;
+  if (!TakeDate(&in, before_christ, &t->days)) return false;
   if (in.done()) return true;
-  int64_t time = 0;
   if (!in.TakeChar('T') && !in.TakeChar('t') && !in.TakeChar(' ')) return false;
-  if (!TakeTime(&in, &time) || !TakeOffset(&in, offset) || !in.done()) return false;
-  *micros += time;
-  return true;
+  return TakeTime(&in, &t->micros) && TakeOffset(&in, &t->offset) && in.done();
 }
 
 }  // namespace
@@ -193,19 +192,16 @@ void CivilDateFromDays(int64_t days, CivilTime* t) {
 }
 
 bool ParseTimestampMicros(std::string_view text, int64_t* out) {
-  Int128 micros = 0;
-  int64_t offset = 0;
-  return ParseLocalTime(text, &micros, &offset) && ToInt64(micros - offset, out);
+  LocalTime t;
+  return ParseLocalTime(text, &t) &&
+         ToInt64(static_cast<Int128>(t.days) * kMicrosPerDay + t.micros - t.offset, out);
 }
 
 bool ParseDateDays(std::string_view text, int32_t* out) {
-  Int128 micros = 0;
-  int64_t offset = 0;  // the day is the one that is written
-  if (!ParseLocalTime(text, &micros, &offset)) return false;
-  Int128 days = micros / kMicrosPerDay;
-  if (micros % kMicrosPerDay < 0) --days;
-  *out = static_cast<int32_t>(days);
-  return *out == days;
+  LocalTime t;
+  if (!ParseLocalTime(text, &t)) return false;
+  *out = static_cast<int32_t>(t.days);
+  return *out == t.days;
 }
 
 bool ParseTimeMicros(std::string_view text, int64_t* out) {

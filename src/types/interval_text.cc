@@ -21,7 +21,7 @@ constexpr size_t kMaxIntervalBytes = 256;
 
 // One of the three amounts is set.
 struct IntervalUnit {
-  std::string_view names;  // each between blanks
+  std::string_view names;  // each between blanks; the full name is first
   int64_t months, days, micros;
 };
 constexpr IntervalUnit kIntervalUnits[] = {
@@ -214,6 +214,11 @@ Result<Interval> ParseInterval(std::string_view text) {
   if (const std::optional<Interval> interval = reader.interval()) return *interval;
   return ExecutionError(fmt::format("interval field value out of range: \"{}\"", shown),
                         Reason::kTimeFieldOutOfRange);
+}
+
+std::string_view FullUnitName(std::string_view name) {
+  const IntervalUnit* const unit = FindIntervalUnit(name);
+  return unit == nullptr ? name : unit->names.substr(1, unit->names.find(' ', 1) - 1);
 }
 
 bool ParseFixedInterval(std::string_view text, int64_t* micros) {

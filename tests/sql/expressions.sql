@@ -87,3 +87,37 @@ query
 SELECT (repeat('[', 300) || '1' || repeat(']', 300))::json @> '[]', date('2024-01-01 23:00-05') = DATE '2024-01-01', '1' SIMILAR TO '\d', 'd' SIMILAR TO '#d' ESCAPE '#'
 ----
 true|true|true|false
+
+# A fraction in a long list does not make its integers inexact.
+statement ok
+CREATE TABLE large_ids (id BIGINT PRIMARY KEY, ref BIGINT); INSERT INTO large_ids VALUES (397000000000000001, 397000000000000001), (397000000000000002, 397000000000000002), (1, 1)
+
+query
+SELECT ref FROM large_ids WHERE ref IN (397000000000000001, 2, 3, 4, 5, 6, 7, 8, 9, 1.0) ORDER BY ref
+----
+1
+397000000000000001
+
+query
+SELECT a.id FROM large_ids a JOIN large_ids b USING (id) WHERE a.id + b.ref - b.id IN (397000000000000001, 2, 3, 4, 5, 6, 7, 8, 9, 1.0) ORDER BY 1
+----
+1
+397000000000000001
+
+query
+SELECT id FROM large_ids WHERE ref BETWEEN 397000000000000002 AND 1e30
+----
+397000000000000002
+
+query
+SELECT 'Héllo' ILIKE 'hél%' ESCAPE 'L', 'a%' ILIKE 'AL%' ESCAPE 'L', 'NULL' = ANY ('{N\ULL}'), 'a ' = ANY ('{a\ ,b}'), 'a' = ANY ('{ a ,b}')
+----
+true|true|true|true|true
+
+query
+SELECT '2024-01-01T23:59:59.9999999'::date::text, date_part('hrs', TIMESTAMP '2024-05-06 07:00'), date_trunc('mon', TIMESTAMP '2024-05-06 07:00')::date::text
+----
+2024-01-01|7.0|2024-05-01
+
+statement error time field value out of range
+SELECT make_time(23, 59, 59.9999999)
