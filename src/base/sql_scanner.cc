@@ -1,5 +1,6 @@
 // One pass over the bytes, without memory.
 #include "base/sql_scanner.h"
+#include "base/ascii.h"
 
 #include <array>
 #include <cstring>
@@ -234,6 +235,13 @@ SqlTokenKind SqlScanner::Unclosed(SqlTokenKind kind) {
   p_ = end_;
   open_ = true;
   return kind;
+}
+
+bool PrecedesTableName(std::string_view text, const SqlToken& token) {
+  if (token.symbol == '.') return true;
+  return token.kind == SqlTokenKind::kWord &&
+         IsOneOf(AsciiLower(token.In(text)),
+                 {"into", "as", "on", "references", "with", "view", "table", "exists", "copy"});
 }
 
 }  // namespace kalamdb

@@ -77,4 +77,7 @@ class SqlScanner {
   bool open_ = false;
 };
 
+// Whether a name behind this token of `text` is that of a table, so that `file (a)` is no call.
+bool PrecedesTableName(std::string_view text, const SqlToken& token);
+
 }  // namespace kalamdb

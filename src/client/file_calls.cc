@@ -52,7 +52,7 @@ class CallReader {
     while (Next()) {
       const bool called = !follows_name_ && token_.kind == SqlTokenKind::kWord &&
                           sql_.substr(token_.end(), 1) == "(" && AsciiLower(Text()) == "file";
-      follows_name_ = Names();
+      follows_name_ = PrecedesTableName(sql_, token_);
       if (!called) continue;
       const size_t begin = token_.offset;
       if (found.calls.size() >= kMaxFileCalls) {
@@ -79,14 +79,6 @@ class CallReader {
   }
 
   [[nodiscard]] std::string_view Text() const { return token_.In(sql_); }
-  // What follows is the name of a table, not a call: INSERT INTO file(id) ...
-  [[nodiscard]] bool Names() const {
-    if (token_.symbol == '.') return true;
-    if (token_.kind != SqlTokenKind::kWord) return false;
-    const std::string word = AsciiLower(Text());
-    return word == "into" || word == "table" || word == "exists" || word == "references" ||
-           word == "on" || word == "view" || word == "with" || word == "copy";
-  }
 
   Result<FileCall> Call() {
     FileCall call;

@@ -7,20 +7,6 @@
 #include "types/convert.h"
 
 namespace kalamdb::sql {
-namespace {
-
-// Behind such a token, `file ("a")` is a table with its columns.
-bool PrecedesTableName(std::string_view text, const Token& token) {
-  if (token.symbol == '.') return true;
-  if (token.kind != TokenKind::kWord) return false;
-  for (const std::string_view word : {"INTO", "AS", "ON", "REFERENCES", "WITH", "VIEW"}) {
-    if (IsWord(token.In(text), word)) return true;
-  }
-  return false;
-}
-
-}  // namespace
-
 Result<std::vector<FilePlaceholder>> FindFilePlaceholders(std::string_view text) {
   std::vector<Token> tokens;
   KDB_RETURN_IF_ERROR(Lex(text, &tokens));
