@@ -44,6 +44,13 @@ Result<BackupMark> OpenMark(const fs::path& directory, std::ifstream* file) {
   return InvalidOperation(fmt::format("'{}' holds no complete backup", directory.string()));
 }
 
+Result<DirectoryLock> Lock(DirectoryLock file, int how, const fs::path& directory) {
+  // Some file systems have no locks, which is no error.
+  if (::flock(fileno(file.get()), how | LOCK_NB) == 0 || errno != EWOULDBLOCK) return file;
+  return InvalidOperation(
+      fmt::format("another server is writing or restoring the backup in '{}'", directory.string()));
+}
+
 // A file of a backup, as BACKUP lists it.
 struct ListedFile {
   uint64_t bytes = 0;
@@ -88,10 +95,13 @@ bool IsMarkName(std::string_view name) {
 Result<DirectoryLock> LockDirectory(const fs::path& directory) {
   DirectoryLock lock(std::fopen((directory / kLock).c_str(), "ae"), std::fclose);
   if (lock == nullptr) return ErrnoError("write", directory / kLock);
-  // Some file systems have no locks, which is no error.
-  if (::flock(fileno(lock.get()), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return lock;
-  return InvalidOperation(
-      fmt::format("another server is writing a backup to '{}'", directory.string()));
+  return Lock(std::move(lock), LOCK_EX, directory);
+}
+
+Result<DirectoryLock> LockDirectoryToRead(const fs::path& directory) {
+  DirectoryLock lock(std::fopen((directory / kLock).c_str(), "re"), std::fclose);
+  if (lock == nullptr) return lock;
+  return Lock(std::move(lock), LOCK_SH, directory);
 }
 
 Result<BackupMark> ReadMark(const fs::path& directory) {

@@ -33,6 +33,9 @@ bool IsMarkName(std::string_view name);
 // kInvalidOperation: another process holds the lock.
 using DirectoryLock = std::unique_ptr<FILE, int (*)(FILE*)>;
 Result<DirectoryLock> LockDirectory(const std::filesystem::path& directory);
+// Keeps writers out while a backup is read. It writes nothing, so a backup without a lock file gets
+// no lock.
+Result<DirectoryLock> LockDirectoryToRead(const std::filesystem::path& directory);
 
 // The first lines of the file BACKUP.
 struct BackupMark {

@@ -106,6 +106,7 @@ Status CheckBackup(const std::string& directory) {
 Status StageBackup(const std::string& directory, const DataDirectory& data, int64_t now_seconds,
                    const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
+  KDB_ASSIGN_OR_RETURN(const DirectoryLock lock, LockDirectoryToRead(directory));
   KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
   const DataDirectory staged = Staged(data);
   std::error_code error;
