@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backup/restore.h"
+#include "base/durable_file.h"
 #include "base/local_files.h"
 #include "binder/index_terms.h"
 #include "catalog/counter_record.h"
@@ -184,6 +185,7 @@ Result<bool> DataLayer::NoteRewind() {
   const std::string mark = runtime_.data.Path(storage::part::kRewound);
   struct stat file {};
   const bool marked = ::stat(mark.c_str(), &file) == 0;
+  if (!marked && errno != ENOENT) return ErrnoError("read", mark);
   // A follower cannot store the time. It keeps its mark until a leader has stored a later one.
   const bool rewound =
       restored || (marked && (!runtime_.follows || restored_millis / 1000 < file.st_mtime));
