@@ -73,8 +73,8 @@ HeadFault KnownHeads::Parse(std::string_view bytes, RequestHead* head) {
 
 void KnownHeads::Remember(std::string_view bytes, const RequestHead& head) {
   known_.reserve(kMostHeads);  // their heads point into them
-  if (known_.size() < kMostHeads) known_.emplace_back();
-  latest_ = (latest_ + 1) % known_.size();
+  latest_ = known_.size() < kMostHeads ? known_.size() : (latest_ + 1) % kMostHeads;
+  if (latest_ == known_.size()) known_.emplace_back();
   Known& known = known_[latest_];
   known.bytes = bytes;
   known.head = head;
