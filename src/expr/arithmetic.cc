@@ -18,21 +18,11 @@ constexpr OpName kOps[] = {
     {"^", ArithmeticOp::kPow}, {"&", ArithmeticOp::kAnd},        {"|", ArithmeticOp::kOr},
     {"#", ArithmeticOp::kXor}, {"<<", ArithmeticOp::kShiftLeft}, {">>", ArithmeticOp::kShiftRight}};
 
-// Lower bound of the integer type; the upper one is its complement.
-int64_t Lowest(TypeKind k) {
-  return k == TypeKind::kSmallInt ? INT16_MIN : k == TypeKind::kInt ? INT32_MIN : INT64_MIN;
-}
-std::string OutOfRange(TypeKind k) {
-  return k == TypeKind::kSmallInt ? "smallint out of range"
-         : k == TypeKind::kInt    ? "integer out of range"
-                                  : "bigint out of range";
-}
-
 template <ArithmeticOp op>
 class IntegerNode final : public Operation {
  public:
   IntegerNode(std::string_view name, DataType type, std::vector<ExprPtr> args)
-      : Operation(Node::kCall, name, type, std::move(args)), lowest_(Lowest(type.kind)) {}
+      : Operation(Node::kCall, name, type, std::move(args)), lowest_(LowestOf(type.kind)) {}
   Datum Eval(EvalFrame& frame) const override {
     const Datum a = arg(0).Eval(frame);
     if (a.null) return Null();
@@ -64,7 +54,7 @@ class IntegerNode final : public Operation {
       r = Shift(a.i, b.i);
     }
     if (overflow || r < lowest_ || r > ~lowest_)
-      return Fail(frame, OutOfRange(type_.kind), Reason::kOutOfRange);
+      return Fail(frame, OutOfRangeText(type_.kind), Reason::kOutOfRange);
     return Datum::Int(type_.kind, r);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
@@ -114,13 +104,8 @@ class FloatingNode final : public Operation {
       if (b == 0 && !std::isnan(a)) return Fail(frame, kByZero, Reason::kDivisionByZero);
       r = std::fmod(a, b);
     } else {
-      if (a == 0 && b < 0) {
-        return Fail(frame, "zero raised to a negative power is undefined", Reason::kPowerArgument);
-      }
-      if (a < 0 && !std::isnan(b) && b != std::floor(b)) {
-        return Fail(frame,
-                    "a negative number raised to a non-integer power yields a complex result",
-                    Reason::kPowerArgument);
+      if (const std::string_view why = BadPowerReason(a, b); !why.empty()) {
+        return Fail(frame, why, Reason::kPowerArgument);
       }
       r = std::pow(a, b);
     }
@@ -175,7 +160,8 @@ class UnaryNode final : public Operation {
     if (name_ == "~") return Datum::Int(type_.kind, ~d.i);
     if (IsFloating(type_.kind)) return Datum::Real(type_.kind, -d.d);
     if (type_.kind == TypeKind::kDecimal) return Datum::Decimal(-d.decimal(), d.scale);
-    if (d.i == Lowest(type_.kind)) return Fail(frame, OutOfRange(type_.kind), Reason::kOutOfRange);
+    if (d.i == LowestOf(type_.kind))
+      return Fail(frame, OutOfRangeText(type_.kind), Reason::kOutOfRange);
     return Datum::Int(type_.kind, -d.i);
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
@@ -197,7 +183,7 @@ Result<ExprPtr> MakeUnary(std::string_view name, std::vector<ExprPtr> args) {
     if (IsFloating(type.kind)) {
       return MakeConstant(Value(Datum::Real(type.kind, -d.d)), type);
     }
-    if (IsInteger(type.kind) && d.i != Lowest(type.kind)) {
+    if (IsInteger(type.kind) && d.i != LowestOf(type.kind)) {
       return MakeConstant(Value(Datum::Int(type.kind, -d.i)), type);
     }
   }

@@ -1,17 +1,14 @@
 // Exact arithmetic of DECIMAL within 38 digits.
 #include "expr/arithmetic.h"
+#include "types/decimal.h"
 
 namespace kalamdb::expr {
 namespace {
 
 using Op = ArithmeticOp;
 
-__extension__ typedef unsigned __int128 Unsigned128;
-constexpr Unsigned128 Magnitude(Int128 v) {
-  return v < 0 ? -static_cast<Unsigned128>(v) : static_cast<Unsigned128>(v);
-}
 // False beyond 38 digits.
-bool FitsDecimal(Int128 v) { return Magnitude(v) < Magnitude(PowerOfTen(38)); }
+bool FitsDecimal(Int128 v) { return FitsPrecision(v, kMaxDecimalPrecision); }
 // Two numbers of 38 digits may add up to more than 128 bits.
 bool Add(Int128 a, Int128 b, Int128* out) {
   const Int128 most = PowerOfTen(38) - 1;
@@ -21,8 +18,8 @@ bool Add(Int128 a, Int128 b, Int128* out) {
 }
 // Checked by division: the builtin for 128 bits needs a runtime that is not always linked.
 bool Multiply(Int128 a, Int128 b, Int128* out) {
-  const Unsigned128 ua = Magnitude(a), ub = Magnitude(b);
-  if (ua != 0 && ub > (Magnitude(PowerOfTen(38)) - 1) / ua) return false;
+  const UInt128 ua = MagnitudeOf(a), ub = MagnitudeOf(b);
+  if (ua != 0 && ub > (MagnitudeOf(PowerOfTen(38)) - 1) / ua) return false;
   const auto product = static_cast<Int128>(ua * ub);
   *out = (a < 0) != (b < 0) ? -product : product;
   return true;
@@ -38,15 +35,11 @@ class DecimalNode final : public Operation {
     if (da.null) return Null();
     const Datum db = arg(1).Eval(frame);
     if (db.null) return Null();
-    Int128 a = 0, b = 0, r = 0;
+    Int128 a = Unscaled(da), b = Unscaled(db), r = 0;
     bool fits = true;
     if constexpr (op == Op::kMul) {
-      a = Unscaled(da);
-      b = Unscaled(db);
       fits = Multiply(a, b, &r) && Rescale(&r, ScaleOf(da) + ScaleOf(db), type_.scale);
     } else {
-      a = Unscaled(da);
-      b = Unscaled(db);
       fits = Rescale(&a, ScaleOf(da), type_.scale) && Rescale(&b, ScaleOf(db), type_.scale);
       if (fits) {
         if constexpr (op == Op::kAdd) {

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/id_source.h"
+#include "expr/arithmetic.h"
 #include "expr/scalar.h"
 #include "types/decimal.h"
 
@@ -21,14 +22,8 @@ Datum Checked(const ScalarCall& call, double r, double x, double y = 0) {
 
 Datum AbsInt(const ScalarCall& call, Args a) {
   const TypeKind k = call.type.kind;
-  const int64_t lowest = k == TypeKind::kSmallInt ? INT16_MIN
-                         : k == TypeKind::kInt    ? INT32_MIN
-                                                  : INT64_MIN;
-  if (a[0].i == lowest) {
-    return call.Fail(k == TypeKind::kSmallInt ? "smallint out of range"
-                     : k == TypeKind::kInt    ? "integer out of range"
-                                              : "bigint out of range",
-                     Reason::kOutOfRange);
+  if (a[0].i == LowestOf(k)) {
+    return call.Fail(OutOfRangeText(k), Reason::kOutOfRange);
   }
   return call.Int(a[0].i < 0 ? -a[0].i : a[0].i);
 }
@@ -151,11 +146,8 @@ Datum DoubleTo(const ScalarCall& call, Args a) {
 
 Datum Power(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]), y = ToDouble(a[1]);
-  if (x == 0 && y < 0)
-    return call.Fail("zero raised to a negative power is undefined", Reason::kPowerArgument);
-  if (x < 0 && !std::isnan(y) && y != std::floor(y)) {
-    return call.Fail("a negative number raised to a non-integer power yields a complex result",
-                     Reason::kPowerArgument);
+  if (const std::string_view why = BadPowerReason(x, y); !why.empty()) {
+    return call.Fail(why, Reason::kPowerArgument);
   }
   const double r = std::pow(x, y);
   if (r == 0 && x != 0 && std::isfinite(x) && std::isfinite(y)) {
@@ -204,19 +196,11 @@ Datum LogBase(const ScalarCall& call, Args a) {
 }
 
 Datum Div(const ScalarCall& call, Args a) {
-  if (IsInteger(a[0].kind) && IsInteger(a[1].kind)) {
-    if (a[1].i == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
-    if (a[1].i == -1) {
-      return a[0].i == INT64_MIN ? call.Real(-static_cast<double>(a[0].i))
-                                 : call.Real(static_cast<double>(-a[0].i));
-    }
-    return call.Real(static_cast<double>(a[0].i / a[1].i));
-  }
   const double y = ToDouble(a[1]);
   if (y == 0) return call.Fail("division by zero", Reason::kDivisionByZero);
   return call.Real(std::trunc(ToDouble(a[0]) / y));
 }
-// Of which one at least is a DECIMAL.
+// At least one argument is a DECIMAL.
 Datum DivDecimal(const ScalarCall& call, Args a) {
   const uint8_t scale = std::max(a[0].scale, a[1].scale);
   Int128 values[2];
