@@ -2,11 +2,11 @@
 #include "client/live_connection.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 #include <sys/random.h>
 
 #include <algorithm>
 
+#include "base/bytes.h"
 #include "base/inflate.h"
 #include "base/json_text.h"
 #include "client/http_response.h"
@@ -23,14 +23,6 @@ T RandomBytes() {
   // A short read is impossible for so few bytes; without entropy the value is merely predictable.
   if (getrandom(&value, sizeof value, 0) != static_cast<ssize_t>(sizeof value)) value = T{};
   return value;
-}
-
-std::string Base64(const unsigned char* bytes, size_t size) {
-  std::string out(4 * ((size + 2) / 3) + 1, '\0');
-  const int n =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), bytes, static_cast<int>(size));
-  out.resize(static_cast<size_t>(n));
-  return out;
 }
 
 LiveEvent Closed(const WsMessage& close) {
@@ -91,7 +83,7 @@ Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token,
     return {ErrorCode::kInvalidInput, "Configuration error: the token holds a line end"};
   }
   const auto nonce = RandomBytes<std::array<unsigned char, 16>>();
-  const std::string key = Base64(nonce.data(), nonce.size());
+  const std::string key = Base64Encode({reinterpret_cast<const char*>(nonce.data()), nonce.size()});
   KDB_RETURN_IF_ERROR(socket_.Write(
       fmt::format(
           "GET {}/v1/ws{} HTTP/1.1\r\nHost: {}\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"

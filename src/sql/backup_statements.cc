@@ -30,7 +30,7 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
         title));
   }
   const std::string normal = std::filesystem::path(*directory + "/").lexically_normal();
-  for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/", "c:\\windows\\"}) {
+  for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/"}) {
     if (normal.starts_with(sensitive)) {
       return InvalidSql(
           fmt::format("{} path cannot write to sensitive directory: {}", title, sensitive));

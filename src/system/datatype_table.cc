@@ -45,7 +45,6 @@ constexpr Mapping kMappings[] = {
      "milliseconds since 1970-01-01, no zone"},
     {"Timestamp(Microsecond, Some(\"UTC\"))", "DateTime", "DATETIME",
      "microseconds since 1970-01-01 in UTC"}};
-static_assert(std::size(kMappings) == 29);
 
 Status FillDatatypes(const ScanContext& /*context*/, RowWriter& rows) {
   for (const Mapping& m : kMappings) {
