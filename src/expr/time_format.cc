@@ -319,6 +319,8 @@ void AppendField(std::string* out, Field field, std::string_view pattern, bool f
   }
   int digits = 0;
   const int64_t n = NumberOf(field, m, &digits);
+  // Without its leading zeros a fraction would be another number.
+  fill = fill || field == Field::kMillis || field == Field::kMicros;
   out->append(fill ? fmt::format("{:0{}}", n, digits) : fmt::format("{}", n));
 }
 
@@ -328,7 +330,8 @@ class TimeReader {
 
   // Fields behind the end of the text keep their defaults.
   Result<WrittenTime> Read() {
-    while (!pattern_.empty() && !Trim(text_).empty()) KDB_RETURN_IF_ERROR(Step());
+    SkipBlanks();
+    while (!pattern_.empty() && !IsBlank(text_)) KDB_RETURN_IF_ERROR(Step());
     if (twelve_hours_) {
       if (time_.hour < 1 || time_.hour > 12) {
         return ExecutionError(
@@ -360,24 +363,43 @@ class TimeReader {
                           Reason::kTimeFormat);
   }
 
+  void SkipBlanks() {
+    for (; !text_.empty() && IsBlank(text_.substr(0, 1)); text_.remove_prefix(1)) ++spare_blanks_;
+  }
+  // A literal character of the pattern stands for any one character, and first for a blank that was
+  // skipped.
+  void SkipLiterals(int64_t count) {
+    const int64_t skipped = std::clamp<int64_t>(spare_blanks_, 0, count);
+    spare_blanks_ -= skipped;
+    SkipChars(&text_, count - skipped);
+  }
+
   Status Step() {
-    text_ = Trim(text_);
     free_width_ = TakeFillMode(&pattern_);
     if (const Token* const token = TokenAt(pattern_)) {
       pattern_.remove_prefix(token->text.size());
+      SkipBlanks();
       KDB_RETURN_IF_ERROR(ReadField(*token));
       if (Take(&pattern_, "TH")) SkipChars(&text_, 2);
+      spare_blanks_ = 0;
+      SkipBlanks();
     } else if (Take(&pattern_, "\"")) {
-      const std::string_view quoted = pattern_.substr(0, pattern_.find('"'));
-      SkipChars(&text_, CountChars(Trim(quoted)));
-      SkipChars(&pattern_, CountChars(quoted) + 1);
+      const int64_t quoted = CountChars(pattern_.substr(0, pattern_.find('"')));
+      SkipLiterals(quoted);
+      SkipChars(&pattern_, quoted + 1);
     } else if (!pattern_.empty()) {
       const bool separator = IsSeparator(pattern_[0]);
       SkipChars(&pattern_, 1);
       std::string_view next = pattern_;
       (void)TakeFillMode(&next);
       const bool sign = StartsWithWord(next, "TZH") && (text_[0] == '-' || text_[0] == '+');
-      if (!separator || (IsSeparator(text_[0]) && !sign)) SkipChars(&text_, 1);
+      if (!separator) {
+        SkipLiterals(1);
+      } else if (IsSeparator(text_[0]) && !sign) {
+        SkipChars(&text_, 1);
+      } else {
+        --spare_blanks_;
+      }
     }
     return {};
   }
@@ -499,7 +521,8 @@ class TimeReader {
 
   std::string_view text_, pattern_;  // what is left of them
   WrittenTime time_;
-  size_t digits_ = 0;  // of the last number
+  size_t digits_ = 0;         // of the last number
+  int64_t spare_blanks_ = 0;  // skipped since the last field, and not matched by the pattern yet
   bool free_width_ = false, twelve_hours_ = false, afternoon_ = false, before_christ_ = false;
   bool west_ = false;
 };
@@ -526,6 +549,11 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
   m.week = IsoWeekOf(m.days);
   m.day_of_year = static_cast<int>(m.days - DaysFromCivil(m.civil.year, 1, 1) + 1);
   while (!p.empty()) {
+    if (p.starts_with("\\\"")) {
+      out->push_back('"');
+      p.remove_prefix(2);
+      continue;
+    }
     if (p[0] == '"') {
       const size_t close = p.find('"', 1);
       out->append(p, 1, close == std::string_view::npos ? close : close - 1);

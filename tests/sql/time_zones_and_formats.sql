@@ -125,3 +125,14 @@ query
 SELECT count(*), max(d::date - '2024-01-01') FROM generate_series('2024-01-01'::date, '2024-01-03'::date, '1 day') g(d)
 ----
 3|2
+
+# A literal of the pattern stands for the blank that was skipped, and not for the digit behind it.
+query
+SELECT to_char(to_timestamp('2020-01-02 13:04:05', 'YYYY-MM-DD"T"HH24:MI:SS'), 'HH24'), to_date('2020 11 25', 'YYYY"-"MM"-"DD')::text
+----
+13|2020-11-25
+
+query
+SELECT to_char(TIMESTAMP '2021-03-04 05:06:07.012', 'SS.FMMS \"YYYY\"')
+----
+07.012 "2021"
