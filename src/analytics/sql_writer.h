@@ -262,6 +262,7 @@ class SqlWriter {
   // x = ANY (array), x < ALL (array)
   Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
+  Result<Fragment> WriteCast(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   // The one column of `query` as a value, or as an array of all its values.

@@ -215,9 +215,16 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
   const bool number = fraction->type && IsNumeric(fraction->type->kind);
   const bool may_be_zero =
       text || written.kind != sql::ExprKind::kLiteral || IsZeroLiteral(written);
-  if (item.descending && may_be_zero && (text || number) && MayRepeat(fraction->sql, written)) {
-    fraction->sql = fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
-                                fmt::format("CAST({} AS DOUBLE)", fraction->sql));
+  const auto above_zero = [](const std::string& sql) {
+    return fmt::format("coalesce(nullif({0}, 0), {0} * 0 + 1e-300)",
+                       fmt::format("CAST({} AS DOUBLE)", sql));
+  };
+  if (item.descending && fraction->Is(TypeKind::kList)) {
+    fraction->sql = fmt::format("list_transform({}, lambda kdb_fraction: {})", fraction->sql,
+                                above_zero("kdb_fraction"));
+  } else if (item.descending && may_be_zero && (text || number) &&
+             MayRepeat(fraction->sql, written)) {
+    fraction->sql = above_zero(fraction->sql);
   }
   return fmt::format("ORDER BY {}{}", Guarded(guard, key, *item.expr),
                      item.descending ? " DESC" : "");

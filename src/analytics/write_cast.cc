@@ -8,6 +8,8 @@
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "expr/node.h"
+#include "sql/build.h"
+#include "sql/clone.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -32,6 +34,23 @@ DataType ElementOfText(const sql::Expr& text, const DataType& beside) {
     rest.remove_prefix(end + 1);
   }
   return expr::PromoteNumeric(beside, DataType::Decimal(std::max<uint8_t>(places, 1), places));
+}
+
+// ARRAY[2.5::int] for ARRAY[2.5]::int[], so that written fractions keep their digits. Null: the cast
+// is another one.
+sql::ExprPtr CastOfEachFraction(const sql::Expr& cast) {
+  const sql::Expr& array = *cast.args.at(0);
+  const auto is_fraction = [](const sql::ExprPtr& e) {
+    return !query::FractionSpelling(*e).empty();
+  };
+  const bool exact = cast.type.kind == TypeKind::kDecimal || IsInteger(cast.type.kind);
+  if (cast.array_depth != 1 || cast.is_try || !exact || array.kind != sql::ExprKind::kArray ||
+      std::ranges::none_of(array.args, is_fraction)) {
+    return nullptr;
+  }
+  sql::ExprPtr each = sql::CloneExpr(array);
+  for (sql::ExprPtr& element : each->args) element = sql::BuildCast(std::move(element), cast.type);
+  return each;
 }
 
 }  // namespace
@@ -343,6 +362,31 @@ Fragment SqlWriter::Cast(const Fragment& arg, const DataType& to, bool try_cast)
 
 // DuckDB only splits a text into elements. Each of them is then cast as a single value is, because
 // DuckDB's own casts round '1.6' to an integer and take any text for JSON.
+Result<Fragment> SqlWriter::WriteCast(const sql::Expr& e, const Scope& scope) {
+  const sql::Expr& operand = *e.args.at(0);
+  if (const sql::ExprPtr each = CastOfEachFraction(e)) return WriteExpr(*each, scope);
+  KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(operand, scope));
+  if (e.array_depth > 0)
+    return CastToArray(operand, std::move(arg), e.type, e.array_depth, e.is_try);
+  if (e.type.kind == TypeKind::kDecimal) {
+    // The digits that are written, not the nearest double.
+    if (std::string spelling = query::FractionSpelling(operand); !spelling.empty()) {
+      arg = Fragment::Of(QuoteText(spelling), DataType::Of(TypeKind::kText));
+    }
+  } else if (IsInteger(e.type.kind)) {
+    // Rounded as the decimal number that is written: CAST(2.5 AS INT) is 3.
+    const std::string spelling = query::FractionSpelling(operand);
+    const size_t point = spelling.find('.');
+    const size_t scale = point == std::string::npos ? 0 : spelling.size() - point - 1;
+    if (!spelling.empty() && spelling.size() <= kMaxDecimalPrecision) {
+      const auto exact = DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(scale));
+      arg = Fragment::Of(fmt::format("CAST({} AS {})", QuoteText(spelling), DuckDbTypeName(exact)),
+                         exact);
+    }
+  }
+  return Cast(arg, e.type, e.is_try);
+}
+
 Fragment SqlWriter::CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to,
                                 int depth, bool try_cast) {
   const auto native = [&](const std::string& sql, const DataType& element) {

@@ -170,29 +170,8 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       return WriteOperator(e, scope);
     case sql::ExprKind::kCase:
       return WriteCase(e, scope);
-    case sql::ExprKind::kCast: {
-      const sql::Expr& operand = *e.args.at(0);
-      KDB_ASSIGN_OR_RETURN(Fragment arg, WriteExpr(operand, scope));
-      if (e.array_depth > 0)
-        return CastToArray(operand, std::move(arg), e.type, e.array_depth, e.is_try);
-      if (e.type.kind == TypeKind::kDecimal) {
-        // The digits that are written, not the nearest double.
-        if (std::string spelling = query::FractionSpelling(operand); !spelling.empty()) {
-          arg = Fragment::Of(QuoteText(spelling), Text());
-        }
-      } else if (IsInteger(e.type.kind)) {
-        // Rounded as the decimal number that is written: CAST(2.5 AS INT) is 3.
-        const std::string spelling = query::FractionSpelling(operand);
-        const size_t point = spelling.find('.');
-        const size_t scale = point == std::string::npos ? 0 : spelling.size() - point - 1;
-        if (!spelling.empty() && spelling.size() <= kMaxDecimalPrecision) {
-          const auto exact = DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(scale));
-          arg = Fragment::Of(
-              fmt::format("CAST({} AS {})", QuoteText(spelling), DuckDbTypeName(exact)), exact);
-        }
-      }
-      return Cast(arg, e.type, e.is_try);
-    }
+    case sql::ExprKind::kCast:
+      return WriteCast(e, scope);
     case sql::ExprKind::kSubquery:
       return WriteSubquery(e, scope);
     case sql::ExprKind::kArray:
