@@ -28,7 +28,7 @@ Result<Flags> ParseFlags(std::string_view text) {
       flags.ignore_case = false;
     } else if (c == 'g') {
       flags.all = true;
-    } else if (c != 's' && c != 't' && c != 'e') {  // what holds anyway
+    } else if (c != 's' && c != 't') {  // what holds anyway
       return ExecutionError(
           fmt::format("invalid regular expression option: \"{}\"", text.substr(0, CharBytes(text))),
           Reason::kRegexOption);

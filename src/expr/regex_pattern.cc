@@ -172,6 +172,8 @@ Result<std::shared_ptr<const RegexPattern>> RegexPattern::Compile(std::string_vi
   uint32_t options = PCRE2_UTF | PCRE2_UCP | PCRE2_DOTALL | PCRE2_DOLLAR_ENDONLY |
                      PCRE2_NEVER_BACKSLASH_C | PCRE2_AUTO_CALLOUT;
   if (syntax.ignore_case) options |= PCRE2_CASELESS;
+  // A repeat that PCRE2 has made possessive has no shorter match.
+  if (syntax.shortest) options |= PCRE2_NO_AUTO_POSSESS;
   // The DFA matcher needs text that was validated.
   if (!searches) options |= PCRE2_MATCH_INVALID_UTF;
   int error = 0;
@@ -233,7 +235,8 @@ bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
   if (!attempt.IsMatch(rc)) return false;
   const Span whole = attempt.span(0);
   if (wanted > 1) {
-    rc = match(whole.begin, whole.end, PCRE2_ANCHORED | PCRE2_ENDANCHORED);
+    const uint32_t goes_on = whole.end < text.size() ? PCRE2_NOTEOL : 0;
+    rc = match(whole.begin, whole.end, PCRE2_ANCHORED | PCRE2_ENDANCHORED | goes_on);
     // What looks at the text behind the match does not find it there.
     if (rc == PCRE2_ERROR_NOMATCH) rc = match(whole.begin, text.size(), PCRE2_ANCHORED);
     if (attempt.IsMatch(rc)) take();

@@ -43,6 +43,7 @@ class Translator {
 
   Status Advanced(RegexSyntax* out) {
     KDB_RETURN_IF_ERROR(Options(&out->ignore_case));
+    ignore_case_ = out->ignore_case;
     while (!p_.empty()) KDB_RETURN_IF_ERROR(AdvancedPart());
     out->translated = std::move(out_);
     out->ranged = ranged_;
@@ -188,12 +189,12 @@ class Translator {
     switch (c) {
       case 'd':
         return "0-9";
-      case 'D':
-        return "\\x{0}-/:-\\x{10ffff}";
+      case 'D':  // no wide range, for each of whose characters PCRE2 would look up the other case
+        return "\\x{0}-/:-\\x{7f}[:^ascii:]";
       case 's':
         return kSpaces;
       case 'S':
-        return "\\S";
+        return kNoSpaces;
       case 'w':
         return "\\w";
       case 'W':
@@ -204,9 +205,12 @@ class Translator {
   }
   static constexpr std::string_view kSpaces =
       "\\t-\\r \\x{1680}\\x{2000}-\\x{2006}\\x{2008}-\\x{200a}\\x{2028}\\x{2029}\\x{205f}\\x{3000}";
+  // PCRE2's \S, and what only PCRE2 takes for a space.
+  static constexpr std::string_view kNoSpaces = "\\S\\x{85}\\x{a0}\\x{180e}\\x{2007}\\x{202f}";
 
   // [:alpha:] and its like.
-  static Result<std::string> NamedClass(std::string_view name) {
+  Result<std::string> NamedClass(std::string_view name) const {
+    if (ignore_case_ && (name == "upper" || name == "lower")) name = "alpha";
     if (name == "digit") return std::string(ClassOf('d'));
     if (name == "space") return std::string(kSpaces);
     for (const std::string_view known : {"alnum", "alpha", "ascii", "blank", "cntrl", "graph",
@@ -254,8 +258,7 @@ class Translator {
     }
     const char c = p_[1];
     if (const std::string_view of_class = ClassOf(c); !of_class.empty()) {
-      const bool space = c == 'S';  // the complement of \s, not PCRE2's
-      Take(fmt::format("[{}{}]", space ? "^" : "", space ? kSpaces : of_class), 2, true);
+      Take(fmt::format("[{}]", of_class), 2, true);
       return Status::Ok();
     }
     struct Place {
@@ -363,6 +366,7 @@ class Translator {
   std::string_view p_;  // what is left
   std::string out_;
   size_t ranged_ = 0;
+  bool ignore_case_ = false;
   bool repeatable_ = false;  // whether a quantifier may follow
   bool quantified_ = false;
   bool lazy_ = false;  // the first quantifier

@@ -121,3 +121,18 @@ SELECT '2024-01-01T23:59:59.9999999'::date::text, date_part('hrs', TIMESTAMP '20
 
 statement error time field value out of range
 SELECT make_time(23, 59, 59.9999999)
+
+query
+SELECT chr(160) ~ '^[\s\S]$', 'a' ~* '^[[:upper:]]$', 'é' ~* '\D', regexp_replace('abbb', 'a.*?b+', 'X'), regexp_match('a.txt.bak', '(\w+)(\.txt$)?(\.txt)?')
+----
+true|true|true|Xbb|["a",null,".txt"]
+
+query
+SELECT ARRAY[2.5, -2.5]::int[], (ARRAY[123456789012345678.91]::decimal(20, 2)[])[1]::text
+----
+[3,-3]|123456789012345678.91
+
+query
+SELECT percentile_disc(ARRAY[0, 1]) WITHIN GROUP (ORDER BY i DESC) FROM generate_series(1, 3) g(i)
+----
+["3","1"]
