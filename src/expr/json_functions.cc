@@ -349,6 +349,7 @@ class Containment {
     if (part.is_object()) {
       if (!whole.is_object()) return false;
       for (const auto& [key, value] : part.get_object()) {
+        if (!frame_.Spend(key.size())) return false;  // a large object hashes the key
         const json::value* other = whole.get_object().if_contains(key);
         if (other == nullptr || !Holds(*other, value, false)) return false;
       }

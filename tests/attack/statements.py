@@ -108,6 +108,8 @@ STATEMENTS = {
     "wide rows in order": "SELECT COUNT(*) FROM bag.t a, bag.t b WHERE (%s) < (%s)" % ((",".join(["1"] * 24000),) * 2),
     "rows in lists of rows": "SELECT " + "((" * 4 + "true" + (",1) IN (%s))" % ",".join(["(true,1)"] * 60)) * 4,
     "rows in lists of values": "SELECT " + "((" * 30 + "true" + ",1) IN (1,2))" * 30,
+    "a long key in many objects": "SELECT ('[' || repeat('{%s},', 8000) || '0]')::json @> ('[{\"' || repeat('k', 1000000) || '\":1}]')::json"
+                                  % ",".join('"%s":0' % name for name in "abcdefghijklmnopqrst"),
     "no digit in either case": "SELECT " + ",".join(["'a' ~* '%s'" % ("\\D" * 400)] * 3),
     "wide ranges in either case": "SELECT " + ",".join(["'a' ~* '%s'" % ("[ -\U0010ffff]" * 3)] * 60),
     "a long window, often used": "SELECT %s FROM bag.t WINDOW w AS (ORDER BY %s)" % (",".join(["rank() OVER w"] * 1500), ",".join(["id"] * 5000)),
