@@ -51,6 +51,19 @@ bool AppendValues(const std::vector<Datum>& values, std::string* key) {
                      [key](const Datum& d) { return catalog::AppendIndexValue(d, key).ok(); });
 }
 
+ParentKey KeyOfValues(const catalog::TableInfo& table, const catalog::ReferenceInfo& r,
+                      std::string_view owner, const std::vector<Datum>& values) {
+  ParentKey parent;
+  parent.table = r.table == 0 ? table.id : r.table;
+  parent.is_entry = r.key != 0;
+  parent.key = r.key == 0 ? storage::OwnerPrefix(parent.table, owner)
+                          : storage::IndexPrefix(parent.table, r.key, owner);
+  const bool is_key =
+      r.key == 0 ? AppendKey(values.front(), &parent.key).ok() : AppendValues(values, &parent.key);
+  if (!is_key) parent.key.clear();
+  return parent;
+}
+
 }  // namespace
 
 std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
@@ -58,15 +71,7 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
                                      const StoredRow& row) {
   const auto values = ValuesOf(table, row, r.columns);
   if (!values) return std::nullopt;
-  const TableId other = r.table == 0 ? table.id : r.table;
-  ParentKey parent;
-  parent.is_entry = r.key != 0;
-  parent.key =
-      r.key == 0 ? storage::OwnerPrefix(other, owner) : storage::IndexPrefix(other, r.key, owner);
-  const bool is_key = r.key == 0 ? AppendKey(values->front(), &parent.key).ok()
-                                 : AppendValues(*values, &parent.key);
-  if (!is_key) parent.key.clear();
-  return parent;
+  return KeyOfValues(table, r, owner, *values);
 }
 
 Status MissingParent(std::string_view table, const std::string& constraint) {
@@ -94,13 +99,12 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
   for (const catalog::ReferenceInfo& r : table.references) {
     if (row.after.empty()) break;
-    std::optional<ParentKey> parent = ParentKeyOf(table, r, row.owner, after);
-    if (!parent) continue;
+    const auto values = ValuesOf(table, after, r.columns);
+    if (!values) continue;
     const auto old = row.before.empty() ? std::nullopt : ValuesOf(table, before, r.columns);
-    if (old && SameValues(*old, *ValuesOf(table, after, r.columns))) continue;
-    Demand& demand = demands_.emplace_back(Demand{*std::move(parent), {}, table.name, r.name});
-    demand.parents = r.table == 0 ? table.id : r.table;
-    demand.judged_at = judged_at;
+    if (old && SameValues(*old, *values)) continue;
+    demands_.push_back({KeyOfValues(table, r, row.owner, *values), {}, table.name, r.name});
+    demands_.back().judged_at = judged_at;
   }
   if (!row.after.empty() && !table.owned() &&
       TakesKey(table, row.before.empty() ? nullptr : &before, after)) {
@@ -170,13 +174,13 @@ Result<bool> References::IsThere(const Demand& demand, KnownRows* known,
   if (demand.key.is_entry) {
     KDB_ASSIGN_OR_RETURN(holder, entries_->Holder(demand.key.key));
     if (holder.empty() || !demand.judged_at) return !holder.empty();
-    holder.insert(0, storage::OwnerPrefix(demand.parents, ""));
+    holder.insert(0, storage::OwnerPrefix(demand.key.table, ""));
   }
   KDB_ASSIGN_OR_RETURN(const Version parent,
                        VersionOf(demand.key.is_entry ? holder : demand.key.key, known, reads));
   if (parent.seq == 0) return false;
   if (!demand.judged_at || parent.seq <= *demand.judged_at || parent.seq > own_after_) return true;
-  const int64_t key_taken_at = key_taken_at_[demand.parents % key_taken_at_.size()];
+  const int64_t key_taken_at = key_taken_at_[demand.key.table % key_taken_at_.size()];
   if (std::max(parent.insert_seq, key_taken_at) <= *demand.judged_at) return true;
   return Status(ErrorCode::kRetry, fmt::format("the row that \"{}\" refers to was made or replaced",
                                                demand.constraint));

@@ -19,6 +19,7 @@ namespace kalamdb::shard {
 struct ParentKey {
   std::string key;
   bool is_entry = false;
+  TableId table = 0;
 };
 // The key that a row of `owner` names through `reference`; none: one of its values is NULL.
 std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
@@ -41,8 +42,8 @@ class References {
   // Before each command. Its own rows in SHARED tables get a higher _seq than `last_shared_seq`.
   void Begin(int64_t last_shared_seq) { own_after_ = last_shared_seq; }
   // At the end of each command. kConstraintViolation; kRetry when a row has come
-  // that ON DELETE would have changed, or a parent that policies have not seen. kPostponed: `search`, which is made when it is needed, has
-  // to advance first.
+  // that ON DELETE would have changed, or a parent that policies have not seen. kPostponed:
+  // `search`, which is made when it is needed, has to advance first.
   Status CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSearch>* search);
   // Forgets the notes of a command that was abandoned.
   void Clear() { demands_.clear(); }
@@ -54,7 +55,6 @@ class References {
         referrers;  // prefix of the entries of those that name the key; empty: it has to be there
     std::string table, constraint;  // names: of the table that is written, and of the foreign key
     ErrorCode code = ErrorCode::kConstraintViolation;
-    TableId parents = 0;
     std::optional<int64_t> judged_at = {};
 
     // For the client, if the demand is not met.
@@ -77,7 +77,8 @@ class References {
   IndexEntries* const entries_;
   std::vector<Demand> demands_;
   int64_t own_after_ = 0;
-  // By table id modulo the size: the last _seq of NoteKeyTaken. Tables that share a place cause a needless retry at worst.
+  // By table id modulo the size: the last _seq of NoteKeyTaken. Tables that share a place cause a
+  // needless retry at worst.
   std::array<int64_t, 64> key_taken_at_{};
 };
 

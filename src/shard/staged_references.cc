@@ -15,13 +15,13 @@ namespace {
 constexpr uint64_t kUnitsPerParent = 1024;
 
 // The key of the parent in kRows; empty: the view has none.
-Result<std::string> FindParent(const storage::ReadView& view, TableId table,
-                               const ParentKey& parent, WorkMeter* work) {
+Result<std::string> FindParent(const storage::ReadView& view, const ParentKey& parent,
+                               WorkMeter* work) {
   if (work != nullptr && !work->Spend(kUnitsPerParent)) return work->status();
   if (parent.key.empty()) return std::string();
   std::string found;
   if (parent.is_entry) {
-    const std::string scope = storage::OwnerPrefix(table, "");
+    const std::string scope = storage::OwnerPrefix(parent.table, "");
     KDB_ASSIGN_OR_RETURN(const bool has_entry, view.FindByEntry(parent.key, scope, &found));
     return has_entry ? scope + found : std::string();
   }
@@ -44,13 +44,11 @@ Result<int64_t> StagedReferences::CheckNewRows(const catalog::TableInfo& table,
     if (IsTombstone(at->second->row)) continue;
     KDB_RETURN_IF_ERROR(row.Set(at->second->row));
     for (const catalog::ReferenceInfo& r : table.references) {
-      const TableId parents = r.table == 0 ? table.id : r.table;
-      if (r.key != 0 && changed_.contains(parents)) continue;
       const std::optional<ParentKey> parent = ParentKeyOf(table, r, "", row);
-      if (!parent) continue;
-      KDB_ASSIGN_OR_RETURN(const std::string key, FindParent(view_, parents, *parent, work));
+      if (!parent || (parent->is_entry && changed_.contains(parent->table))) continue;
+      KDB_ASSIGN_OR_RETURN(const std::string key, FindParent(view_, *parent, work));
       if (key.empty()) return MissingParent(table.name, r.name);
-      if (staged_->Find(key) != nullptr) open->push_back(parents);
+      if (staged_->Find(key) != nullptr) open->push_back(parent->table);
     }
   }
   return last;
