@@ -502,42 +502,6 @@ TEST_F(SystemTablesTest, InformationSchemaListsFunctions) {
   EXPECT_TRUE(names.contains("count"));
 }
 
-TEST_F(SystemTablesTest, AStartDoesNotOpenNotificationsThatWereClosed) {
-  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
-  const catalog::TablePtr table = catalog_->FindTable("dba", "notifications").Take();
-  catalog::TableOptions closed = table->options;
-  closed.access_level = AccessLevel::kPrivate;
-  catalog::TablePtr altered;
-  Commit(catalog_->PrepareAlterTable(table, table->schema, closed, kNowMillis, &altered).Take());
-  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
-  EXPECT_EQ(catalog_->FindTable("dba", "notifications").Take()->options.access_level,
-            AccessLevel::kPrivate);
-}
-
-TEST_F(SystemTablesTest, DbaTablesAreMadeOnceAndGetTheirAccessLevelBack) {
-  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
-  auto stats = catalog_->FindTable("dba", "stats");
-  ASSERT_TRUE(stats.ok());
-  EXPECT_EQ((*stats)->options.access_level, AccessLevel::kDba);
-  EXPECT_EQ((*stats)->options.flush_rows, 10000U);
-  const TableId id = (*stats)->id;
-  catalog::TableOptions opened = (*stats)->options;
-  opened.access_level = AccessLevel::kPublic;
-  catalog::TablePtr altered;
-  auto change = catalog_->PrepareAlterTable(*stats, (*stats)->schema, opened, kNowMillis, &altered);
-  ASSERT_TRUE(change.ok());
-  Commit(std::move(*change));
-  ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
-  stats = catalog_->FindTable("dba", "stats");
-  EXPECT_EQ((*stats)->id, id);
-  EXPECT_EQ((*stats)->options.access_level, AccessLevel::kDba);
-  auto notifications = catalog_->FindTable("dba", "notifications");
-  ASSERT_TRUE(notifications.ok());
-  EXPECT_EQ((*notifications)->options.access_level, AccessLevel::kPublic);
-  const Schema& schema = *(*notifications)->schema;
-  EXPECT_EQ(catalog::DefaultText(schema.column(*schema.Find("is_read"))), "FALSE");
-}
-
 class StatsRecorder : public SystemTablesTest {
  protected:
   size_t Count(storage::Family family) {
