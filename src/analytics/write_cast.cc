@@ -360,8 +360,6 @@ Fragment SqlWriter::Cast(const Fragment& arg, const DataType& to, bool try_cast)
   return out;
 }
 
-// DuckDB only splits a text into elements. Each of them is then cast as a single value is, because
-// DuckDB's own casts round '1.6' to an integer and take any text for JSON.
 Result<Fragment> SqlWriter::WriteCast(const sql::Expr& e, const Scope& scope) {
   const sql::Expr& operand = *e.args.at(0);
   if (const sql::ExprPtr each = CastOfEachFraction(e)) return WriteExpr(*each, scope);
@@ -387,6 +385,8 @@ Result<Fragment> SqlWriter::WriteCast(const sql::Expr& e, const Scope& scope) {
   return Cast(arg, e.type, e.is_try);
 }
 
+// DuckDB only splits a text into elements. Each of them is then cast as a single value is, because
+// DuckDB's own casts round '1.6' to an integer and take any text for JSON.
 Fragment SqlWriter::CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to,
                                 int depth, bool try_cast) {
   const auto native = [&](const std::string& sql, const DataType& element) {

@@ -1,9 +1,7 @@
 #include "assembly/data_layer.h"
 
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <fmt/format.h>
+#include <sys/stat.h>
 
 #include <filesystem>
 

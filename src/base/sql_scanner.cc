@@ -1,9 +1,10 @@
 // One pass over the bytes, without memory.
 #include "base/sql_scanner.h"
-#include "base/ascii.h"
 
 #include <array>
 #include <cstring>
+
+#include "base/ascii.h"
 
 namespace kalamdb {
 namespace {

@@ -152,7 +152,7 @@ class LikeNode final : public Operation {
       if (e.null) return Null();
       escape = e.text();
     }
-    const Result<LikePattern> compiled = Compile(fold_case_, pattern.text(), escape);
+    const Result<LikePattern> compiled = LikePattern::Compile(pattern.text(), escape, fold_case_);
     if (compiled.ok()) return Datum::Bool(Test(*compiled, x.text(), frame));
     frame.Fail(compiled.status());
     return Null();
@@ -172,18 +172,15 @@ class LikeNode final : public Operation {
     if (constant) {
       const std::string_view escape =
           args.size() > 2 ? args[2]->constant().datum().text() : std::string_view("\\");
-      KDB_ASSIGN_OR_RETURN(LikePattern pattern,
-                           Compile(name == "ilike", args[1]->constant().datum().text(), escape));
+      KDB_ASSIGN_OR_RETURN(
+          LikePattern pattern,
+          LikePattern::Compile(args[1]->constant().datum().text(), escape, name == "ilike"));
       compiled = std::make_unique<const LikePattern>(std::move(pattern));
     }
     return ExprPtr(std::make_shared<LikeNode>(name, std::move(args), std::move(compiled)));
   }
 
  private:
-  static Result<LikePattern> Compile(bool fold_case, std::string_view pattern,
-                                     std::string_view escape) {
-    return LikePattern::Compile(pattern, escape, fold_case);
-  }
   [[nodiscard]] bool Test(const LikePattern& pattern, std::string_view text,
                           EvalFrame& frame) const {
     if (!fold_case_) return pattern.Matches(text, frame);
