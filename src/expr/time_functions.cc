@@ -9,6 +9,7 @@
 #include "expr/number_format.h"
 #include "expr/scalar.h"
 #include "expr/time_format.h"
+#include "expr/time_reader.h"
 #include "types/interval_text.h"
 
 namespace kalamdb::expr {

@@ -6,6 +6,7 @@
 
 #include "expr/number_format.h"
 #include "expr/time_format.h"
+#include "expr/time_reader.h"
 #include "expr/ts_language.h"
 #include "types/array_text.h"
 
