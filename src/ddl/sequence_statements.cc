@@ -182,13 +182,13 @@ Status DefineSequence(const Deps& deps, const Scope& scope, const SequenceInfo& 
   return CommitAudited(deps, scope, {}, std::move(action), sequence.qualified());
 }
 
-// The owner goes: one column, or all columns of the table (0).
-Status DropWithOwner(const Deps& deps, const SequenceInfo& sequence, TableId table, uint32_t column,
+// Drops the sequence of a column that goes. `goes` tells the columns that need it no more.
+Status DropWithOwner(const Deps& deps, const SequenceInfo& sequence,
+                     const std::function<bool(const SequenceUser&)>& goes,
                      storage::WriteBatch* writes) {
   KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(deps, sequence));
   for (const SequenceUser& user : users) {
-    const bool goes = user.table == table && (column == 0 || user.column.id == column);
-    if (!goes) return StillNeeded(sequence, user);
+    if (!goes(user)) return StillNeeded(sequence, user);
   }
   writes->Append(catalog::Catalog::PrepareDropSequence(sequence).batch);
   return {};
@@ -281,10 +281,14 @@ Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::Dro
 }
 
 Status DropOwnedSequences(const Deps& deps, const catalog::TableInfo& table,
+                          const std::function<bool(TableId)>& is_gone,
                           catalog::MetaChange* change) {
+  const auto goes = [&](const SequenceUser& user) {
+    return user.table == table.id || is_gone(user.table);
+  };
   for (const ColumnSequence& its : table.sequences) {
     if (!its.owned) continue;
-    KDB_RETURN_IF_ERROR(DropWithOwner(deps, its.sequence, table.id, 0, &change->batch));
+    KDB_RETURN_IF_ERROR(DropWithOwner(deps, its.sequence, goes, &change->batch));
   }
   return {};
 }
@@ -345,7 +349,10 @@ Status ColumnSequences::Define(const sql::ColumnSpec& spec, Column* column) {
 
 Status ColumnSequences::Drop(uint32_t column) {
   if (const ColumnSequence* const its = table_.SequenceOf(column); its != nullptr && its->owned) {
-    KDB_RETURN_IF_ERROR(DropWithOwner(deps_, its->sequence, table_.id, column, &writes_));
+    const auto goes = [&](const SequenceUser& user) {
+      return user.table == table_.id && user.column.id == column;
+    };
+    KDB_RETURN_IF_ERROR(DropWithOwner(deps_, its->sequence, goes, &writes_));
   }
   std::erase_if(table_.sequences, [&](const ColumnSequence& its) { return its.column == column; });
   return {};

@@ -181,8 +181,11 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
                   Reason::kUndefinedTable);
 }
 
+using TablesById = std::map<TableId, catalog::TablePtr>;
+
+// The policies and defaults of the tables in `along`, which the statement drops too, hold nothing.
 Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
-                            bool if_exists) {
+                            bool if_exists, const TablesById& along = {}) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, if_exists));
@@ -190,11 +193,12 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
     return Report{
         fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope), name.table)};
   }
-  KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr));
+  const auto is_gone = [&](TableId id) { return along.contains(id); };
+  KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr, is_gone));
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
   if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
-  KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, &change));
+  KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, is_gone, &change));
   jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
@@ -209,16 +213,12 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
 }
 
 // Drops the FOREIGN KEYs between the tables and, with CASCADE, those of other tables to them.
-Status DropReferencesTo(const Deps& deps, const Scope& scope, const sql::DropTable& s) {
-  std::map<TableId, catalog::TablePtr> tables;
-  for (const sql::TableName& name : s.names) {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, s.if_exists));
-    if (table != nullptr) tables.emplace(table->id, table);
-  }
+Status DropReferencesTo(const Deps& deps, const Scope& scope, const TablesById& tables,
+                        bool cascade) {
   for (const auto& [id, table] : tables) {
     KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
     for (const Referrer& r : referrers) {
-      if (!s.cascade && !tables.contains(r.table->id)) continue;
+      if (!cascade && !tables.contains(r.table->id)) continue;
       const std::lock_guard lock(deps.sources.catalog->ddl_lock());
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
                            FindToAlter(deps, scope, {r.table->ns, r.table->name}));
@@ -234,13 +234,20 @@ Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTa
                          const StopToken& stop) {
   if (s.names.size() == 1 && !s.cascade) return DropOneTable(deps, scope, s.names[0], s.if_exists);
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, s));
+    TablesById tables;
+    for (const sql::TableName& name : s.names) {
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                           FindToDrop(staged, scope, name, s.if_exists));
+      if (table != nullptr) tables.emplace(table->id, table);
+    }
+    KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
     Report all;
     std::vector<sql::TableName> dropped;
     for (const sql::TableName& name : s.names) {
       KDB_RETURN_IF_ERROR(stop.Check());
       const auto table = staged.sources.catalog->FindTable(NamespaceOf(name, scope), name.table);
-      KDB_ASSIGN_OR_RETURN(const Report one, DropOneTable(staged, scope, name, s.if_exists));
+      KDB_ASSIGN_OR_RETURN(const Report one,
+                           DropOneTable(staged, scope, name, s.if_exists, tables));
       all.Add(one);
       if (table.ok()) dropped.push_back({(*table)->ns, (*table)->name});
     }

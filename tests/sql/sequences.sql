@@ -150,3 +150,22 @@ query
 INSERT INTO visits VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET turn = nextval('turns') RETURNING turn
 ----
 1
+
+# Tables that are dropped together do not hold each other, in whatever order they are named.
+statement ok
+CREATE SHARED TABLE lender (id INT PRIMARY KEY); CREATE SEQUENCE lender_id_seq OWNED BY lender.id; CREATE SHARED TABLE borrower (id INT PRIMARY KEY DEFAULT nextval('lender_id_seq')); CREATE SHARED TABLE watcher (id INT PRIMARY KEY)
+
+statement ok
+CREATE POLICY listed ON watcher USING (id IN (SELECT id FROM lender))
+
+statement error look into
+DROP TABLE lender, borrower
+
+statement error depend on sequence
+DROP TABLE lender, watcher
+
+statement ok
+DROP TABLE lender, borrower, watcher
+
+statement ok
+CREATE SEQUENCE lender_id_seq
