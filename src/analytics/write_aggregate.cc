@@ -129,8 +129,8 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
   }
   // To count distinct texts, DuckDB keeps all of them in memory. Their hashes give the same count
   // with less memory. Two hashes are combined, so that nobody can construct a collision.
-  if (e.distinct && e.over == nullptr && e.name == "count" && args.size() == 1 &&
-      (args[0].Is(TypeKind::kText) || args[0].Is(TypeKind::kBytes)) &&
+  if (e.distinct && e.over == nullptr && e.order_by.empty() && e.name == "count" &&
+      args.size() == 1 && (args[0].Is(TypeKind::kText) || args[0].Is(TypeKind::kBytes)) &&
       MayRepeat(args[0].sql, *e.args[0])) {
     args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
   }

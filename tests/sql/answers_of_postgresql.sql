@@ -648,3 +648,26 @@ INSERT INTO widest (id, n) SELECT 2, n FROM widest UNION ALL SELECT 3, 0.5 RETUR
 ----
 12345678901.0123456789
 0.5000000000
+
+# A backslash in a pattern's quoted text takes the next character as it is.
+query
+SELECT to_char(date '2020-01-02', '"a\"b\\"YYYY\"'), to_date('a"b2020-03', '"a\"b"YYYY-MM')::text, to_date('"2021', '\"YYYY')::text
+----
+a"b\2020"|2020-03-01|2021-01-01
+
+query
+SELECT count(DISTINCT s ORDER BY s) FROM (VALUES ('a'), ('b'), ('a')) v (s)
+----
+2
+
+# A DEFAULT with a fraction means the same in CREATE and in ALTER.
+statement ok
+CREATE TABLE rounded (id INT PRIMARY KEY, made INT DEFAULT 3.0, i INT, e BIGINT, t TEXT, d DOUBLE PRECISION, n DECIMAL(30,20))
+
+statement ok
+ALTER TABLE rounded ALTER i SET DEFAULT 3.0, ALTER e SET DEFAULT 1e3, ALTER t SET DEFAULT 1.50, ALTER d SET DEFAULT 0.1, ALTER n SET DEFAULT -0.12345678901234567891
+
+query
+INSERT INTO rounded (id) VALUES (1) RETURNING made, i, e, t, d, n
+----
+3|3|1000|1.50|0.1|-0.12345678901234567891
