@@ -34,7 +34,6 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
   backup.prefix = "BK";
   backup.run = [=](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
-    if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*source.store));
     KDB_ASSIGN_OR_RETURN(const uint64_t bytes, WriteBackup(source, directory, context.stop));
     std::string message = fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,

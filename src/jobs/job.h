@@ -65,10 +65,11 @@ struct JobType {
   std::string_view prefix;  // of its ids, two letters
   // On a worker thread; may block. It may be called again after any part of its work was done.
   std::function<Result<JobOutcome>(JobContext&)> run;
-  // Whether a run that the end of the server cut off begins again at the next start. Otherwise the
-  // job fails then.
+  // Whether a job that is open at the end of the server goes on at the next start. Otherwise it
+  // fails then, also if it has not begun.
   bool resumes = true;
-  // Whether it makes copies of the database. In a copy, its record says that it runs.
+  // Whether it makes copies of the database. It is called with the FileLease, and in a copy only its
+  // own record says that it runs. It does not resume, but one that has not begun survives a restart.
   bool copies_database = false;
   int max_retries = -1;  // -1: jobs.max_retries
 };

@@ -44,16 +44,17 @@ void Jobs::Start(bool restored) {
   for (const auto& [order, entry] : impl_->open) {
     entry->type = impl_->FindType(entry->record.type);
     JobRecord& job = entry->record;
-    if (entry->type == nullptr || entry->type->resumes || job.status != JobStatus::kRunning) {
-      continue;
-    }
-    if (restored && entry->type->copies_database) {
+    if (entry->type == nullptr || entry->type->resumes) continue;
+    const bool was_running = job.status == JobStatus::kRunning;
+    // A copy that has not begun is still wanted, but not of another database.
+    if (entry->type->copies_database && !was_running && !restored) continue;
+    if (restored && was_running && entry->type->copies_database) {
       job.status = JobStatus::kCompleted;
       job.message = "Made the copy that this database was restored from";
     } else {
       job.status = JobStatus::kFailed;
       job.message = "Server restarted";
-      job.trace = "Job was running when server shut down";
+      job.trace = was_running ? "Job was running when server shut down" : "";
     }
     job.finished_millis = impl_->deps.clock->WallMillis();
   }

@@ -214,7 +214,8 @@ void Jobs::Impl::RunJob(const EntryPtr& entry, bool has_files) {
   int64_t pause_millis = 0;
   Lease files(this, has_files, &entry->needs_files);
   JobRecord record = Work(entry.get(), &files, &pause_millis);
-  files.Release();
+  // The next copy must not hold a record which says that this one still runs.
+  if (entry->type == nullptr || !entry->type->copies_database) files.Release();
   RecordOutcome(entry, std::move(record), pause_millis);
 }
 
@@ -238,14 +239,14 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
     finish(JobStatus::kFailed, fmt::format("this server has no jobs of type '{}'", job.type));
     return job;
   }
-  if (!entry->type->resumes && !entry->saved_as_running) {
-    // The next start has to know that this one began.
+  if (entry->type->copies_database) {
+    if (!files->TryTake()) return job;
+    // The next start, also that of the copy, has to know that this one began.
     const std::lock_guard change(changing);
     if (entry->killed || !book.SaveOpen(job).ok()) {
       *pause_millis = kBlockedPauseMillis;
       return job;
     }
-    entry->saved_as_running = true;
   }
   StopToken stop;
   stop.WatchServer(&entry->stopped);
@@ -299,7 +300,6 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
       saved = book.Finish(record, {});
     } else if (changed) {
       saved = book.SaveOpen(record);
-      entry->saved_as_running = false;
     }
   }
   if (!saved.ok()) {

@@ -39,7 +39,6 @@ struct Jobs::Impl {
     std::shared_ptr<Status> failure;   // JobRequest::failure
     int64_t due_micros = 0;            // by the monotonic clock
     bool killed = false;               // set under both locks
-    bool saved_as_running = false;     // its stored record says so; only its run reads this
     std::atomic<bool> stopped{false};  // asked to end
     bool needs_files = false;          // the next run begins with the FileLease; under `mutex`
   };

@@ -259,6 +259,38 @@ TEST_F(JobsTest, JobsThatAnEndOfTheServerCutOffGoOnOrFail) {
   EXPECT_EQ(All()[once].message, "Server restarted");
 }
 
+TEST_F(JobsTest, OnlyACopyThatHasNotBegunSurvivesARestartAndNoneARestore) {
+  for (const bool restored : {false, true}) {
+    const auto open = [this] {
+      Restart();
+      Register("once", Succeed, /*resumes=*/false);
+      JobType copy;
+      copy.name = "copy";
+      copy.prefix = "TT";
+      copy.resumes = false;
+      copy.copies_database = true;
+      copy.run = [this](JobContext& context) -> Result<JobOutcome> {
+        if (context.parameters == "{}") return Succeed(context);
+        jobs_->Stop();
+        return context.stop.Check();
+      };
+      jobs_->Register(std::move(copy));
+    };
+    open();
+    jobs_->Start();
+    const std::string began = jobs_->Submit({"copy", R"({"cut_off":true})"}).Take();
+    RunWorkers();
+    const std::string queued = Submit("copy"), once = Submit("once");
+
+    open();
+    jobs_->Start(restored);
+    RunWorkers();
+    EXPECT_EQ(All()[began].status, restored ? JobStatus::kCompleted : JobStatus::kFailed);
+    EXPECT_EQ(All()[queued].status, restored ? JobStatus::kFailed : JobStatus::kCompleted);
+    EXPECT_EQ(All()[once].status, JobStatus::kFailed);
+  }
+}
+
 TEST_F(JobsTest, WhatMayPassIsTriedAgainWithGrowingPauses) {
   OpenJobs();
   int runs = 0;
