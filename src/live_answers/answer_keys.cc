@@ -4,12 +4,14 @@
 
 #include <algorithm>
 #include <set>
+#include <span>
 
 #include "base/ascii.h"
 #include "binder/binder.h"
 #include "query/aggregate.h"
 #include "sql/build.h"
 #include "sql/clone.h"
+#include "sql/expr_children.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::live {
@@ -26,10 +28,25 @@ bool WrittenAlike(const sql::ExprPtr& a, const sql::ExprPtr& b) {
   if (a == nullptr || b == nullptr) return a == b;
   if (a->kind != b->kind || a->subquery || a->over || b->over) return false;
   return a->name == b->name && a->text == b->text && a->type == b->type &&
+         a->array_depth == b->array_depth && a->is_try == b->is_try &&
          a->value.datum().kind == b->value.datum().kind &&
          SameValue(a->value.datum(), b->value.datum()) && SameEnding(a->path, b->path) &&
          WrittenAlike(a->operand, b->operand) && WrittenAlike(a->else_, b->else_) &&
          std::equal(a->args.begin(), a->args.end(), b->args.begin(), b->args.end(), WrittenAlike);
+}
+
+bool HasAggregateInWindow(const sql::Window& window) {
+  return std::ranges::any_of(window.partition_by,
+                             [](const sql::ExprPtr& e) { return query::ContainsAggregate(*e); }) ||
+         std::ranges::any_of(window.order_by, [](const sql::OrderItem& order) {
+           return query::ContainsAggregate(*order.expr);
+         });
+}
+
+bool HasAggregate(const sql::Expr& e) {
+  return query::ContainsAggregate(e) || sql::AnyNode(e, [](const sql::Expr& node) {
+           return node.over != nullptr && HasAggregateInWindow(*node.over);
+         });
 }
 
 // The names of the columns that tell a table's rows apart.
@@ -76,6 +93,7 @@ class KeyFinder {
     for (const sql::TableRefPtr& table : select_.from) AddRelations(*table);
     CollectTakenNames();
     ExpandStars();
+    if (OrdersBehindOutputs()) return keys_;
     if (!select_.group_by.empty()) {
       KeysOfGroups();
     } else if (HasAggregates()) {
@@ -150,9 +168,30 @@ class KeyFinder {
     placed_ = std::min(placed_, select_.items.size());
   }
 
+  // Whether ORDER BY has a position that is wrong, and that an added key would make right.
+  [[nodiscard]] bool OrdersBehindOutputs() const {
+    return placed_ == select_.items.size() &&
+           std::ranges::any_of(select_.order_by, [&](const sql::OrderItem& order) {
+             const Datum& d = order.expr->value.datum();
+             return order.expr->kind == sql::ExprKind::kLiteral && !d.null && IsInteger(d.kind) &&
+                    d.i > std::ssize(select_.items);
+           });
+  }
+
+  // Whether a copy of this item of GROUP BY among the outputs would mean the same.
+  [[nodiscard]] bool MayCopy(const sql::Expr& e) const {
+    const auto is_its_name = [&](const sql::SelectItem& item) {
+      return e.path.size() == 1 && AsciiLower(item.alias) == e.path[0];
+    };
+    return e.kind != sql::ExprKind::kLiteral &&
+           !sql::AnyNode(e, [](const sql::Expr& node) { return node.subquery != nullptr; }) &&
+           std::ranges::none_of(std::span(select_.items).subspan(placed_), is_its_name);
+  }
+
   [[nodiscard]] bool HasAggregates() const {
-    const auto aggregates = [](const auto& item) { return query::ContainsAggregate(*item.expr); };
+    const auto aggregates = [](const auto& item) { return HasAggregate(*item.expr); };
     return select_.having != nullptr ||
+           std::ranges::any_of(select_.windows, HasAggregateInWindow) ||
            std::any_of(select_.items.begin(), select_.items.end(), aggregates) ||
            std::any_of(select_.order_by.begin(), select_.order_by.end(), aggregates);
   }
@@ -179,7 +218,7 @@ class KeyFinder {
     for (const sql::GroupItem& group : select_.group_by) {
       // A NULL of a subtotal looks like that of a group.
       if (group.kind != sql::GroupItem::Kind::kExpr) return;
-      if (group.expr->kind == sql::ExprKind::kLiteral && !OutputMeant(*group.expr)) return;
+      if (!OutputMeant(*group.expr) && !MayCopy(*group.expr)) return;
     }
     keys_.kind = AnswerKeys::Kind::kOutputs;
     keys_.grouped = true;

@@ -145,6 +145,8 @@ Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
     --state.count;
     if (aggregate.kind == AggregateKind::kMin || aggregate.kind == AggregateKind::kMax) {
       const bool was_best = CompareDatums(d, state.best.datum()) == 0;
+      // 0 and -0 are equal, but only the table knows which of them is left.
+      if (was_best && IsFloating(d.kind) && d.d == 0 && state.count > 0) return false;
       if (was_best && --state.ties == 0 && state.count > 0) return false;
     } else if (aggregate.kind != AggregateKind::kCount &&
                __builtin_sub_overflow(state.exact,

@@ -8,7 +8,7 @@ namespace {
 
 // Some 20 000 groups of one aggregate.
 constexpr size_t kMaxKeptGroupBytes = 8 << 20;
-// A node of the map and its bucket.
+// A node of the map.
 constexpr size_t kBytesPerKeptGroup = 64;
 
 Status EvalEach(const std::vector<expr::ExprPtr>& exprs, expr::EvalFrame& frame,
@@ -32,29 +32,29 @@ KeptGroups::KeptGroups(const Sources& sources, GroupingPlanPtr plan)
     bytes_ = groups_.try_emplace("", plan_->aggregates).first->second.bytes();
 }
 
-Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame) {
-  KDB_RETURN_IF_ERROR(EvalEach(plan_->keys, frame, &values_));
-  key_.clear();
-  for (Datum& value : values_) {
+Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame, RowKey* key) {
+  KDB_RETURN_IF_ERROR(EvalEach(plan_->keys, frame, &key->values));
+  key->bytes.clear();
+  for (Datum& value : key->values) {
     value = ShownKey(value);
-    AppendVarint(&key_, value.null ? 0 : value.has_bytes() ? value.text().size() + 1 : 1);
-    if (!value.null) AppendDistinctKey(value, &key_);
+    AppendVarint(&key->bytes, value.null ? 0 : value.has_bytes() ? value.text().size() + 1 : 1);
+    if (!value.null) AppendDistinctKey(value, &key->bytes);
     // GROUP BY may name one long value a thousand times.
-    if (key_.size() > kMaxKeptGroupBytes) return NeedsAnalytics("so long a key of a group");
+    if (key->bytes.size() > kMaxKeptGroupBytes) return NeedsAnalytics("so long a key of a group");
   }
-  const auto [place, made] = groups_.try_emplace(key_, plan_->aggregates);
+  const auto [place, made] = groups_.try_emplace(key->bytes, plan_->aggregates);
   if (made) {
     Group& group = place->second;
-    for (const Datum& value : values_) group.keys.emplace_back(value);
-    group.fixed_bytes =
-        kBytesPerKeptGroup + sizeof group + 2 * key_.size() + values_.size() * sizeof(Value);
+    for (const Datum& value : key->values) group.keys.emplace_back(value);
+    group.fixed_bytes = kBytesPerKeptGroup + sizeof group + 2 * key->bytes.size() +
+                        key->values.size() * sizeof(Value);
     bytes_ += group.bytes();
   }
   return place;
 }
 
-Status KeptGroups::Add(expr::EvalFrame& frame) {
-  KDB_ASSIGN_OR_RETURN(const Groups::iterator place, GroupOf(frame));
+Status KeptGroups::Add(expr::EvalFrame& frame, RowKey* key) {
+  KDB_ASSIGN_OR_RETURN(const Groups::iterator place, GroupOf(frame, key));
   Group& group = place->second;
   if (!frame.Spend(plan_->aggregates.size() * expr::kUnitsPerNode)) return frame.error;
   bytes_ -= group.bytes();
@@ -64,8 +64,8 @@ Status KeptGroups::Add(expr::EvalFrame& frame) {
   return bytes_ > kMaxKeptGroupBytes ? NeedsAnalytics("so many groups") : Status::Ok();
 }
 
-Result<bool> KeptGroups::Remove(expr::EvalFrame& frame) {
-  KDB_ASSIGN_OR_RETURN(const Groups::iterator place, GroupOf(frame));
+Result<bool> KeptGroups::Remove(expr::EvalFrame& frame, RowKey* key) {
+  KDB_ASSIGN_OR_RETURN(const Groups::iterator place, GroupOf(frame, key));
   Group& group = place->second;
   if (group.rows == 0) return InternalError("a row leaves a group that it was not in");
   if (--group.rows > 0 || plan_->keys.empty()) return group.run.Retract(frame);
@@ -77,10 +77,11 @@ Result<bool> KeptGroups::Remove(expr::EvalFrame& frame) {
 Status KeptGroups::Load(const RunContext& context) {
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
+  RowKey key;
   return Scan(sources_, plan_->scan, context,
               [&](std::string_view, const StoredRow& row) -> Result<bool> {
                 frame.row = &row;
-                KDB_RETURN_IF_ERROR(Add(frame));
+                KDB_RETURN_IF_ERROR(Add(frame, &key));
                 arena.Reset();
                 return true;
               });
@@ -101,11 +102,12 @@ Result<bool> KeptGroups::Apply(const shard::RowChange& change, const RunContext&
     if (!frame.error.ok()) return frame.error;
     return passes;
   };
+  RowKey key;
   // The new version first: a minimum that the row keeps is then never gone.
   KDB_ASSIGN_OR_RETURN(const bool enters, counts(change.new_row));
-  if (enters) KDB_RETURN_IF_ERROR(Add(frame));
+  if (enters) KDB_RETURN_IF_ERROR(Add(frame, &key));
   KDB_ASSIGN_OR_RETURN(const bool leaves, counts(change.old_row));
-  if (leaves) return Remove(frame);
+  if (leaves) return Remove(frame, &key);
   return true;
 }
 

@@ -54,7 +54,9 @@ class KeptGroups {
   Result<bool> Apply(const shard::RowChange& change, const RunContext& context);
   // The answer of the query.
   Status Emit(const RunContext& context, ResultSink& sink);
-  [[nodiscard]] size_t memory_bytes() const { return bytes_; }
+  [[nodiscard]] size_t memory_bytes() const {
+    return bytes_ + groups_.bucket_count() * sizeof(void*);
+  }
 
  private:
   struct Group final : expr::ColumnSource {
@@ -68,18 +70,21 @@ class KeptGroups {
   };
   using Groups = std::unordered_map<std::string, Group>;
 
+  // Buffers for the keys of one row. They last for one call, because memory_bytes() omits them.
+  struct RowKey {
+    std::string bytes;
+    std::vector<Datum> values;
+  };
+
   // The group of `frame.row`; created if it does not exist.
-  Result<Groups::iterator> GroupOf(expr::EvalFrame& frame);
-  Status Add(expr::EvalFrame& frame);
-  Result<bool> Remove(expr::EvalFrame& frame);
+  Result<Groups::iterator> GroupOf(expr::EvalFrame& frame, RowKey* key);
+  Status Add(expr::EvalFrame& frame, RowKey* key);
+  Result<bool> Remove(expr::EvalFrame& frame, RowKey* key);
 
   const Sources& sources_;
   const GroupingPlanPtr plan_;
   Groups groups_;
   size_t bytes_ = 0;
-  // State of the current row.
-  std::string key_;
-  std::vector<Datum> values_;
 };
 
 }  // namespace kalamdb::query

@@ -79,6 +79,11 @@ class TestAnswers(unittest.TestCase):
                 ("SELECT SUM(n) AS s FROM {t} GROUP BY room", ["_key1"], ["s", "_key1"]),
                 ("SELECT n % 2 AS odd, COUNT(*) AS c FROM {t} GROUP BY odd ORDER BY c", ["odd"], ["odd", "c", "_order"]),
                 ("SELECT COUNT(*) AS c FROM {t}", ["_key"], ["c", "_key"]),
+                ("SELECT rank() OVER (ORDER BY count(*)) AS r FROM {t}", ["_key"], ["r", "_key"]),
+                ("SELECT rank() OVER w AS r FROM {t} WINDOW w AS (PARTITION BY count(*))", ["_key"], ["r", "_key"]),
+                ("SELECT count(*) AS c FROM {t} GROUP BY id IN (SELECT k FROM {u})", ["_key"], ["c", "_key"]),
+                ("SELECT s.*, k + 1 AS z FROM (SELECT k FROM {u}) s GROUP BY k, z", ["_key"], ["k", "z", "_key"]),
+                ("SELECT try_cast(n AS text) AS x FROM {t} GROUP BY try_cast(n AS text), n::text", ["x", "_key1"], ["x", "_key1"]),
                 ("SELECT DISTINCT room FROM {t}", ["room"], ["room"]),
                 ("SELECT room FROM {t} UNION ALL SELECT room FROM {u}", ["_key"], ["room", "_key"]),
                 ("SELECT id, unnest(ARRAY[1, 2]) AS e FROM {t}", ["_key"], ["id", "e", "_key"])):
@@ -101,6 +106,26 @@ class TestAnswers(unittest.TestCase):
             f = self.follow(sql.format(t=t))
             held = sorted(f.held.values(), key=lambda row: row["_order"])
             self.assertEqual((f.keys, [[row[name] for name in f.schema[:-1]] for row in held]), (keys, rows), sql)
+
+    def test_order_by_does_not_reach_an_added_key(self):
+        with self.assertRaises(SqlError):
+            self.follow("SELECT sum(n) FROM %s GROUP BY room ORDER BY 2" % self.table())
+
+    def test_a_kept_minimum_has_the_sign_of_the_zero_that_is_left(self):
+        t = self.table("(1, '0'), (2, '-0')", "id INT PRIMARY KEY, x DOUBLE")
+        f = self.follow("SELECT min(x)::text, count(*) FROM " + t)
+        self.root.sql("DELETE FROM %s WHERE id = 1" % t)
+        f.reaches(self.root.rows("SELECT min(x)::text, count(*) FROM " + t))
+
+    def test_kept_groups_hold_nothing_of_a_long_key_that_is_gone(self):
+        t = self.table("(1, 'a', 1)")
+        answers = [self.follow("SELECT count(*) FROM %s WHERE id <> %d GROUP BY length(room), repeat('x', n) HAVING min(n) = 1" % (t, -i))
+                   for i in range(20)]
+        before = self.server.memory()[1]
+        self.root.sql("INSERT INTO %s VALUES (2, 'a', 3000000); DELETE FROM %s WHERE id = 2; INSERT INTO %s VALUES (3, 'a', 1)" % (t, t, t))
+        for f in answers:
+            f.reaches([["2"]])
+        until(lambda: self.server.memory()[1] < before + 30_000, "the memory is given back")
 
     def test_minus_zero_and_zero_are_one_group(self):
         t = self.table("(1, '-0'), (2, '0')", "id INT PRIMARY KEY, x DOUBLE")
