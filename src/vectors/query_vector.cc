@@ -34,7 +34,7 @@ double QueryVector::LowerBound(VectorCode code, bool certain) const {
   // A rounding is spread evenly over one step: its standard deviation is 0.29 steps.
   constexpr double kLikelySteps = 1.5;
   // Lengths and distances are floats.
-  constexpr double kFloatError = 1e-6;
+  constexpr double kFloatError = 1e-6, kSubnormalError = std::numeric_limits<float>::min();
   const auto error = [&](double step, double magnitudes_of_other) {
     return step *
            (certain ? magnitudes_of_other / 2 : std::min(magnitudes_of_other / 2, kLikelySteps));
@@ -54,7 +54,7 @@ double QueryVector::LowerBound(VectorCode code, bool certain) const {
     if (length == std::numeric_limits<float>::max()) bound = -HUGE_VAL;
   }
   // NaN comes from a damaged file.
-  return std::isnan(bound) ? -HUGE_VAL : bound - std::abs(bound) * kFloatError;
+  return std::isnan(bound) ? -HUGE_VAL : bound - std::abs(bound) * kFloatError - kSubnormalError;
 }
 
 }  // namespace kalamdb::vectors
