@@ -8,23 +8,21 @@ void LeaderWatch::Update(Leader leader, uint64_t committed) {
   const std::lock_guard lock(mutex_);
   committed_ = committed;
   if (leader == leader_) return;
-  if (leader.term != leader_.term) GiveUpSoon();
+  if (leader.term != leader_.term) GiveUpAfter(kHandOverGrace);
   leader_ = std::move(leader);
   ++version_;
   changed_.notify_all();
 }
 
-void LeaderWatch::Interrupt() {
+void LeaderWatch::Interrupt(std::chrono::milliseconds grace) {
   const std::lock_guard lock(mutex_);
-  GiveUpSoon();
+  GiveUpAfter(grace);
   ++version_;
   changed_.notify_all();
 }
 
-void LeaderWatch::GiveUpSoon() {
-  // A leader that has handed over its lead is about to answer.
-  constexpr int64_t kGraceMicros = 300'000;
-  if (const auto alarm = std::exchange(give_up_, nullptr)) alarm->Set(kGraceMicros);
+void LeaderWatch::GiveUpAfter(std::chrono::microseconds grace) {
+  if (const auto alarm = std::exchange(give_up_, nullptr)) alarm->Set(grace.count());
 }
 
 std::optional<LeaderWatch::Attempt> LeaderWatch::NextAttempt() {

@@ -16,6 +16,10 @@ namespace kalamdb::cluster {
 // Thread-safe.
 class LeaderWatch {
  public:
+  // How long attempts go on after a change of the term: a leader that has handed over its lead is
+  // about to answer.
+  static constexpr std::chrono::milliseconds kHandOverGrace{300};
+
   struct Leader {
     uint64_t term = 0;
     uint64_t id = 0;  // 0: unknown
@@ -36,8 +40,8 @@ class LeaderWatch {
   LeaderWatch(uint64_t self, uint64_t first_number) : self_(self), next_number_(first_number) {}
 
   void Update(Leader leader, uint64_t committed);
-  // Wakes everybody who waits, and gives up the attempts that are under way after a short grace.
-  void Interrupt();
+  // Wakes everybody who waits, and gives up the attempts that are under way after `grace`.
+  void Interrupt(std::chrono::milliseconds grace);
 
   // Nothing: no other node is known to lead.
   std::optional<Attempt> NextAttempt();
@@ -47,7 +51,7 @@ class LeaderWatch {
   void WaitForChange(uint64_t version, std::chrono::milliseconds most);
 
  private:
-  void GiveUpSoon();  // the caller holds mutex_
+  void GiveUpAfter(std::chrono::microseconds grace);  // the caller holds mutex_
 
   const uint64_t self_;
   mutable std::mutex mutex_;

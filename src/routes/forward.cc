@@ -35,6 +35,12 @@ void Identify(Exchange* x) {
   if (check.ok()) x->identity = std::move(check.identity);
 }
 
+workers::WorkerPool* PoolOf(const Exchange& x) {
+  workers::Workers& all = *x.context->deps.workers;
+  if (IsDownload(x.head)) return &all.downloads;
+  return x.identity.user.empty() ? &all.anonymous_forwards : &all.forwards;
+}
+
 // The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This
 // node asks again so often instead, until there are messages or the client's time is over.
 constexpr int64_t kFetchAgainMillis = 200;
@@ -54,8 +60,7 @@ int64_t WaitOfFetch(const Exchange& x) {
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
   Forwarding(Exchange* x, Forwarder* f, ForwardedRequest r)
       : forwarder(f),
-        pool(IsDownload(x->head) ? &x->context->deps.workers->downloads
-                                 : &x->context->deps.workers->forwards),
+        pool(PoolOf(*x)),
         share(ClientKey(x->identity.user, x->client)),
         request(std::move(r)),
         wait_until(IoLoop::NowMillis() + WaitOfFetch(*x)),
@@ -121,10 +126,10 @@ class ForwardRoute final : public Route {
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
     return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
   }
-  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
-    return Response::Empty(fault == BodyFault::kNoMemory   ? 503
-                           : fault == BodyFault::kTooLarge ? 413
-                                                           : 400);
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
+    if (fault == BodyFault::kNoMemory)
+      return EnvelopeError(x, 503, "INTERNAL_ERROR", kNoRequestMemory);
+    return Response::Empty(fault == BodyFault::kTooLarge ? 413 : 400);
   }
 
   void Handle(Exchange* x) const override {

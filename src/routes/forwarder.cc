@@ -10,6 +10,8 @@ constexpr size_t kMostIdle = 64;
 // A request waits so long for a leader: enough for several elections.
 constexpr std::chrono::milliseconds kLeaderWait{5000};
 constexpr std::chrono::milliseconds kLongestBatch = std::chrono::hours(1);
+// For the answers to running requests: a little less than their connections get (http_server.cc).
+constexpr std::chrono::milliseconds kShutdownGrace{2200};
 // Between two looks at what LeaderWatch does not announce: leases, commits, a leader's port.
 constexpr std::chrono::milliseconds kLookAgain{20};
 // What a node answers to a ticket of a term that it does not lead: Misdirected Request.
@@ -50,7 +52,7 @@ std::string BytesOfRequest(ForwardedRequest request) {
 
 void Forwarder::Stop(bool has_successor) {
   state_ = has_successor ? State::kChanges : State::kEnds;
-  gate_->watch().Interrupt();
+  gate_->watch().Interrupt(has_successor ? cluster::LeaderWatch::kHandOverGrace : kShutdownGrace);
 }
 
 Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }

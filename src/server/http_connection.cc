@@ -170,8 +170,10 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   exchange.context = &context;
   exchange.connection = this;
   exchange.head_bytes = head_bytes;
-  const net::ClientAddress client =
-      context.proxies.Resolve(peer_, head, TicketOf(context, head).has_value());
+  const bool forwarded = TicketOf(context, head).has_value();
+  // A node that forwards reads in large steps, and ends a stalled answer itself.
+  send_class_ = forwarded ? DeadlineClass::kSocketSlow : DeadlineClass::kSend;
+  const net::ClientAddress client = context.proxies.Resolve(peer_, head, forwarded);
   exchange.client = client.address;
   exchange.local = client.local;
   exchange.route = context.deps.router->Find(head.method, head.path());

@@ -76,7 +76,7 @@ class HttpConnection final : public AnsweredStream {
   void OnReadable() override;
   void OnResume() override { DrivePending(); }
   void OnReadDeadline(DeadlineClass which) override;
-  void OnSendStalled() override { Close(); }
+  void OnSendStalled() override { CloseUnlessReading(); }
   void OnClose() override;
   void OnShutdown() override;
   [[nodiscard]] bool OutlivesServer() const override { return true; }

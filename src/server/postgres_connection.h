@@ -66,7 +66,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnResume() override { Drive({}); }
   void OnDrained() override;
   void OnReadDeadline(DeadlineClass which) override;
-  void OnSendStalled() override { Close(); }
+  void OnSendStalled() override { CloseUnlessReading(); }
   void OnClose() override;
   void OnShutdown() override;
   void FlushTurn() override;

@@ -16,6 +16,15 @@ constexpr size_t kKeepAnswersCapacity = 131072;
 constexpr size_t kMostHeldBytes = 4096;
 // How long a client may read nothing while other clients wait for the memory of its queue.
 constexpr int64_t kStalledMillis = 2000;
+// What a client has to read within one send deadline, if that does not free its socket.
+constexpr int kLeastReadBytes = 64 << 10;
+
+// The bytes in the kernel's buffer that the client has not confirmed. They show whether it reads:
+// the socket takes more only when a third of its buffer is free, which may be some MiB.
+int UnconfirmedBytes(int fd) {
+  int bytes = 0;
+  return ioctl(fd, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
+}
 }  // namespace
 
 struct Stream::SendDeadline final : Deadline {
@@ -28,6 +37,7 @@ struct Stream::SendDeadline final : Deadline {
   const int64_t blocked_millis = IoLoop::NowMillis();  // since when the socket is full
   int64_t progress_millis = blocked_millis;            // when the client was last seen to read
   int unconfirmed = 0;                                 // bytes in the kernel's buffer then
+  int unconfirmed_when_armed = 0;
 };
 
 Stream::Stream(IoLoop* loop, net::Transport transport, const IpAddress& peer)
@@ -131,7 +141,7 @@ bool Stream::Flush() {
   if (outcome == net::OutputQueue::Outcome::kBlocked) {
     if (!send_deadline_) send_deadline_ = std::make_unique<SendDeadline>(this);
     if (sent > 0) send_deadline_->progress_millis = IoLoop::NowMillis();
-    if (!blocked_ || sent > 0) loop_->Arm(send_deadline_.get(), send_class_);
+    if (!blocked_ || sent > 0) ArmSend();
     blocked_ = true;  // an edge tells when the socket takes more
   } else if (blocked_) {
     blocked_ = false;
@@ -144,6 +154,16 @@ bool Stream::Flush() {
   }
   if (sent > 0) OnProgress();
   return !closed_;
+}
+
+void Stream::ArmSend() {
+  send_deadline_->unconfirmed_when_armed = UnconfirmedBytes(fd());
+  loop_->Arm(send_deadline_.get(), send_class_);
+}
+
+void Stream::CloseUnlessReading() {
+  const int read = send_deadline_->unconfirmed_when_armed - UnconfirmedBytes(fd());
+  read >= kLeastReadBytes ? ArmSend() : Close();
 }
 
 bool Stream::FlushAnswers() {
@@ -187,10 +207,8 @@ void Stream::SendHeld() {
 
 bool Stream::IsSlowReader(int64_t now_millis) {
   if (!send_deadline_ || !queue_.charged()) return false;
-  // The socket takes more only when a third of its buffer is free, which may be some MiB.
-  int unconfirmed = 0;
-  if (ioctl(fd(), SIOCOUTQ, &unconfirmed) == 0 &&
-      std::exchange(send_deadline_->unconfirmed, unconfirmed) != unconfirmed) {
+  const int unconfirmed = UnconfirmedBytes(fd());
+  if (std::exchange(send_deadline_->unconfirmed, unconfirmed) != unconfirmed) {
     send_deadline_->progress_millis = now_millis;
   }
   const auto seconds = static_cast<uint64_t>(now_millis - send_deadline_->blocked_millis) / 1000;

@@ -64,6 +64,9 @@ class Stream : private Deadline, private net::Pollable {
   // Registers with the loop; false: it cannot be watched, and is closed.
   bool Open(bool handed_over = false);
 
+  // For OnSendStalled: a client that reads slowly gets another period.
+  void CloseUnlessReading();
+
   // --- events
   virtual void OnReadable() = 0;
   // Others had their turn after Yield, or the queue has drained.
@@ -124,6 +127,7 @@ class Stream : private Deadline, private net::Pollable {
   friend class IoLoop;
   // Exists only while the socket is full.
   struct SendDeadline;
+  void ArmSend();
 
   void OnDeadline(DeadlineClass which) final { Expired(which); }
   void OnEvents(uint32_t events) final;

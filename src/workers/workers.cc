@@ -26,6 +26,7 @@ constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploads = 16;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
+constexpr int kAnonymousForwards = 32;
 // Statements that one account may have waiting; further ones are refused.
 constexpr size_t kQueuedOfAccount = 256;
 // Passwords that wait to be checked. At about 200 ms each, a later client would have given up.
@@ -111,10 +112,10 @@ PoolOptions UploadPool(Logger* log) {
   return o;
 }
 
-PoolOptions ForwardPool(Logger* log) {
-  PoolOptions o = Pool("forwards", 0, log);
-  o.max_threads = kForwards;
-  o.share = kForwards / 4;
+PoolOptions ForwardPool(const char* name, int threads, Logger* log) {
+  PoolOptions o = Pool(name, 0, log);
+  o.max_threads = threads;
+  o.share = threads / 4;
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
@@ -143,13 +144,14 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       answers(AnswerPool(log)),
       downloads(DownloadPool(log)),
       uploads(UploadPool(log)),
-      forwards(ForwardPool(log)),
+      forwards(ForwardPool("forwards", kForwards, log)),
+      anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, log)),
       topics(TopicPool(topic_readers, log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 12> Workers::All() {
-  return {&statements, &admin,     &passwords, &known_passwords, &identities, &pages,
-          &answers,    &downloads, &uploads,   &forwards,        &topics,     &jobs};
+std::array<WorkerPool*, 13> Workers::All() {
+  return {&statements, &admin,   &passwords, &known_passwords,    &identities, &pages, &answers,
+          &downloads,  &uploads, &forwards,  &anonymous_forwards, &topics,     &jobs};
 }
 
 void Workers::Stop() {

@@ -36,12 +36,14 @@ struct Workers {
   WorkerPool answers;     // runs of live queries that join, group or order, by account
   WorkerPool downloads;   // files for clients, which read as fast as they like, by account
   WorkerPool uploads;     // forms and their files, piece by piece, by account
-  WorkerPool forwards;    // what the leader of the cluster answers, by client address
-  WorkerPool topics;      // reads batches for consumers; the broker bounds how many at once
-  WorkerPool jobs;        // what runs in the background
+  WorkerPool forwards;    // what the leader of the cluster answers, by account
+  // Likewise without a good token, by client address: logins must not hold up statements.
+  WorkerPool anonymous_forwards;
+  WorkerPool topics;  // reads batches for consumers; the broker bounds how many at once
+  WorkerPool jobs;    // what runs in the background
 
  private:
-  std::array<WorkerPool*, 12> All();
+  std::array<WorkerPool*, 13> All();
 };
 
 // How many jobs of one account may be paused for clients that do not read, and for commits.
