@@ -65,6 +65,32 @@ Status TakeSettings(const Deps& deps, const sql::StorageSettings& s, StorageInfo
   return TakeJson(s.config_json, "CONFIG", &storage->config_json);
 }
 
+boost::json::object ConfigOf(const StorageInfo& storage) {
+  return storage.config_json.empty() ? boost::json::object()
+                                     : boost::json::parse(storage.config_json).as_object();
+}
+
+void SetRegion(const boost::json::value& region, StorageInfo* storage) {
+  boost::json::object settings = ConfigOf(*storage);
+  settings["region"] = region;
+  storage->config_json = boost::json::serialize(settings);
+}
+
+// Whether one of the server's storages may lie where `dropped` was, and so needs the owner's mark.
+Result<bool> IsPlaceInUse(const Deps& deps, const StorageInfo& dropped) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<StorageInfo> others, deps.sources.catalog->ListStorages());
+  const auto place = [](const StorageInfo& storage) {
+    std::error_code ignored;
+    std::string path = storage.type == kFilesystem
+                           ? fs::weakly_canonical(storage.base_directory, ignored).native()
+                           : storage.base_directory;
+    while (path.ends_with('/')) path.pop_back();
+    return path;
+  };
+  return std::ranges::any_of(
+      others, [&](const StorageInfo& other) { return place(other) == place(dropped); });
+}
+
 // Makes the directory absolute. The server's own directories are refused: they would mix files that
 // get deleted with files that must stay.
 Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
@@ -180,13 +206,7 @@ Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::Cr
   storage.base_directory = s.base_directory;
   KDB_RETURN_IF_ERROR(TakeDirectory(deps, &storage));
   KDB_RETURN_IF_ERROR(TakeSettings(deps, s.settings, &storage));
-  if (!s.region.empty()) {
-    boost::json::value settings = storage.config_json.empty()
-                                      ? boost::json::object()
-                                      : boost::json::parse(storage.config_json);
-    settings.as_object()["region"] = s.region;
-    storage.config_json = boost::json::serialize(settings);
-  }
+  if (!s.region.empty()) SetRegion(boost::json::string(s.region), &storage);
   const auto check_new = [&]() -> Status {
     KDB_ASSIGN_OR_RETURN(const auto known, deps.sources.catalog->FindStorage(s.id));
     return known ? AlreadyExists(fmt::format("Storage '{}' already exists", s.id)) : Status();
@@ -208,7 +228,11 @@ Result<Report> AlterStorage(const Deps& deps, const Scope& scope, const sql::Alt
   KDB_ASSIGN_OR_RETURN(auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage) return NoSuchStorage(s.id);
   const int64_t seen_millis = storage->updated_millis;
+  const boost::json::object former = ConfigOf(*storage);
   KDB_RETURN_IF_ERROR(TakeSettings(deps, s.settings, &*storage));
+  // CREATE's REGION is kept in the configuration, and ALTER has no such clause.
+  if (former.contains("region") && !ConfigOf(*storage).contains("region"))
+    SetRegion(former.at("region"), &*storage);
   KDB_RETURN_IF_ERROR(TryOut(deps, *storage, stop));
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto now, deps.sources.catalog->FindStorage(s.id));
@@ -241,7 +265,9 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   // The storage may not answer.
   lock.unlock();
   lease.reset();
-  deps.sources.storages->Release(*storage, &stop);
+  if (const Result<bool> in_use = IsPlaceInUse(deps, *storage); in_use.ok() && !*in_use) {
+    deps.sources.storages->Release(*storage, &stop);
+  }
   return Report{fmt::format("Storage '{}' dropped successfully", s.id)};
 }
 std::vector<query::ResultColumn> StorageCheckColumns() {

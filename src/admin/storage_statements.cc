@@ -7,6 +7,7 @@
 #include "backup/backup_jobs.h"
 #include "backup/restore.h"
 #include "backup/user_export.h"
+#include "binder/binder.h"
 #include "cold/flush_job.h"
 #include "sql/names.h"
 
@@ -43,7 +44,8 @@ Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog:
 
 }  // namespace
 
-Result<Report> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s) {
+Result<Report> FlushOrCompactTable(const Deps& deps, const Scope& scope,
+                                   const sql::StorageTable& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   const std::string name = s.name.schema + "." + s.name.table;
   const auto not_for = [&](std::string_view kind) {
@@ -57,7 +59,8 @@ Result<Report> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s)
     return not_for("SYSTEM");
   }
   const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
-  if (table.code() == ErrorCode::kTableNotFound) {
+  if (table.code() == ErrorCode::kTableNotFound ||
+      (table.ok() && !query::MayRead(**table, scope.role))) {
     return NotFound(fmt::format("Table {} not found", name), Reason::kUndefinedTable);
   }
   KDB_RETURN_IF_ERROR(table.status());
@@ -80,7 +83,8 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
   const std::string& ns = s.ns ? *s.ns : scope.ns;
   std::vector<TableId> ids;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& table) {
-    if (table.kind == TableKind::kUser || table.kind == TableKind::kShared) ids.push_back(table.id);
+    const bool has_segments = table.kind == TableKind::kUser || table.kind == TableKind::kShared;
+    if (has_segments && query::MayRead(table, scope.role)) ids.push_back(table.id);
     return true;
   }));
   std::vector<std::string> jobs;

@@ -9,7 +9,8 @@
 
 namespace kalamdb::admin {
 
-Result<Report> FlushOrCompactTable(const Deps& deps, const sql::StorageTable& s);
+Result<Report> FlushOrCompactTable(const Deps& deps, const Scope& scope,
+                                   const sql::StorageTable& s);
 Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql::StorageAll& s);
 
 Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s);

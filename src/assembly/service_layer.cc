@@ -74,6 +74,15 @@ Status ServiceLayer::OpenJobs() {
     return true;
   };
   jobs->Register(jobs::CleanupType(data_.store.get(), remove_files));
+  // A later id may be that of a table which an open transaction creates.
+  KDB_ASSIGN_OR_RETURN(
+      const int64_t last_table,
+      catalog::ReadCounter(*data_.store, catalog::CounterKey(catalog::kTableIdCounter)));
+  jobs->Register(jobs::LostCleanupsType(jobs.get(), [this, last_table] {
+    Result<std::vector<TableId>> tables = cold::DroppedTablesWithFiles(*data_.store);
+    if (tables.ok()) std::erase_if(*tables, [&](TableId id) { return id > last_table; });
+    return tables;
+  }));
   purge_ =
       jobs->Register(jobs::PurgeType(data_.store.get(), data_.catalog.get(), data_.executor.get(),
                                      &runtime_.clock, data_.RetentionRules()));

@@ -38,6 +38,14 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
   return {};
 }
 
+// Whether the file has rows that an interrupted flush left in it, or a dropped column.
+bool HasHiddenValues(const catalog::TableInfo& table, const Segment& segment) {
+  if (segment.until < segment.file_until) return true;
+  if (segment.rows == 0 || segment.schema_version - 1 >= table.versions.size()) return false;
+  return std::ranges::any_of(table.versions[segment.schema_version - 1]->columns(),
+                             [&](const Column& c) { return !table.schema->FindById(c.id); });
+}
+
 }  // namespace
 
 Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_segments,
@@ -99,10 +107,16 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   KDB_ASSIGN_OR_RETURN(const std::vector<int64_t> superseded,
                        SupersededRows(*deps_.store, snapshot.get(), scope));
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
+  const bool asked_for = max_segments == 0;
+  const size_t count = segments.size();
+  const std::vector<Group> groups = Groups(std::move(segments), superseded);
+  // Full files do not count, or else each flush of a large part would rewrite its last file.
+  if (count - (groups.size() - 1) <= max_segments) return {};
   bool merged = false;
-  for (const Group& group : Groups(std::move(segments), superseded)) {
+  for (const Group& group : groups) {
     const bool worthwhile =
-        group.segments.size() > 1 || (max_segments == 0 && !group.superseded.empty());
+        group.segments.size() > 1 ||
+        (asked_for && (!group.superseded.empty() || HasHiddenValues(*table, group.segments[0])));
     if (!worthwhile) continue;
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(
@@ -110,7 +124,6 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
     merged = true;
   }
   // An explicit compaction also restores a lost manifest.json.
-  const bool asked_for = max_segments == 0;
   return merged || asked_for ? WriteManifestOf(deps_, *table, scope, part.owner, stop) : Status();
 }
 

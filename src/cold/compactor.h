@@ -26,9 +26,9 @@ class Compactor {
  public:
   explicit Compactor(const FlushDeps& deps) : deps_(deps) {}
 
-  // Parts with no more than `max_segments` are left alone, and so are single segments. 0: every
-  // part is made as small as it gets, also one that OversizedParts has paused. Nobody flushes the
-  // table meanwhile. kRetry: the table was altered.
+  // Parts with no more than `max_segments`, besides full ones, are left alone, and so are single
+  // segments. 0: every part is made as small as it gets, also one that OversizedParts has paused.
+  // Nobody flushes the table meanwhile. kRetry: the table was altered.
   Result<Compacted> Compact(const catalog::TablePtr& table, size_t max_segments,
                             const StopToken& stop);
 

@@ -27,6 +27,11 @@ RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(direc
   present_ = fs::exists(directory_, error);
 }
 
+bool RestoredFiles::pending() const {
+  std::error_code error;
+  return present_ && !fs::exists(directory_ + kReturned, error);
+}
+
 std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& storage_id,
                                                         const std::string& path) const {
   if (!present_) return std::nullopt;
@@ -41,8 +46,8 @@ void RestoredFiles::Remove(const std::string& storage_id, const std::string& pat
 }
 
 Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) const {
+  if (!pending()) return {};
   std::error_code error;
-  if (!present_ || fs::exists(directory_ + kReturned, error)) return {};
   for (const auto& of_storage : fs::directory_iterator(directory_, error)) {
     const fs::path& base = of_storage.path();
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));

@@ -19,7 +19,8 @@ class RestoredFiles {
   // Deletes the files if all of them were returned before.
   explicit RestoredFiles(std::string directory);
 
-  [[nodiscard]] bool present() const { return present_; }
+  // Whether some files are not in their storages yet.
+  [[nodiscard]] bool pending() const;
   // The directory that `path` is relative to, with a slash at its end. None: the file is not here.
   [[nodiscard]] std::optional<std::string> DirectoryWith(const std::string& storage_id,
                                                          const std::string& path) const;

@@ -51,7 +51,14 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
   if (!path.empty() && path.back() != '/') path += '/';
   // No name of a user, a table or a namespace has such a character, so one part's directory never
   // lies in another's.
-  return path + "@" + std::to_string(table.id);
+  path += "@" + std::to_string(table.id);
+  // In any other form two owners could get the same path, by a rename or by another template.
+  const std::string form = "/" + storage.user_template;
+  if (table.owned() && !form.ends_with("/{userId}") && !form.ends_with("/{userId}/")) {
+    path += '-';
+    AppendPathName(owner, &path);
+  }
+  return path;
 }
 
 std::string NewFileMark() { return RandomHex32().substr(0, 12); }

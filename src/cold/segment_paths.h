@@ -9,8 +9,9 @@
 
 namespace kalamdb::cold {
 
-// The storage's template with its placeholders filled in, and the table's id behind it: no two
-// parts ever share a directory, whatever they are called. `owner` is empty for SHARED tables.
+// The storage's template with its placeholders filled in, and the table's id behind it; the owner
+// follows again unless the template ends with a directory of that name. No two parts ever share a
+// directory, whatever they are called. `owner` is empty for SHARED tables.
 std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog::TableInfo& table,
                              std::string_view owner, int shard);
 // Appends a name to a path, escaping the characters that are special to a file system. Different

@@ -29,6 +29,18 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
     KDB_RETURN_IF_ERROR(storages->RemoveAll(segment.storage_id, directory, &stop));
   }
   KDB_RETURN_IF_ERROR(it.status());
+  const std::string first_begun = catalog::BegunDirectoryPrefix(begin);
+  const std::string last_begun = catalog::BegunDirectoryPrefix(end);
+  it = store.NewIterator(Family::kMeta, first_begun, last_begun, nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    const std::string_view key = it.key().substr(1);
+    storage::OwnedKey part;
+    if (!part.Read(key)) return Corruption("the key of a flush's directory is damaged");
+    const std::string storage_id(key.substr(part.scope.size())), directory(it.value());
+    if (!removed.emplace(storage_id, directory).second) continue;
+    KDB_RETURN_IF_ERROR(storages->RemoveAll(storage_id, directory, &stop));
+  }
+  KDB_RETURN_IF_ERROR(it.status());
   if (removed.empty()) return {};
   catalog::MetaChange change;
   // A table id is never reused, but an owner id may be: its new files must get other names.
@@ -42,9 +54,34 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
     change.batch.Put(Family::kMeta, counter, least);
   }
   change.batch.DeleteRange(Family::kMeta, first, last);
+  change.batch.DeleteRange(Family::kMeta, first_begun, last_begun);
   change.batch.DeleteRange(Family::kMeta, catalog::SupersededPrefix(begin),
                            catalog::SupersededPrefix(end));
   return executor->Execute(std::move(change));
+}
+
+Result<std::vector<TableId>> DroppedTablesWithFiles(const storage::HotStore& store) {
+  const storage::SnapshotPtr snapshot = store.GetSnapshot();
+  std::set<TableId> dropped;
+  std::string record;
+  for (const auto prefix_of :
+       {catalog::SegmentPrefix, catalog::BegunDirectoryPrefix, catalog::UploadPrefix}) {
+    const std::string all = prefix_of("");
+    storage::Iterator it =
+        store.NewIterator(Family::kMeta, all, storage::PrefixEnd(all), snapshot.get());
+    for (it.SeekToFirst(); it.Valid();) {
+      storage::OwnedKey part;
+      if (!part.Read(it.key().substr(all.size())))
+        return Corruption("the key of a file is damaged");
+      KDB_ASSIGN_OR_RETURN(
+          const bool exists,
+          store.Get(Family::kMeta, catalog::TableKey(part.table), snapshot.get(), &record));
+      if (!exists) dropped.insert(part.table);
+      it.Seek(prefix_of(storage::TablePrefix(part.table + 1)));
+    }
+    KDB_RETURN_IF_ERROR(it.status());
+  }
+  return std::vector(dropped.begin(), dropped.end());
 }
 
 }  // namespace kalamdb::cold

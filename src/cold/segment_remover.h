@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "cold/storages.h"
 #include "shard/executor.h"
@@ -15,5 +16,9 @@ namespace kalamdb::cold {
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end, const StopToken& stop);
+
+// The ids, in order, of tables that have segments or uploaded files and are not in the committed
+// catalog: their clean-up has not ended, or a transaction is still creating them.
+Result<std::vector<TableId>> DroppedTablesWithFiles(const storage::HotStore& store);
 
 }  // namespace kalamdb::cold

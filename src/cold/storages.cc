@@ -163,17 +163,21 @@ Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* st
       stop);
 }
 
+Status Storages::CheckWritable(const catalog::StorageInfo& directory) {
+  if (in_cluster() && !IsReplicated(directory.id) && !options_.shared_directories) {
+    return InvalidOperation(
+        fmt::format("Storage '{}' is a directory of this node, and the others need its files. If "
+                    "all nodes mount it, set cluster.shared_directories",
+                    directory.id));
+  }
+  return OpenOwn(directory, nullptr).status();
+}
+
 Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
                                       const std::string& path) {
   std::string file;
   if (InDirectory(storage)) {
-    if (in_cluster() && !IsReplicated(storage.id) && !options_.shared_directories) {
-      return InvalidOperation(
-          fmt::format("Storage '{}' is a directory of this node, and the others need its files. If "
-                      "all nodes mount it, set cluster.shared_directories",
-                      storage.id));
-    }
-    KDB_RETURN_IF_ERROR(OpenOwn(storage, nullptr).status());
+    KDB_RETURN_IF_ERROR(CheckWritable(storage));
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     file = base + "/" + path;
   } else {
@@ -329,7 +333,7 @@ Status Storages::Claim(const catalog::StorageInfo& storage, const StopToken* sto
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
-  if (!InDirectory(storage) || restored_.present() || options_.store == nullptr) return {};
+  if (!InDirectory(storage) || restored_.pending() || options_.store == nullptr) return {};
   std::error_code error;
   for (const auto& entry : fs::directory_iterator(storage.base_directory, error)) {
     const fs::path name = entry.path().filename();

@@ -106,7 +106,9 @@ struct Actions {
   Message operator()(const sql::DropStorage& s) const {
     return admin::DropStorage(d, scope, s, stop);
   }
-  Message operator()(const sql::StorageTable& s) const { return admin::FlushOrCompactTable(d, s); }
+  Message operator()(const sql::StorageTable& s) const {
+    return admin::FlushOrCompactTable(d, scope, s);
+  }
   Message operator()(const sql::StorageAll& s) const {
     return admin::FlushOrCompactAll(d, scope, s);
   }

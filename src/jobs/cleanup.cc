@@ -43,6 +43,40 @@ Result<std::vector<TableRange>> TablesOf(const boost::json::value& parameters) {
   return ranges;
 }
 
+// What TablesOf reads.
+std::string RangesJson(std::vector<TableId> tables) {
+  std::sort(tables.begin(), tables.end());
+  std::string ids = "[";
+  for (size_t i = 0; i < tables.size();) {
+    const size_t first = i++;
+    while (i < tables.size() && tables[i] == tables[i - 1] + 1) ++i;
+    fmt::format_to(std::back_inserter(ids), "{}[{},{}]", first == 0 ? "" : ",", tables[first],
+                   tables[i - 1]);
+  }
+  return ids + "]";
+}
+
+// Starts a clean-up for those of the dropped tables that have no open one.
+Status CleanUpAgain(Jobs* jobs, std::vector<TableId> tables) {
+  if (tables.empty()) return {};
+  KDB_RETURN_IF_ERROR(jobs->ForEach([&](const JobRecord& job) {
+    if (job.type != kCleanup || IsFinished(job.status)) return true;
+    boost::system::error_code bad;
+    const auto ranges = TablesOf(boost::json::parse(job.parameters, bad));
+    if (!ranges.ok()) return true;
+    for (const TableRange& r : *ranges) {
+      std::erase_if(tables, [&](TableId id) { return r.first <= id && id <= r.last; });
+    }
+    return true;
+  }));
+  if (tables.empty()) return {};
+  std::string parameters = Parameters()
+                               .Text("operation", "left_over")
+                               .Json("ids", RangesJson(std::move(tables)))
+                               .Finish();
+  return jobs->Submit({kCleanup, std::move(parameters)}).status();
+}
+
 Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remove_segments,
                            JobContext* context) {
   boost::system::error_code bad;
@@ -91,18 +125,10 @@ JobRequest CleanupOfTable(std::string_view operation, const catalog::TableInfo& 
 }
 
 JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables) {
-  std::sort(tables.begin(), tables.end());
-  std::string ids = "[";
-  for (size_t i = 0; i < tables.size();) {
-    const size_t first = i++;
-    while (i < tables.size() && tables[i] == tables[i - 1] + 1) ++i;
-    fmt::format_to(std::back_inserter(ids), "{}[{},{}]", first == 0 ? "" : ",", tables[first],
-                   tables[i - 1]);
-  }
   std::string parameters = Parameters()
                                .Text("operation", "drop_namespace")
                                .Text("namespace_id", ns)
-                               .Json("ids", ids + "]")
+                               .Json("ids", RangesJson(std::move(tables)))
                                .Finish();
   return {kCleanup, std::move(parameters)};
 }
@@ -115,6 +141,19 @@ JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments) {
     return CleanUp(store, remove_segments, &context);
   };
   type.max_retries = kMaxRetries;
+  return type;
+}
+
+RecurringType LostCleanupsType(Jobs* jobs, std::function<Result<std::vector<TableId>>()> dropped) {
+  RecurringType type;
+  type.name = kCleanup;
+  type.prefix = "CL";
+  type.parameters = "{}";
+  type.run = [jobs, dropped = std::move(dropped)](JobContext&) -> Result<RecurringOutcome> {
+    KDB_ASSIGN_OR_RETURN(std::vector<TableId> tables, dropped());
+    KDB_RETURN_IF_ERROR(CleanUpAgain(jobs, std::move(tables)));
+    return RecurringOutcome();
+  };
   return type;
 }
 

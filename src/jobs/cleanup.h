@@ -25,5 +25,8 @@ JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables);
 using SegmentRemover =
     std::function<Result<bool>(TableId first, TableId last, const JobContext& job)>;
 JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments);
+// At each start: repeats the clean-ups that were killed or have failed. `dropped` returns the ids of
+// dropped tables that still have files.
+RecurringType LostCleanupsType(Jobs* jobs, std::function<Result<std::vector<TableId>>()> dropped);
 
 }  // namespace kalamdb::jobs

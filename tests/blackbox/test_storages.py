@@ -54,6 +54,12 @@ class Storages(unittest.TestCase):
         self.assertEqual(self.root.rows("SELECT action FROM system.audit_log WHERE target = 'archive' ORDER BY action"),
                          [["CREATE_STORAGE"], ["DROP_STORAGE"]])
 
+    def test_a_new_configuration_keeps_the_region(self):
+        self.root.sql("CREATE STORAGE regional TYPE s3 BUCKET 'history/regional' REGION 'us-east-1' CONFIG '%s'" % self.s3.config())
+        self.root.sql("ALTER STORAGE regional SET CONFIG '%s'" % self.s3.config())
+        self.assertIn("us-east-1", str(self.root.value("SELECT config_json FROM system.storages WHERE storage_id = 'regional'")))
+        self.root.sql("DROP STORAGE regional")
+
     def test_a_table_in_a_bucket(self):
         self.table("remote", "bucket", rows=500)
         flush(self.root, "app.remote")
