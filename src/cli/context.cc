@@ -24,6 +24,9 @@ namespace {
 // Stands for the id of a transaction whose BEGIN has failed. What follows was meant to be part of it.
 constexpr std::string_view kNotBegun = "not begun";
 
+constexpr const char* kUnknownEnd =
+    "a transaction was open, and it is unknown whether the server has committed it";
+
 struct RequiredSubscription {
   std::string sql;
   client::SubscribeOptions options;
@@ -110,9 +113,17 @@ bool LeavesGapInTransaction(std::string_view sql, const Result<client::SqlReply>
   if (reply.ok() && (reply->ok() || !reply->transaction.empty())) return false;
   if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) return true;
   // A COMMIT alone may be tried again, and one with an unknown outcome may be done.
-  const bool refused =
-      reply.ok() ? reply->http_status < 500 : reply.code() == ErrorCode::kExecution;
+  const bool refused = reply.ok() ? reply->http_status < 500
+                                  : reply.code() == ErrorCode::kExecution ||
+                                        reply.code() == ErrorCode::kInvalidInput;
   return refused && client::SplitStatements(sql).size() > 1;
+}
+
+// Fails the transaction that `sql` was meant to be part of, or to begin.
+void NoteNotRun(Context* context, std::string_view sql) {
+  if (context->transaction.empty() && client::OpensTransaction(sql))
+    context->transaction = kNotBegun;
+  context->FailTransaction();
 }
 
 bool WasRateLimited(const Result<client::SqlReply>& reply) {
@@ -143,7 +154,8 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
       return ExecutionError(
           "a statement of the transaction has failed: ROLLBACK it, or go back to a savepoint");
     }
-    KDB_RETURN_IF_ERROR(Send(context, "ROLLBACK").status());
+    KDB_ASSIGN_OR_RETURN(const client::SqlReply undone, Send(context, "ROLLBACK"));
+    if (!undone.ok()) return Status(ErrorCode::kOutcomeUnknown, kUnknownEnd);
     return ExecutionError("a statement of the transaction has failed, so nothing was committed");
   }
   if (context->transaction == kNotBegun &&
@@ -207,17 +219,20 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
   return reply;
 }
 
+Result<client::SqlReply> ExecuteGiven(Context* context, std::string_view sql) {
+  Result<client::SqlReply> reply = Execute(context, sql);
+  if (LeavesGapInTransaction(sql, reply)) NoteNotRun(context, sql);
+  return reply;
+}
+
 Status RunSql(Context* context, std::string_view sql) {
   if (const auto parts = client::SplitAtOpenBegin(sql)) {
-    KDB_RETURN_IF_ERROR(RunSql(context, parts->first));
-    return RunSql(context, parts->second);
+    const Status before = RunSql(context, parts->first);
+    if (before.ok()) return RunSql(context, parts->second);
+    NoteNotRun(context, parts->second);
+    return before;
   }
-  Result<client::SqlReply> reply = Execute(context, sql);
-  if (LeavesGapInTransaction(sql, reply)) {
-    if (context->transaction.empty() && client::OpensTransaction(sql))
-      context->transaction = kNotBegun;
-    context->FailTransaction();
-  }
+  Result<client::SqlReply> reply = ExecuteGiven(context, sql);
   KDB_RETURN_IF_ERROR(reply.status());
   if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &*reply);
   return PrintReply(context, *reply);
@@ -228,8 +243,7 @@ Status EndTransaction(Context* context) {
   const Result<client::SqlReply> reply = Execute(context, "ROLLBACK");
   const bool undone = reply.ok() && reply->ok();
   return {ErrorCode::kExecution,
-          undone ? "the transaction was not committed, and is rolled back"
-                 : "a transaction was open, and it is unknown whether the server has committed it"};
+          undone ? "the transaction was not committed, and is rolled back" : kUnknownEnd};
 }
 
 Status PrintReply(Context* context, const client::SqlReply& reply) {

@@ -7,7 +7,6 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 #include <cerrno>
-#include <cfloat>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -143,6 +142,8 @@ class CsvSource : public RowSource {
       for (const std::optional<std::string>& name : header) {
         columns_.push_back(name.value_or(""));
         if (columns_.back().empty()) return Wrong("line 1: a column has no name");
+        if (columns_.back().find('\r') != std::string::npos)
+          return Wrong("line 1: lines have to end with LF or CR LF");
       }
     }
     for (;;) {
@@ -166,16 +167,6 @@ class CsvSource : public RowSource {
   std::vector<std::string> columns_;
 };
 
-// Whether the text has more digits in a row than a double holds.
-bool HasLongNumber(std::string_view text) {
-  int digits = 0;
-  for (const char c : text) {
-    if (c != '.') digits = c >= '0' && c <= '9' ? digits + 1 : 0;
-    if (digits > DBL_DIG) return true;
-  }
-  return false;
-}
-
 // `text` is what `value` was parsed from.
 Status ReadObject(const boost::json::value& value, std::string_view text, uint64_t line,
                   TextRow* row) {
@@ -195,7 +186,7 @@ Status ReadObject(const boost::json::value& value, std::string_view text, uint64
     } else if (cell.is_string()) {
       row->values.emplace_back(std::string(cell.get_string()));
     } else {
-      row->values.emplace_back(HasLongNumber(own_text) ? own_text : client::CompactJson(cell));
+      row->values.emplace_back(own_text);
     }
   }
   return Status::Ok();

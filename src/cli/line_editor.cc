@@ -330,7 +330,8 @@ bool LineEditor::Editing::IsComplete() const {
   const client::TextEnd end = client::EndOf(text);
   if (end.terminated || end.blank) return true;
   // An empty line behind the text.
-  return Cursor() == text.size() && Trim(text.substr(LineBeginAt(text.size()))).empty();
+  return !end.open && Cursor() == text.size() &&
+         Trim(text.substr(LineBeginAt(text.size()))).empty();
 }
 
 int LineEditor::Editing::Enter() {

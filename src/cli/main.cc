@@ -1,6 +1,8 @@
 // kalam: SQL and live queries of a KalamDB server from the command line. Exit status 0 for success,
 // 1 for any error, 2 for options that cannot be read.
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <clocale>
 #include <cstdlib>
@@ -73,7 +75,16 @@ Status Run(Context* context) {
   return RunShell(context);
 }
 
+// A socket would get the number of a closed standard stream, and with it what is printed. Writing
+// to the replacement fails, as it would have.
+void OccupyClosedStreams() {
+  for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; ++fd) {
+    if (fcntl(fd, F_GETFD) < 0) open("/dev/null", O_RDONLY);
+  }
+}
+
 int Main(int argc, char** argv) {
+  OccupyClosedStreams();
   std::setlocale(LC_ALL, "");
   RestoreTerminalOnSignals();
   int exit_code = 0;

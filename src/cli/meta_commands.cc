@@ -171,11 +171,11 @@ Status Expanded(Context* context, std::string_view rest) {
 
 Status Include(Context* context, std::string_view rest) {
   const std::string path = ExpandHome(std::string(WithoutQuotes(WithoutSemicolon(rest))));
-  if (path.empty()) return ParseError("\\i requires a file");
-  Result<client::ScriptReader> script = client::ScriptReader::Open(path);
-  if (script.ok()) return RunScript(context, &*script, path);
-  context->FailTransaction();
-  return script.status();
+  Result<client::ScriptReader> script = ParseError("\\i requires a file");
+  if (!path.empty()) script = client::ScriptReader::Open(path);
+  const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
+  if (!status.ok()) context->FailTransaction();
+  return status;
 }
 
 Status Describe(Context* context, std::string_view rest, Detail detail) {
@@ -495,6 +495,8 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
     if (known == name) command = &its;
   });
   if (command == nullptr) {
+    // It may have been meant to write, and nobody reads the error before the COMMIT is sent.
+    if (context->piped) context->FailTransaction();
     std::fputs(fmt::format("Unknown command: \\{}. Type \\help for help.\n", name).c_str(), stderr);
     return Output::Reported();
   }

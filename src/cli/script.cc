@@ -26,7 +26,7 @@ Status RunScript(Context* context, client::ScriptReader* reader, const std::stri
   for (;;) {
     KDB_ASSIGN_OR_RETURN(const std::optional<client::ScriptStatement> statement, reader->Next());
     if (!statement) return Status::Ok();
-    Result<client::SqlReply> reply = Execute(context, statement->text);
+    Result<client::SqlReply> reply = ExecuteGiven(context, statement->text);
     line.Clear();
     const Status status = reply.ok() ? PrintReply(context, *reply) : reply.status();
     if (!status.ok()) {

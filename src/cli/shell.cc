@@ -21,6 +21,7 @@
 #include "cli/user_files.h"
 #include "cli/version.h"
 #include "client/statement_split.h"
+#include "client/text.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -70,7 +71,7 @@ class Lines {
     Status status;
     if (pending_.empty() && text.empty()) return true;
     if (pending_.empty() && !MetaCommandIn(text).empty()) return Run(context_, text, &status);
-    if (text.empty() && empty_line_submits) {
+    if (text.empty() && empty_line_submits && !client::EndOf(pending_).open) {
       return Run(context_, std::exchange(pending_, {}), &status);
     }
     // Scanning the whole text again after each of many lines would take minutes.
@@ -298,7 +299,9 @@ void RunPlainTerminal(Context* context) {
 Status RunPiped(Context* context) {
   Lines lines(context);
   std::string line;
-  while (std::getline(std::cin, line)) {
+  for (bool first = true; std::getline(std::cin, line); first = false) {
+    if (first && line.starts_with(client::kByteOrderMark))
+      line.erase(0, client::kByteOrderMark.size());
     if (!lines.Take(line, false)) return lines.gave_up() ? Output::Reported() : Status();
   }
   lines.Finish();

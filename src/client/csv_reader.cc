@@ -1,5 +1,6 @@
 // A field at a time, each known by its first character.
 #include "client/csv_reader.h"
+#include "client/text.h"
 
 #include <fmt/format.h>
 
@@ -17,10 +18,9 @@ bool EndsField(int c) { return c == ',' || c == '\n' || c == kEnd; }
 
 CsvReader::CsvReader(std::istream* source) : source_(source) {
   // Some programs mark UTF-8 at the beginning of the file.
-  constexpr std::string_view kMark = "\xef\xbb\xbf";
-  if (Fill() && std::string_view(buffer_).starts_with(kMark)) {
-    at_ = kMark.size();
-    position_ = kMark.size();
+  if (Fill() && std::string_view(buffer_).starts_with(kByteOrderMark)) {
+    at_ = kByteOrderMark.size();
+    position_ = kByteOrderMark.size();
   }
 }
 

@@ -14,6 +14,8 @@ namespace {
 constexpr size_t kMaxUrlBytes = 2048;
 
 Status Bad(std::string_view text, std::string_view why) {
+  // What stands before an @ may be a password.
+  if (const size_t at = text.rfind('@'); at != std::string_view::npos) text.remove_prefix(at);
   return {ErrorCode::kInvalidInput,
           fmt::format("Configuration error: Invalid server URL '{}': {}", text, why)};
 }

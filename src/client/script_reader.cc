@@ -73,7 +73,6 @@ Status ScriptReader::Fill() {
   buffer_.resize(before + static_cast<size_t>(std::max<ssize_t>(n, 0)));
   if (n < 0) return Unreadable(path_, errno);
   ended_ = n == 0;
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (dropped_ == 0 && before == 0 && buffer_.starts_with(kByteOrderMark)) {
     at_ = kByteOrderMark.size();
   }

@@ -199,6 +199,14 @@ Result<bool> Session::NeedsSetup() {
 
 Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array& params,
                                   std::string_view namespace_id, std::string_view transaction) {
+  const auto is_valid = [](const boost::json::value& v) {
+    return !v.is_string() || IsValidUtf8(v.get_string());
+  };
+  // JSON cannot carry other bytes, and replacing them would change the data.
+  if (!IsValidUtf8(sql) || !std::ranges::all_of(params, is_valid)) {
+    return Status(ErrorCode::kInvalidInput,
+                  "the text is not valid UTF-8: convert it, as with iconv");
+  }
   HttpRequest request;
   request.body = "{" + Member("sql", sql);
   if (!params.empty()) {

@@ -160,7 +160,8 @@ Result<SqlReply> ParseSqlReply(int http_status, std::string_view body) {
   Result<json::value> document = ParseJson(body);
   json::object* root = document.ok() ? document->if_object() : nullptr;
   if (root == nullptr || StringMember(*root, "status").empty()) {
-    return Status(ErrorCode::kExecution,
+    // A proxy may have given up on a request that the server has done.
+    return Status(http_status >= 500 ? ErrorCode::kOutcomeUnknown : ErrorCode::kExecution,
                   fmt::format("Server error ({}): {}", http_status, ErrorText(body)));
   }
   SqlReply reply;

@@ -39,11 +39,7 @@ TextEnd EndOf(std::string_view text) {
     end.terminated = token.symbol == ';';
     end.blank = false;
   }
-  if (scanner.open()) {
-    end.terminated = false;
-    end.blank = false;
-  }
-  return end;
+  return scanner.open() ? TextEnd{.blank = false, .open = true} : end;
 }
 
 }  // namespace kalamdb::client

@@ -14,6 +14,7 @@ std::vector<std::string> SplitStatements(std::string_view text);
 struct TextEnd {
   bool terminated = false;  // the last thing besides blanks and comments is a semicolon
   bool blank = true;        // nothing but blanks and comments
+  bool open = false;        // inside a quote or a comment
 };
 // How a text that is being typed ends. A semicolon inside an open quote or comment terminates
 // nothing.

@@ -8,6 +8,9 @@
 
 namespace kalamdb::client {
 
+// Some editors begin a UTF-8 file with it.
+inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+
 // Trimmed, and without the semicolons at its end.
 inline std::string_view WithoutSemicolon(std::string_view text) {
   text = Trim(text);
