@@ -27,12 +27,14 @@ bool Unifies(std::string_view name) {
 }
 
 Result<ExprPtr> DecimalConstant(const std::string& spelling) {
-  const std::optional<Datum> exact = ExactDecimal(spelling);
-  if (!exact) {
+  const DataType type = SpelledDecimal(spelling);
+  Int128 unscaled = 0;
+  if (std::ranges::count_if(spelling, IsDigit) > kMaxDecimalPrecision ||
+      !ParseDecimal(spelling, type.scale, &unscaled)) {
     return Status(ErrorCode::kExecution, "number '" + spelling + "' is out of range",
                   Reason::kOutOfRange);
   }
-  return expr::MakeConstant(Value(*exact), SpelledDecimal(spelling));
+  return expr::MakeConstant(Value(Datum::Decimal(unscaled, type.scale)), type);
 }
 
 // Next to a DECIMAL a number with a fraction means exactly what is written, not its nearest double.

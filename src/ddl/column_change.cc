@@ -54,6 +54,19 @@ size_t DefaultBytes(const Column& column) {
   return !value.null && value.has_bytes() ? value.text().size() : 0;
 }
 
+// Without a column's type, the parser keeps a number such as 1.0 or 1e3 as its text.
+void ReadAsNumber(ColumnDefault* value) {
+  const Datum& literal = value->literal.datum();
+  if (value->kind != ColumnDefault::Kind::kLiteral || literal.null ||
+      literal.kind != TypeKind::kText)
+    return;
+  double number = 0;
+  if (literal.text().find_first_of(".eE") != std::string_view::npos &&
+      ParseDouble(literal.text(), &number)) {
+    value->literal = Value(Datum::Real(TypeKind::kDouble, number));
+  }
+}
+
 class Change {
  public:
   Change(const catalog::TableInfo& table, const sql::AlterTable& s, sql::Dialect dialect)
@@ -347,6 +360,7 @@ class Change {
                           SqlTypeName(wanted.type), column->name, SqlTypeName(column->type))};
     }
     column->default_value = s_.column.default_value;
+    if (IsInteger(column->type.kind)) ReadAsNumber(&column->default_value);
     KDB_RETURN_IF_ERROR(FitDefault(column));
     out_.what = fmt::format("ALTER COLUMN {} SET DEFAULT {}", column->name,
                             catalog::DefaultText(*column).value_or("NULL"));

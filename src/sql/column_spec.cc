@@ -146,7 +146,7 @@ Result<ColumnDefault> ParseFunctionDefault(TokenCursor* cursor, const ColumnSpec
 }
 
 // A literal as a value of its own type; numbers with a fraction keep their spelling as text so that
-// DECIMAL and TEXT lose nothing. Integers, and a type that is not known yet, get a DECIMAL.
+// DECIMAL and TEXT lose nothing.
 Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
   std::string sign;
   while (cursor->IsSymbol('-') || cursor->IsSymbol('+')) {
@@ -160,11 +160,9 @@ Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
     cursor->Skip();
     if (const auto whole = ParseWhole<int64_t>(text)) return Value(Datum::BigInt(*whole));
     double real = 0;
-    if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kText) {
+    if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kText ||
+        column.type.kind == TypeKind::kNull) {
       return Value(Datum::Text(text));
-    }
-    if (column.type.kind == TypeKind::kNull || IsInteger(column.type.kind)) {
-      if (const std::optional<Datum> exact = ExactDecimal(text)) return Value(*exact);
     }
     if (ParseDouble(text, &real)) return Value(Datum::Real(TypeKind::kDouble, real));
     return InvalidSql(fmt::format("Number '{}' is out of range", text));

@@ -358,18 +358,6 @@ Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_vi
   return Convert({d, to, arena, true, column});
 }
 
-std::optional<Datum> ExactDecimal(std::string_view number) {
-  if (number.find_first_of("eE") != std::string_view::npos ||
-      std::ranges::count_if(number, IsDigit) > kMaxDecimalPrecision)
-    return std::nullopt;
-  const size_t point = number.find('.');
-  const auto scale =
-      static_cast<uint8_t>(point == std::string_view::npos ? 0 : number.size() - point - 1);
-  Int128 unscaled = 0;
-  if (!ParseDecimal(number, scale, &unscaled)) return std::nullopt;
-  return Datum::Decimal(unscaled, scale);
-}
-
 uint8_t DecimalPlaces(std::string_view text) {
   // Only the beginning of a longer text is read, so assume that the rest has decimal places too.
   constexpr size_t kMostRead = 400;

@@ -40,8 +40,6 @@ bool ParseDateDays(std::string_view text, int32_t* out);
 bool ParseTimeMicros(std::string_view text, int64_t* out);
 // Rounds half away from zero to `scale`; false when it is no number or exceeds precision 38.
 bool ParseDecimal(std::string_view text, uint8_t scale, Int128* out);
-// The DECIMAL with exactly the digits of a number; none: it has an exponent, or too many digits.
-std::optional<Datum> ExactDecimal(std::string_view number);
 // The scale that a DECIMAL needs for this number, within its 38 digits: 2 for 1.250 and 125e-2.
 // Returns 0 for a short text that is not a number.
 uint8_t DecimalPlaces(std::string_view text);
