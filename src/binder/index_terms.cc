@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
 
@@ -13,11 +14,13 @@
 namespace kalamdb::query {
 namespace {
 
-// Columns of the system change with each version, those of a deleted row too.
-bool ReadsSystemColumn(const expr::Expr& e, const Schema& schema) {
-  return expr::HasNode(e, [&schema](const expr::Expr& node) {
-    return node.node() == expr::Node::kColumn && schema.column(node.index()).is_system();
+std::vector<uint32_t> OrdinalsIn(const expr::Expr& e) {
+  std::set<uint32_t> ordinals;
+  expr::HasNode(e, [&ordinals](const expr::Expr& node) {
+    if (node.node() == expr::Node::kColumn) ordinals.insert(static_cast<uint32_t>(node.index()));
+    return false;
   });
+  return {ordinals.begin(), ordinals.end()};
 }
 
 // `owner`: "Index 'name'", or the like.
@@ -38,7 +41,11 @@ Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm
                     "everybody at all times",
                     owner, term->text));
   }
-  if (ReadsSystemColumn(**bound, *scope.schema)) {
+  term->ordinals = OrdinalsIn(**bound);
+  // Columns of the system change with each version, those of a deleted row too.
+  if (std::ranges::any_of(term->ordinals, [&](uint32_t ordinal) {
+        return scope.schema->column(ordinal).is_system();
+      })) {
     return InvalidSql(fmt::format("{} is over a system column", owner));
   }
   term->expr = bound.Take();

@@ -22,16 +22,11 @@ namespace {
 // Rows with the same bytes here have the same postings.
 std::string InputOf(const IndexInfo& index, const StoredRow& row) {
   std::string input;
-  std::vector<bool> appended;  // by ordinal: an expression may name one long value a thousand times
-  const auto append = [&](const expr::Expr& e) {
-    if (e.node() != expr::Node::kColumn) return false;
-    appended.resize(std::max<size_t>(appended.size(), e.index() + 1));
-    if (!appended[e.index()]) AppendDatum(&input, row.Column(e.index()));
-    appended[e.index()] = true;
-    return false;
-  };
-  expr::HasNode(*index.terms[0].expr, append);
-  if (index.condition.expr != nullptr) expr::HasNode(*index.condition.expr, append);
+  const std::vector<uint32_t>& of_text = index.terms[0].ordinals;
+  for (const uint32_t ordinal : of_text) AppendDatum(&input, row.Column(ordinal));
+  for (const uint32_t ordinal : index.condition.ordinals) {
+    if (!std::ranges::binary_search(of_text, ordinal)) AppendDatum(&input, row.Column(ordinal));
+  }
   return input;
 }
 

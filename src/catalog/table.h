@@ -52,6 +52,7 @@ struct IndexTerm {
   expr::ExprPtr expr;
   // Why `expr` is null: this program no longer accepts the stored text. Empty if `expr` is set.
   std::string failure = {};
+  std::vector<uint32_t> ordinals = {};  // of the columns that `expr` reads, ascending
 
   // kInvalidOperation after a failure: nothing can be written that needs the expression.
   [[nodiscard]] Status CheckBound() const;

@@ -80,7 +80,6 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
 Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added) {
-  WorkMeter work(&stop);
   const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
     if (rows.Replaces(storage::TablePrefix(table->id).append(key))) return true;
     std::string owner;
@@ -94,6 +93,10 @@ Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table
     enter.key = key;
     enter.row = row.view().bytes();
     enter.expected_seq = row.view().seq();
+    // Some seconds. A job has no time limit.
+    constexpr uint64_t kUnitsOfRow = 10'000'000'000;
+    WorkMeter work(&stop, kUnitsOfRow, ErrorCode::kExecution,
+                   "the words of a row take too long to find");
     KDB_RETURN_IF_ERROR(catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words,
                                               {.building = true, .number = index}));
     KDB_RETURN_IF_ERROR(added(enter));
@@ -140,7 +143,8 @@ Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, 
     ++rows;
     writes +=
         1 + catalog::WritesOfWords(write.words) + write.row.size() / catalog::kComputedBytesOfWrite;
-    if (writes < shard::kBackgroundWrites) return Status();
+    // The table may have been dropped, which only a step notices.
+    if (writes < shard::kBackgroundWrites && !current->stale) return Status();
     writes = 0;
     return submit();
   };

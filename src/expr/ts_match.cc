@@ -63,7 +63,7 @@ Result<TsRanking> TsRanking::Of(std::string_view function, bool weighted,
     if (!given[i] || !ParseFloat(*given[i], &weight) || weight > 1) {
       return ExecutionError("weight out of range", Reason::kOutOfRange);
     }
-    if (weight >= 0) ranking.weights[i] = weight;
+    if (weight >= 0) ranking.weights[i] = std::abs(weight);  // -0 would make ranks NaN
   }
   return ranking;
 }

@@ -30,6 +30,17 @@ class TestFullText(PgTest):
         self.assertEqual(self.found("red"), [3, 2, 4])
         self.assertEqual(self.found("cat"), [])
 
+    def test_the_build_of_an_index_gives_up_on_an_endless_row(self):
+        self.assertIn("take too long", self.root.error(ENDLESS, ns="f").message)
+        self.db.execute("INSERT INTO t VALUES (4, 'the index is gone')")
+
+    def test_the_writer_does_not_walk_the_condition_of_an_index_for_each_row(self):
+        self.root.sql("CREATE TABLE u (id int PRIMARY KEY, body text, n int); INSERT INTO u SELECT i, NULL, 0 FROM generate_series(1, 1000) i; "
+                      "CREATE INDEX ON u USING gin (%s) WHERE coalesce(%s1.5) > 0" % (DOCUMENT, "id," * 20000), ns="f")
+        before = self.server.cpu_seconds()
+        self.root.sql("UPDATE u SET n = 1 WHERE n = 0", ns="f")
+        self.assertLess(self.server.cpu_seconds() - before, 0.3)
+
     def test_a_table_is_made_filled_and_indexed_in_one_transaction(self):
         for sql in ("BEGIN", "DROP TABLE t", "CREATE TABLE t (id int PRIMARY KEY, body text, n int)",
                     "INSERT INTO t VALUES (1, 'red'), (2, 'red'), (3, 'red'), (4, 'red')", INDEX, "UPDATE t SET n = 1 WHERE id = 1",
@@ -187,13 +198,13 @@ class TestFullText(PgTest):
             root = server.login()
             root.sql("CREATE NAMESPACE f")
             root.sql("CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY, body text); "
-                     "INSERT INTO t VALUES (1); INSERT INTO u VALUES (1, 'cats')", ns="f")
+                     "INSERT INTO t SELECT * FROM generate_series(1, 2000); INSERT INTO u VALUES (1, 'cats')", ns="f")
 
             def jobs(status="%"):
                 return root.rows("SELECT job_id FROM system.jobs WHERE job_type = 'index' AND status ILIKE $1", [status])
             made = []
             # The first job keeps the others waiting until both of their indexes are there.
-            for sql in (ENDLESS, "CREATE INDEX good ON u (body)", "CREATE INDEX bad ON u USING gin (to_tsvector((body::int)::text))"):
+            for sql in (ENDLESS.replace("250000", "10000"), "CREATE INDEX good ON u (body)", "CREATE INDEX bad ON u USING gin (to_tsvector((body::int)::text))"):
                 made.append(pool.submit(root.clone().sql, sql, ns="f"))
                 until(lambda: len(jobs()) == len(made) and jobs("running"), "its job is there")
             root.sql("KILL JOB '%s'" % jobs("running")[0][0])
