@@ -88,7 +88,16 @@ Status DataLayer::OpenFiles() {
   storage::StoreOptions options = StoreOptionsOf(runtime_.config);
   options.max_open_files = runtime_.files.store;
   options.log = runtime_.log;
+  // Its position in the log would outlast the lost writes, so it would never get them again.
+  const bool has_replicas =
+      runtime_.node != nullptr && runtime_.node->gate().status().members.size() > 1;
+  options.accept_lost_writes &= !has_replicas;
   auto opened = storage::HotStore::Open(data.Path(storage::part::kStore), options);
+  if (opened.code() == ErrorCode::kCorruption && has_replicas) {
+    return Corruption(
+        fmt::format("{}. Move {} away, so that this node copies the data of the others",
+                    opened.status().message(), data.root()));
+  }
   if (opened.code() == ErrorCode::kCorruption) {
     return Corruption(
         fmt::format("{}. Restore the data directory from a backup, or start once with "

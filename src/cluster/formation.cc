@@ -83,6 +83,23 @@ Result<bool> WasAlwaysAlone(const StoredLog& log, uint64_t id) {
   return alone;
 }
 
+// The leader may have joined or moved after this node's configuration was written.
+Status AddMembersToPeers(const StoredLog& log, NodeOptions* options) {
+  std::string latest = log.state().base.members;
+  KDB_RETURN_IF_ERROR(log.Scan(log.state().base.index + 1, [&latest](const EntryView& entry) {
+    if (entry.kind == EntryKind::kMembers) latest = entry.data;
+    return true;
+  }));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Member> members, DecodeMembers(latest));
+  for (const Member& member : members) {
+    if (member.id == options->id ||
+        std::ranges::count(options->peers, member.address, &Peer::address) != 0)
+      continue;
+    options->peers.push_back({member.id, member.address});
+  }
+  return {};
+}
+
 Status CheckLogBelongs(const storage::DataDirectory& data, const StoredLog& log, uint64_t id) {
   KDB_ASSIGN_OR_RETURN(const std::optional<std::string> named, ReadMember(data));
   if (!named || *named == kAnyHistory || *named == std::to_string(log.state().history)) return {};
@@ -186,11 +203,13 @@ Status PrepareToRunAlone(const storage::DataDirectory& data) {
 Result<std::unique_ptr<Node>> EnterAgain(const NodeOptions& options, int interrupt_fd,
                                          const Clock* clock, Logger* log) {
   ReplicaState before;
+  NodeOptions with_members = options;
   {
     KDB_ASSIGN_OR_RETURN(const auto stored, StoredLog::Open(options.data.Path(part::kLog), log));
     before = stored->state();
+    KDB_RETURN_IF_ERROR(AddMembersToPeers(*stored, &with_members));
   }
-  KDB_RETURN_IF_ERROR(FetchCopy(options, before, interrupt_fd, log));
+  KDB_RETURN_IF_ERROR(FetchCopy(with_members, before, interrupt_fd, log));
   KDB_RETURN_IF_ERROR(AdoptCopy(options.data));
   return Open(options, clock, log);
 }

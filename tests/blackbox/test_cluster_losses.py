@@ -1,4 +1,6 @@
 """A node that has lost a part of its data, or was started by mistake, harms no other node."""
+import contextlib
+import glob
 import os
 import shutil
 import signal
@@ -21,6 +23,39 @@ class TestLosses(ClusterTest):
         for node in self.cluster.nodes:
             self.cluster.hand_to(node)
             self.assertEqual(int(self.at(node).value("SELECT count(*) FROM t")), 20)
+
+    def test_a_member_does_not_go_on_without_writes_that_its_store_has_lost(self):
+        damaged = self.serve()[2]
+        self.cluster.hand_to(self.cluster.nodes[0])
+        self.cluster.settle()
+        damaged.kill()
+        for path in glob.glob(damaged.directory + "/data/rocksdb/*.log"):
+            os.remove(path)
+        damaged.options = ["--accept-lost-writes"]
+        with self.assertRaisesRegex(RuntimeError, "copies the data of the others"):
+            damaged.start()
+        damaged.stop()
+        shutil.rmtree(damaged.directory + "/data")
+        damaged.options = []
+        damaged.start()
+        self.assert_all_have_the_rows()
+
+    def test_a_node_that_is_left_behind_finds_the_leader_by_its_log(self):
+        away, leader, _ = self.serve()
+        self.cluster.hand_to(leader)
+        away.stop()
+        away.extra = away.extra[:away.extra.index("[[cluster.peers]]")]
+        self.at(leader).sql("UPDATE t SET n = n + 1 WHERE id = 0")
+        time.sleep(10.5)  # for so long the log is kept for a node that is away
+        self.at(leader).sql("CLUSTER PURGE 1000000")
+        away.start()
+
+        def is_current():
+            with contextlib.suppress(OSError, KeyError, ValueError):  # it does not answer while it copies
+                return health(away)["last_applied"] == health(leader)["last_applied"]
+
+        until(is_current, "it has copied the data")
+        self.assert_all_have_the_rows()
 
     def test_an_empty_first_node_ends_when_it_meets_the_members_of_the_former_cluster(self):
         first, *others = self.serve()
