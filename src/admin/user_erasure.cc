@@ -34,11 +34,15 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
     Result<bool> done = deps.uploads->RemoveParts(scopes, context.files, context.stop);
     if (!done.ok() || !*done) return done;
   }
+  // One storage that fails does not keep the files in the others.
+  Status first_failure;
   for (const std::string& scope : scopes) {
-    KDB_RETURN_IF_ERROR(cold::RemoveSegments(*deps.sources.store, deps.sources.storages,
-                                             deps.executor, scope, storage::PrefixEnd(scope),
-                                             context.stop));
+    Status removed = cold::RemoveSegments(*deps.sources.store, deps.sources.storages, deps.executor,
+                                          scope, storage::PrefixEnd(scope), context.stop);
+    if (first_failure.ok()) first_failure = std::move(removed);
+    KDB_RETURN_IF_ERROR(context.stop.Check());
   }
+  KDB_RETURN_IF_ERROR(first_failure);
   return true;
 }
 

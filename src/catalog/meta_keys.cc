@@ -51,10 +51,6 @@ std::string AuditKey(std::string_view audit_id) { return Key('A', audit_id); }
 std::string HorizonKey(std::string_view scope) { return Key('H', scope); }
 std::string SegmentPrefix(std::string_view scope) { return Key('S', scope); }
 std::string SupersededPrefix(std::string_view scope) { return Key('D', scope); }
-std::string BegunDirectoryPrefix(std::string_view scope) { return Key('B', scope); }
-std::string BegunDirectoryKey(std::string_view scope, std::string_view storage) {
-  return BegunDirectoryPrefix(scope).append(storage);
-}
 std::string OpenJobKey(std::string_view order) { return Key('J', order); }
 std::string FinishedJobKey(std::string_view order) { return Key('j', order); }
 std::string CounterKey(std::string_view name) { return Key('C', name); }

@@ -22,10 +22,8 @@
 //                                             (src/cold/segment.h)
 //   'D' likewise                           -> nothing: the row of this _seq is in a segment, and
 //                                             is not the newest version of its key any more
-//   'B' owner's part of a table | storage id
-//                                          -> the directory in which a flush has begun to write,
-//                                             until a segment names it
-//   'O' storage id, escaped | path         -> nothing: a file of a former segment, to be deleted
+//   'O' storage id, escaped | path         -> a file to be deleted: nothing for one that may have
+//                                             readers, or kUnnamedFile
 //   'F' owner's part of a table | file id, 8 bytes big-endian
 //                                          -> an uploaded file (src/cold/upload_record.h)
 //   'f' likewise | _seq, 8 bytes big-endian
@@ -85,9 +83,9 @@ std::string SegmentPrefix(std::string_view scope);
 std::string SegmentKey(std::string_view scope, int64_t after);
 std::string SupersededPrefix(std::string_view scope);
 std::string SupersededKey(std::string_view scope, int64_t seq);
-std::string BegunDirectoryPrefix(std::string_view scope);
-std::string BegunDirectoryKey(std::string_view scope, std::string_view storage);
 std::string OldFileKey(std::string_view storage, std::string_view path);
+// Its value for a file in a directory that is being written, until a segment names it.
+inline constexpr std::string_view kUnnamedFile = "u";
 // `scope`: as above; empty: of all tables.
 std::string UploadPrefix(std::string_view scope);
 std::string UploadKey(std::string_view scope, int64_t file);

@@ -10,6 +10,15 @@ namespace kalamdb::cold {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+// A file whose name is too long cannot exist.
+bool IsRemoved(const std::error_code& error) {
+  return !error || error == std::errc::filename_too_long;
+}
+
+}  // namespace
+
 Status DirectoryStore::Put(const std::string& path, const std::string& local_file,
                            const StopToken*) {
   const fs::path to = fs::path(base_) / path;
@@ -60,7 +69,7 @@ Status DirectoryStore::Remove(const std::string& path, const StopToken*) {
   const fs::path file = fs::path(base_) / path;
   std::error_code error;
   fs::remove(file, error);
-  return error ? FileError("delete", file, error) : Status();
+  return IsRemoved(error) ? Status() : FileError("delete", file, error);
 }
 
 Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken*) {
@@ -68,7 +77,7 @@ Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken*)
   const fs::path all = base / directory;
   std::error_code error;
   fs::remove_all(all, error);
-  if (error) return FileError("delete", all, error);
+  if (!IsRemoved(error)) return FileError("delete", all, error);
   for (fs::path above = all.parent_path(); above != base && above.has_relative_path();
        above = above.parent_path()) {
     if (!fs::remove(above, error)) break;  // others use it

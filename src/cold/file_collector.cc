@@ -1,5 +1,6 @@
 #include "cold/file_collector.h"
 
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -13,7 +14,7 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
-// A commit with an unknown outcome may still name a file that is recorded as old (SaveSegments).
+// A commit with an unknown outcome may still name a file that is recorded as old (NameSegment).
 // Once a later commit has succeeded, the records are final.
 Status FileCollector::SettleEarlierWrites() {
   catalog::MetaChange change;
@@ -26,7 +27,7 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
   Collected done;
-  bool settled = false;
+  std::optional<Status> settled;
   std::set<std::string> away;  // storages that have failed
   std::map<std::string, Waiting> still;
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
@@ -38,8 +39,10 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string key(it.key());
     const auto known = waiting_.find(key);
     const Waiting file = known == waiting_.end() ? now : known->second;
-    if (store_->IsReadBefore(file.gone_since) ||
-        now.found_micros < file.found_micros + least_micros) {
+    // Nobody reads an unnamed file. It must not wait: a flush may use its name again.
+    const bool unnamed = it.value() == catalog::kUnnamedFile;
+    if (!unnamed && (store_->IsReadBefore(file.gone_since) ||
+                     now.found_micros < file.found_micros + least_micros)) {
       ++done.left;
       still.emplace(std::move(key), file);
       continue;
@@ -48,9 +51,11 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string_view path = std::string_view(key).substr(1);
     if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
     if (away.contains(storage_id)) continue;
-    // Files of `local` are never recorded before they are named, and must go on a full disk too.
-    if (storage_id != catalog::kLocalStorage && !std::exchange(settled, true))
-      KDB_RETURN_IF_ERROR(SettleEarlierWrites());
+    // The former segments of `local` must go on a full disk too, where no commit succeeds.
+    if (unnamed || storage_id != catalog::kLocalStorage) {
+      if (!settled) settled = SettleEarlierWrites();
+      if (!settled->ok()) continue;
+    }
     std::string nothing;
     KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
     if (!is_old) continue;
@@ -65,6 +70,7 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
   }
   KDB_RETURN_IF_ERROR(it.status());
   waiting_ = std::move(still);
+  if (settled && done.failed.ok()) done.failed = *settled;
   if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
   return done;
 }

@@ -94,7 +94,7 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
   }
   KDB_RETURN_IF_ERROR(table.status());
   Result<std::string> message = work(*table);
-  // It may have left files in an object store.
+  // It may have left files that no segment names.
   if (!message.ok()) recurring_->DueBy(clock_->WallMillis() + kReaderPauseMillis);
   // The table was altered meanwhile.
   if (message.code() == ErrorCode::kRetry) return jobs::JobOutcome::Again(kPauseMillis);

@@ -16,7 +16,7 @@ constexpr size_t kMaxNameBytes = 200;
 // too long for one directory is split into nested ones; each part but the last ends in ~. No part
 // begins with a dot, so none is "." or "..".
 void AppendPathName(std::string_view text, std::string* path) {
-  size_t size = 0;
+  size_t size = path->size() - (path->rfind('/') + 1);  // of the last part
   for (const char c : text) {
     const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
                        c == '-' || c == '_' || c == '.';

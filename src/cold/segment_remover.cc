@@ -29,18 +29,6 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
     KDB_RETURN_IF_ERROR(storages->RemoveAll(segment.storage_id, directory, &stop));
   }
   KDB_RETURN_IF_ERROR(it.status());
-  const std::string first_begun = catalog::BegunDirectoryPrefix(begin);
-  const std::string last_begun = catalog::BegunDirectoryPrefix(end);
-  it = store.NewIterator(Family::kMeta, first_begun, last_begun, nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    const std::string_view key = it.key().substr(1);
-    storage::OwnedKey part;
-    if (!part.Read(key)) return Corruption("the key of a flush's directory is damaged");
-    const std::string storage_id(key.substr(part.scope.size())), directory(it.value());
-    if (!removed.emplace(storage_id, directory).second) continue;
-    KDB_RETURN_IF_ERROR(storages->RemoveAll(storage_id, directory, &stop));
-  }
-  KDB_RETURN_IF_ERROR(it.status());
   if (removed.empty()) return {};
   catalog::MetaChange change;
   // A table id is never reused, but an owner id may be: its new files must get other names.
@@ -54,7 +42,6 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
     change.batch.Put(Family::kMeta, counter, least);
   }
   change.batch.DeleteRange(Family::kMeta, first, last);
-  change.batch.DeleteRange(Family::kMeta, first_begun, last_begun);
   change.batch.DeleteRange(Family::kMeta, catalog::SupersededPrefix(begin),
                            catalog::SupersededPrefix(end));
   return executor->Execute(std::move(change));
@@ -64,8 +51,7 @@ Result<std::vector<TableId>> DroppedTablesWithFiles(const storage::HotStore& sto
   const storage::SnapshotPtr snapshot = store.GetSnapshot();
   std::set<TableId> dropped;
   std::string record;
-  for (const auto prefix_of :
-       {catalog::SegmentPrefix, catalog::BegunDirectoryPrefix, catalog::UploadPrefix}) {
+  for (const auto prefix_of : {catalog::SegmentPrefix, catalog::UploadPrefix}) {
     const std::string all = prefix_of("");
     storage::Iterator it =
         store.NewIterator(Family::kMeta, all, storage::PrefixEnd(all), snapshot.get());

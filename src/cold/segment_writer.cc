@@ -11,34 +11,6 @@
 #include "cold/segment_paths.h"
 
 namespace kalamdb::cold {
-namespace {
-
-// Where the next file of a part goes. A part keeps its directory when its table is renamed, so one
-// manifest names all its files. A new directory of a file system is recorded before it has a file,
-// so that DROP TABLE and an erasure find what a crash leaves there.
-Result<std::string> DirectoryOfPart(const FlushDeps& deps, const catalog::StorageInfo& storage,
-                                    const RowsToWrite& rows) {
-  const std::string scope = storage::OwnerPrefix(rows.table->id, rows.owner);
-  KDB_ASSIGN_OR_RETURN(const std::optional<Segment> last, LastSegment(*deps.store, nullptr, scope));
-  if (last && last->storage_id == storage.id) return last->directory();
-  const std::string key = catalog::BegunDirectoryKey(scope, storage.id);
-  std::string directory;
-  KDB_ASSIGN_OR_RETURN(const bool begun,
-                       deps.store->Get(storage::Family::kMeta, key, nullptr, &directory));
-  if (begun) return directory;
-  directory =
-      SegmentDirectory(storage, *rows.table, rows.owner, deps.shards.Of(*rows.table, rows.owner));
-  if (!InDirectory(storage)) return directory;
-  // The record of a storage that fails would hold up an erasure for nothing.
-  KDB_RETURN_IF_ERROR(deps.storages->CheckWritable(storage));
-  catalog::MetaChange change;
-  change.durable = false;  // as the file is, until Save
-  change.batch.Put(storage::Family::kMeta, key, directory);
-  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-  return directory;
-}
-
-}  // namespace
 
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop) {
@@ -51,10 +23,25 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.schema_version = rows.table->schema->version();
   s.created_millis = deps.clock->WallMillis();
   s.storage_id = storage.id;
-  KDB_ASSIGN_OR_RETURN(s.path, DirectoryOfPart(deps, storage, rows));
+  // A part keeps its directory when its table is renamed, so one manifest names all its files.
+  KDB_ASSIGN_OR_RETURN(
+      const std::optional<Segment> last,
+      LastSegment(*deps.store, nullptr, storage::OwnerPrefix(rows.table->id, rows.owner)));
+  s.path = last && last->storage_id == storage.id
+               ? last->directory()
+               : SegmentDirectory(storage, *rows.table, rows.owner,
+                                  deps.shards.Of(*rows.table, rows.owner));
   // A PUT that has timed out may still arrive, and must not replace the file of a later attempt.
   s.path += "/" + SegmentFileName(number, InDirectory(storage) ? deps.writer : NewFileMark());
   KDB_ASSIGN_OR_RETURN(const std::string path, deps.storages->NewFile(storage, s.path));
+  if (InDirectory(storage)) {
+    // So the FileCollector deletes what a crash leaves. SaveSegments does this for object stores.
+    catalog::MetaChange unnamed;
+    unnamed.durable = false;  // as the file is, until it is saved
+    unnamed.batch.Put(storage::Family::kMeta, catalog::OldFileKey(storage.id, s.path),
+                      catalog::kUnnamedFile);
+    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(unnamed)));
+  }
   std::error_code error;
   const Result<uint64_t> written = deps.files->Write(rows, path, &stop);
   if (!written.ok()) {
@@ -100,8 +87,6 @@ Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segme
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch) {
   batch->Put(storage::Family::kMeta, catalog::SegmentKey(scope, segment.after),
              EncodeSegment(segment));
-  batch->Delete(storage::Family::kMeta, catalog::BegunDirectoryKey(scope, segment.storage_id));
-  if (segment.storage_id == catalog::kLocalStorage) return;
   batch->Delete(storage::Family::kMeta, catalog::OldFileKey(segment.storage_id, segment.path));
 }
 

@@ -163,21 +163,17 @@ Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* st
       stop);
 }
 
-Status Storages::CheckWritable(const catalog::StorageInfo& directory) {
-  if (in_cluster() && !IsReplicated(directory.id) && !options_.shared_directories) {
-    return InvalidOperation(
-        fmt::format("Storage '{}' is a directory of this node, and the others need its files. If "
-                    "all nodes mount it, set cluster.shared_directories",
-                    directory.id));
-  }
-  return OpenOwn(directory, nullptr).status();
-}
-
 Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
                                       const std::string& path) {
   std::string file;
   if (InDirectory(storage)) {
-    KDB_RETURN_IF_ERROR(CheckWritable(storage));
+    if (in_cluster() && !IsReplicated(storage.id) && !options_.shared_directories) {
+      return InvalidOperation(
+          fmt::format("Storage '{}' is a directory of this node, and the others need its files. If "
+                      "all nodes mount it, set cluster.shared_directories",
+                      storage.id));
+    }
+    KDB_RETURN_IF_ERROR(OpenOwn(storage, nullptr).status());
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     file = base + "/" + path;
   } else {

@@ -68,8 +68,6 @@ class Storages {
   // The file of a segment, for reading. kStorage: it is missing, or not what was written.
   Result<LocalFile> Fetch(const Segment& segment, const StopToken* stop);
   [[nodiscard]] static Status Damaged(const Segment& segment);
-  // Whether this server may write to a storage that is a directory.
-  Status CheckWritable(const catalog::StorageInfo& directory);
   // An absolute path where a new file of a storage can be written. What was there is deleted. Save
   // completes it.
   Result<std::string> NewFile(const catalog::StorageInfo& storage, const std::string& path);

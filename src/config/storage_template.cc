@@ -50,8 +50,6 @@ class Checker {
       const char c = text[0];
       if (c == '}') return Refuse("has a } without {");
       if (c == '\\' || c == '\0') return Refuse("must not contain a backslash or NUL");
-      // Readers of Parquet files would take the path for a pattern.
-      if (c == '*' || c == '?' || c == '[') return Refuse("must not contain *, ? or [");
       if (c != '{') {
         out.text.push_back(c);
         text.remove_prefix(1);

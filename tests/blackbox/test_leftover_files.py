@@ -5,11 +5,13 @@ import pathlib
 import shutil
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server
+from clusters import Cluster, health, until
+from kalamdb import GENEROUS, PASSWORD, Server, SqlError
 from parquet import read_parquet
 from pgwire import PgServer
 from test_history import compact, flush, segments
 from test_jobs import ended, job_of, wait_for
+from uploads import insert
 
 
 def accounts(server, root, *names):
@@ -31,7 +33,7 @@ class Leftovers(unittest.TestCase):
     def erase(self, root, name):
         self.assertEqual(ended(root, job_of(root.sql("DROP USER %s CASCADE" % name)))["status"], "completed")
 
-    def test_files_of_a_flush_that_crashed_go_with_their_owner_and_their_table(self):
+    def test_files_of_a_flush_that_crashed_are_deleted(self):
         with Server() as server:
             root = server.login()
             root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY)")
@@ -40,23 +42,10 @@ class Leftovers(unittest.TestCase):
             # A flush writes the files of all these owners before it names any.
             root.sql("STORAGE FLUSH TABLE default.t")
             wait_for(lambda: len(segments(server)) >= 2)
+            root.sql("DROP TABLE default.t")
             server.kill()
-            first, *others = owners(server)
-            # The job resumes at the start. A file in the place of the directory makes it fail.
-            directory = server.directory + "/data/storage/default"
-            os.rename(directory, directory + ".away")
-            open(directory, "w").close()
             server.start()
-            root = server.login()
-            wait_for(lambda: root.value("SELECT count(*) FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NULL") == "0")
-            os.remove(directory)
-            os.rename(directory + ".away", directory)
-
-            root.sql("ALTER TABLE default.t RENAME TO renamed")
-            self.erase(root, first)
-            self.assertEqual(owners(server), others)
-            self.assertEqual(ended(root, job_of(root.sql("DROP TABLE default.renamed")))["status"], "completed")
-            self.assertEqual(owners(server), [])
+            wait_for(lambda: not segments(server))
 
     def test_files_of_a_killed_clean_up_go_with_an_erasure_and_at_the_next_start(self):
         with PgServer() as server:
@@ -128,7 +117,22 @@ class Directories(unittest.TestCase):
             bob.sql("INSERT INTO t_old VALUES (1, 'new')")
             flush(root, "default.t_old")
             self.assertEqual([who.rows("SELECT v FROM t_old GROUP BY v") for who in (old_bob, bob)], [[["old"]], [["new"]]])
-            self.assertIn("must not contain *", root.error("ALTER STORAGE s SET USER_TABLES_TEMPLATE '{userId}*'").message)
+
+    def test_long_names_in_one_part_of_a_template_harm_no_node(self):
+        with Cluster() as cluster:
+            cluster.settle()
+            leader, table, name = cluster.leader(), "default." + "t" * 60, "ü" * 34
+            root = leader.login()
+            root.sql("CREATE USER TABLE %s (id INT PRIMARY KEY, f FILE); CREATE USER '%s' WITH PASSWORD '%s' ROLE user" % (table, name, PASSWORD))
+            insert(root, table, 1)
+            root.sql("ALTER STORAGE local SET USER_TABLES_TEMPLATE '{namespace}/{tableName}_{userId}'")
+            insert(leader.login(name), table, 1)
+            root.sql("ALTER STORAGE local SET USER_TABLES_TEMPLATE '{namespace}/%s/{userId}'" % ("x" * 300))
+            with self.assertRaisesRegex(SqlError, "too long"):
+                insert(root, table, 2)
+            root.sql("INSERT INTO %s (id) VALUES (3)" % table)
+            cluster.settle()
+            until(lambda: len({health(node)["last_applied"] for node in cluster.nodes}) == 1, "all nodes apply the log")
 
     def test_the_owner_s_mark_stays_until_the_last_storage_of_a_place_is_dropped(self):
         with Server() as server:
