@@ -6,10 +6,11 @@
 
 #include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_errors.h"
+#include "analytics/duckdb_spelling.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"
-#include "analytics/sql_writer.h"
+#include "types/convert.h"
 
 namespace kalamdb::analytics {
 namespace {

@@ -25,6 +25,7 @@
 #include <string>
 #include <vector>
 
+#include "analytics/duckdb_spelling.h"
 #include "analytics/repeated_operands.h"
 #include "analytics/scope.h"
 #include "analytics/statement.h"
@@ -384,10 +385,6 @@ class SqlWriter {
 bool MayFail(const sql::Expr& e);
 // The number that `spelling` writes ("-1.50"), as a DECIMAL with just its digits.
 Fragment SpelledFragment(const std::string& spelling);
-// "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
-std::string DuckDbTypeName(const DataType& type);
-// CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.
-std::string DuckDbConstant(const Datum& value, const DataType& type);
 // Of a call with OVER: whether its frame has EXCLUDE.
 bool ExcludesRows(const sql::Expr& call, const Scope& scope);
 // Whether the call is string_agg, or is made of it, over a whole partition.
