@@ -24,7 +24,7 @@ std::vector<uint32_t> OrdinalsIn(const expr::Expr& e) {
 }
 
 // `owner`: "Index 'name'", or the like.
-Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm* term) {
+Status Bind(const std::string& owner, const BindScope& scope, catalog::StoredExpr* term) {
   KDB_ASSIGN_OR_RETURN(const sql::ExprPtr ast, sql::ParseExpression(term->text));
   Result<expr::ExprPtr> bound = BindExpr(*ast, scope);
   if (bound.code() == ErrorCode::kNeedsAnalytics) {
@@ -52,7 +52,7 @@ Status Bind(const std::string& owner, const BindScope& scope, catalog::IndexTerm
   return {};
 }
 
-Status BindCondition(const std::string& owner, const BindScope& scope, catalog::IndexTerm* term) {
+Status BindCondition(const std::string& owner, const BindScope& scope, catalog::StoredExpr* term) {
   if (term->text.empty()) return {};
   KDB_RETURN_IF_ERROR(Bind(owner, scope, term));
   if (term->expr->type().kind == TypeKind::kBoolean) return {};
@@ -61,7 +61,7 @@ Status BindCondition(const std::string& owner, const BindScope& scope, catalog::
 
 // `known`: the fingerprints of the index's earlier terms.
 Status BindPart(const std::string& owner, const BindScope& scope, IndexMethod method,
-                std::set<std::string>* known, catalog::IndexTerm* term) {
+                std::set<std::string>* known, catalog::StoredExpr* term) {
   KDB_RETURN_IF_ERROR(Bind(owner, scope, term));
   const DataType& type = term->expr->type();
   if (!known->insert(expr::FingerprintOf(*term->expr)).second) {
@@ -85,7 +85,7 @@ Status BindIndexTerms(catalog::TableInfo* table) {
   scope.work = &work;
   scope.SetTable(*table);
   Status first;
-  const auto attempt = [&first](const std::string& owner, catalog::IndexTerm* term,
+  const auto attempt = [&first](const std::string& owner, catalog::StoredExpr* term,
                                 const auto& bind) {
     if (!term->failure.empty()) return;
     const Status status = bind();
@@ -99,7 +99,7 @@ Status BindIndexTerms(catalog::TableInfo* table) {
   for (catalog::IndexInfo& index : table->indexes) {
     const std::string owner = fmt::format("Index '{}'", index.name);
     std::set<std::string> known;
-    for (catalog::IndexTerm& term : index.terms) {
+    for (catalog::StoredExpr& term : index.terms) {
       attempt(owner, &term, [&] { return BindPart(owner, scope, index.method, &known, &term); });
     }
     attempt(owner, &index.condition, [&] { return BindCondition(owner, scope, &index.condition); });

@@ -8,7 +8,7 @@ namespace kalamdb::query {
 
 // Compiles them for the table's current columns (Catalog::set_term_binder). kInvalidSql: a term
 // cannot be indexed, because its value depends on more than the row. Each term that fails gets its
-// IndexTerm::failure, and is skipped from then on.
+// StoredExpr::failure, and is skipped from then on.
 Status BindIndexTerms(catalog::TableInfo* table);
 
 }  // namespace kalamdb::query

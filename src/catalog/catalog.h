@@ -193,7 +193,7 @@ class Catalog : public MetaListener {
   void set_term_binder(TermBinder binder);
   // Sets the fields that a table's record does not hold, including the compiled expressions.
   Status Complete(TableInfo* table) const;
-  // The same, but an expression that cannot be bound is no error (IndexTerm::failure).
+  // The same, but an expression that cannot be bound is no error (StoredExpr::failure).
   Status CompleteStored(TableInfo* table) const;
 
   // Drops what is cached and not in use; the quiet step.

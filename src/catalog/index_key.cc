@@ -63,7 +63,7 @@ RowTerms::RowTerms(const StoredRow& row, const char* too_long)
   frame_.work = &work_;
 }
 
-Result<Datum> RowTerms::Eval(const IndexTerm& term) {
+Result<Datum> RowTerms::Eval(const StoredExpr& term) {
   if (term.expr == nullptr) {
     KDB_RETURN_IF_ERROR(term.CheckBound());
     return InternalError("an expression of a table was not bound");
@@ -75,7 +75,7 @@ Result<Datum> RowTerms::Eval(const IndexTerm& term) {
   return std::move(frame_.error);
 }
 
-Result<bool> RowTerms::Holds(const IndexTerm& condition) {
+Result<bool> RowTerms::Holds(const StoredExpr& condition) {
   if (condition.text.empty()) return true;
   KDB_ASSIGN_OR_RETURN(const Datum d, Eval(condition));
   return !d.null && d.b;
@@ -93,7 +93,7 @@ Status ForEachValue(const TableInfo& table, const IndexInfo& index, const Stored
   size_t next_term = 0;
   for (const uint32_t id : index.columns) {
     if (id == 0) {
-      const IndexTerm& term = index.terms[next_term++];
+      const StoredExpr& term = index.terms[next_term++];
       KDB_ASSIGN_OR_RETURN(const Datum value, terms->Eval(term));
       KDB_RETURN_IF_ERROR(visit(value, term.text));
       continue;
@@ -110,7 +110,7 @@ Status ForEachValue(const TableInfo& table, const IndexInfo& index, const Stored
 std::vector<std::string> IndexParts(const TableInfo& table, const IndexInfo& index) {
   std::vector<std::string> parts;
   for (size_t i = 0; i < index.columns.size(); ++i) {
-    const IndexTerm* const term = index.TermAt(i);
+    const StoredExpr* const term = index.TermAt(i);
     parts.push_back(term != nullptr
                         ? "(" + term->text + ")"
                         : table.schema->column(*table.schema->FindById(index.columns[i])).name);
@@ -126,7 +126,7 @@ bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& co
   const auto is_it = [ordinal](const expr::Expr& e) {
     return e.node() == expr::Node::kColumn && e.index() == ordinal;
   };
-  const auto reads = [&](const IndexTerm& term) {
+  const auto reads = [&](const StoredExpr& term) {
     return term.expr != nullptr && expr::HasNode(*term.expr, is_it);
   };
   return reads(index.condition) || std::any_of(index.terms.begin(), index.terms.end(), reads);

@@ -58,9 +58,9 @@ class RowTerms {
  public:
   // `too_long` is the error message for exceeding the work limit; it must be a static string.
   RowTerms(const StoredRow& row, const char* too_long);
-  Result<Datum> Eval(const IndexTerm& term);
+  Result<Datum> Eval(const StoredExpr& term);
   // A condition without text holds for every row.
-  Result<bool> Holds(const IndexTerm& condition);
+  Result<bool> Holds(const StoredExpr& condition);
 
   // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
   // waits, and what a long row takes to be read.

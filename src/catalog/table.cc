@@ -102,7 +102,7 @@ std::string_view PayloadName(Payload payload) {
   return kNames[static_cast<size_t>(payload)];
 }
 
-Status IndexTerm::CheckBound() const {
+Status StoredExpr::CheckBound() const {
   if (failure.empty()) return {};
   return InvalidOperation(fmt::format(
       "Drop what this version cannot compute before you change the table or its rows. {}",
@@ -110,7 +110,7 @@ Status IndexTerm::CheckBound() const {
 }
 
 Status IndexInfo::CheckBound() const {
-  for (const IndexTerm& term : terms) KDB_RETURN_IF_ERROR(term.CheckBound());
+  for (const StoredExpr& term : terms) KDB_RETURN_IF_ERROR(term.CheckBound());
   return condition.CheckBound();
 }
 
@@ -124,7 +124,7 @@ size_t TableInfo::memory_bytes() const {
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
   bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();
   for (const IndexInfo& index : indexes) {
-    for (const IndexTerm& term : index.terms) bytes += sizeof term + 4 * term.text.size();
+    for (const StoredExpr& term : index.terms) bytes += sizeof term + 4 * term.text.size();
     bytes += 4 * index.condition.text.size();
   }
   for (const RouteInfo& route : routes) {

@@ -47,7 +47,7 @@ struct TableOptions {
 
 // An expression over a row, as it was written and as this version of the table reads it
 // (Catalog::set_term_binder).
-struct IndexTerm {
+struct StoredExpr {
   std::string text;
   expr::ExprPtr expr;
   // Why `expr` is null: this program no longer accepts the stored text. Empty if `expr` is set.
@@ -64,9 +64,9 @@ struct IndexInfo {
   uint32_t number = 0;            // 1..n, never used again within a table
   std::string name;               // lower case; one of its namespace
   std::vector<uint32_t> columns;  // ids; 0: the next one of `terms`
-  std::vector<IndexTerm> terms;
-  IndexTerm condition;  // it has only the rows for which this is true; no text: all
-  bool unique = false;  // no two rows of an owner have the same values, unless one is NULL
+  std::vector<StoredExpr> terms;
+  StoredExpr condition;  // it has only the rows for which this is true; no text: all
+  bool unique = false;   // no two rows of an owner have the same values, unless one is NULL
   // Older rows are still being added to the index. Writes maintain it, but queries do not read it
   // yet.
   bool building = false;
@@ -94,7 +94,7 @@ struct IndexInfo {
   // Whether the index has no expressions and no condition, so that a constraint can rely on it.
   [[nodiscard]] bool plain() const { return terms.empty() && condition.text.empty(); }
   // The expression in place `i` of `columns`; null: that is a column.
-  [[nodiscard]] const IndexTerm* TermAt(size_t i) const {
+  [[nodiscard]] const StoredExpr* TermAt(size_t i) const {
     if (columns[i] != 0) return nullptr;
     return &terms[static_cast<size_t>(
         std::count(columns.begin(), columns.begin() + static_cast<std::ptrdiff_t>(i), 0U))];
@@ -162,7 +162,7 @@ struct RouteInfo {
   uint32_t partitions = 1;
   Operation operation = Operation::kInsert;
   Payload payload = Payload::kFull;
-  IndexTerm filter;  // no text: all rows
+  StoredExpr filter;  // no text: all rows
 };
 
 // Data that a higher room derives from a table and keeps with it. Each version of the table starts

@@ -150,7 +150,7 @@ void EncodeIndexes(std::string* out, const TableInfo& table) {
     EncodeIds(out, index.columns);
     AppendVarint(out, 0);  // earlier versions: a time
     if (index.plain()) continue;
-    for (const IndexTerm& term : index.terms) AppendLengthPrefixed(out, term.text);
+    for (const StoredExpr& term : index.terms) AppendLengthPrefixed(out, term.text);
     AppendLengthPrefixed(out, index.condition.text);
   }
 }

@@ -15,7 +15,7 @@ size_t RuleBytes(const TableInfo& table) {
   size_t bytes = 0;
   for (const CheckInfo& check : table.checks) bytes += check.text.size();
   for (const IndexInfo& index : table.indexes) {
-    for (const IndexTerm& term : index.terms) bytes += term.text.size();
+    for (const StoredExpr& term : index.terms) bytes += term.text.size();
     bytes += index.condition.text.size();
   }
   for (const PolicyInfo& policy : table.policies) {

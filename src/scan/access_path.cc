@@ -145,7 +145,7 @@ class PathChooser {
         pk_(table.kind == TableKind::kStream ? std::nullopt : table.schema->primary_key()),
         with_deleted_(with_deleted) {
     for (const catalog::IndexInfo& index : table.indexes) {
-      for (const catalog::IndexTerm& term : index.terms) {
+      for (const catalog::StoredExpr& term : index.terms) {
         // No expression has the empty fingerprint.
         terms_.push_back(term.expr == nullptr
                              ? Term{"", nullptr}
