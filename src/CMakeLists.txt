@@ -152,21 +152,18 @@ configure_file(client/kalamdb-client.pc.in ${CMAKE_BINARY_DIR}/generated/kalamdb
 install(FILES ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc DESTINATION lib/pkgconfig
         COMPONENT client EXCLUDE_FROM_ALL)
 
-file(GLOB server_main CONFIGURE_DEPENDS assembly/main.cc)
-if(server_main)
-  # The linker keeps the first copy of a template that it meets, so the optimised ones come first.
-  get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
-  add_executable(kalamdb-server assembly/main.cc ${optimised})
-  target_link_libraries(kalamdb-server PRIVATE kdb_assembly)
-  if(NOT KDB_SANITIZE)
-    target_sources(kalamdb-server PRIVATE assembly/operator_new.cc)
-    target_link_options(kalamdb-server PRIVATE -Wl,--wrap=malloc_usable_size)
-  endif()
-  # RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).
-  target_link_options(kalamdb-server PRIVATE
-    -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv)
-  set_target_properties(kalamdb-server PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+# The linker keeps the first copy of a template that it meets, so the optimised ones come first.
+get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
+add_executable(kalamdb-server assembly/main.cc ${optimised})
+target_link_libraries(kalamdb-server PRIVATE kdb_assembly)
+if(NOT KDB_SANITIZE)
+  target_sources(kalamdb-server PRIVATE assembly/operator_new.cc)
+  target_link_options(kalamdb-server PRIVATE -Wl,--wrap=malloc_usable_size)
 endif()
+# RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).
+target_link_options(kalamdb-server PRIVATE
+  -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv)
+set_target_properties(kalamdb-server PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 kdb_room(mcp DEPS client SELDOM ".*")
 kdb_room(cli DEPS mcp client config LINK libreadline.a libtinfo.a EXCLUDE main.cc SELDOM ".*")
 string(TIMESTAMP build_time "%Y-%m-%d %H:%M:%S UTC" UTC)
@@ -176,8 +173,6 @@ add_executable(kalam cli/main.cc)
 target_link_libraries(kalam PRIVATE kdb_cli)
 set_target_properties(kalam PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 file(GLOB demo_sources CONFIGURE_DEPENDS demo/*.cc)
-if(demo_sources)
-  add_executable(kalam-demo ${demo_sources})
-  target_link_libraries(kalam-demo PRIVATE kdb_client)
-  set_target_properties(kalam-demo PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
-endif()
+add_executable(kalam-demo ${demo_sources})
+target_link_libraries(kalam-demo PRIVATE kdb_client)
+set_target_properties(kalam-demo PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})

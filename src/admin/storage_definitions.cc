@@ -23,8 +23,6 @@ namespace fs = std::filesystem;
 namespace part = storage::part;
 using catalog::StorageInfo;
 
-constexpr std::string_view kFilesystem = "filesystem";
-
 Status NoSuchStorage(std::string_view id) {
   return NotFound(fmt::format("Storage '{}' not found", id));
 }
@@ -81,7 +79,7 @@ Result<bool> IsPlaceInUse(const Deps& deps, const StorageInfo& dropped) {
   KDB_ASSIGN_OR_RETURN(const std::vector<StorageInfo> others, deps.sources.catalog->ListStorages());
   const auto place = [](const StorageInfo& storage) {
     std::error_code ignored;
-    std::string path = storage.type == kFilesystem
+    std::string path = cold::InDirectory(storage)
                            ? fs::weakly_canonical(storage.base_directory, ignored).native()
                            : storage.base_directory;
     while (path.ends_with('/')) path.pop_back();
@@ -94,7 +92,7 @@ Result<bool> IsPlaceInUse(const Deps& deps, const StorageInfo& dropped) {
 // Makes the directory absolute. The server's own directories are refused: they would mix files that
 // get deleted with files that must stay.
 Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
-  if (storage->type != kFilesystem) return {};
+  if (!cold::InDirectory(*storage)) return {};
   const std::string& given = storage->base_directory;
   if (given.find('\0') != std::string::npos || given.find("..") != std::string::npos) {
     return InvalidOperation("the directory of a storage must not contain '..' or NUL");
@@ -147,7 +145,7 @@ Status TryOut(const Deps& deps, const StorageInfo& storage, const StopToken& sto
 // it. If this fails, the check of the storage says why.
 void MakeNewDirectoryPrivate(const StorageInfo& storage) {
   std::error_code error;
-  if (storage.type == kFilesystem && fs::create_directories(storage.base_directory, error)) {
+  if (cold::InDirectory(storage) && fs::create_directories(storage.base_directory, error)) {
     fs::permissions(storage.base_directory, fs::perms::others_all, fs::perm_options::remove, error);
   }
 }
@@ -303,7 +301,7 @@ Status CheckStorage(const Deps& deps, const sql::CheckStorage& s, const StopToke
   }
   std::error_code unknown;
   fs::space_info space{};
-  const bool sized = s.extended && storage->type == kFilesystem;
+  const bool sized = s.extended && cold::InDirectory(*storage);
   if (sized) space = fs::space(storage->base_directory, unknown);
   const auto size = [&](uint64_t bytes) {
     return sized && !unknown ? Datum::BigInt(static_cast<int64_t>(bytes))

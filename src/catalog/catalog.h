@@ -37,6 +37,7 @@ struct StorageInfo {
   std::string shared_template, user_template;
   int64_t created_millis = 0, updated_millis = 0;
 };
+inline constexpr std::string_view kDirectoryStorageType = "filesystem";  // others are object stores
 
 // A named query in a namespace. No table may have the same name.
 struct ViewInfo {

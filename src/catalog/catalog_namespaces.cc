@@ -35,7 +35,7 @@ Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64
   storage.id = kLocalStorage;
   storage.name = "Local Filesystem";
   storage.description = "Default local filesystem storage";
-  storage.type = "filesystem";
+  storage.type = kDirectoryStorageType;
   storage.base_directory = local.base_directory;
   storage.shared_template = local.shared_template;
   storage.user_template = local.user_template;

@@ -21,8 +21,6 @@ namespace {
 namespace fs = std::filesystem;
 namespace part = storage::part;
 
-constexpr std::string_view kFilesystem = "filesystem";
-
 std::string ReplicaPath(const std::string& path) {
   return fmt::format("{}/{}", part::kLocalStorage.name, path);
 }
@@ -33,7 +31,9 @@ std::string CacheName(const std::string& storage_id, const std::string& path) {
 
 }  // namespace
 
-bool InDirectory(const catalog::StorageInfo& storage) { return storage.type == kFilesystem; }
+bool InDirectory(const catalog::StorageInfo& storage) {
+  return storage.type == catalog::kDirectoryStorageType;
+}
 
 Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),

@@ -8,9 +8,9 @@
 // The steps of SELECT and DML do not commit the statement's rows, and do not repeat themselves.
 // They wait, as for a segment or for the commit of a sequence, only if their meter has no budget.
 //
-// Callers differ only in what they do when a step cannot finish: an I/O thread leaves the request
-// to a worker (inline_run.h), and a worker tries again (statement_runner.h). So a rule for all
-// statements belongs here, and not into a caller.
+// When a step cannot finish, an I/O thread leaves the request to a worker (inline_run.h), and a
+// worker tries again (statement_runner.h). A rule for all statements belongs here. The worker adds
+// only what long statements need, such as a second look at the account before the commit.
 #pragma once
 
 #include <span>

@@ -1,5 +1,5 @@
-// Whose rows a scan may see, and which of them: the one place that adds the owner to a storage key,
-// hides tombstones and hides expired STREAM rows.
+// Whose rows a scan may see, and which of them: adds the owner to the storage key, and hides
+// tombstones and expired STREAM rows. Every scan of a statement goes through it.
 #pragma once
 
 #include <string>

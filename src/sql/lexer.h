@@ -18,6 +18,9 @@
 
 namespace kalamdb::sql {
 
+// For names of every kind. Tools make those of constraints from several tables and columns.
+inline constexpr size_t kMaxNameBytes = 512;
+
 using TokenKind = SqlTokenKind;
 using Token = SqlToken;
 using Tokens = std::span<const Token>;

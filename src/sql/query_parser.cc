@@ -15,7 +15,6 @@ constexpr size_t kMaxTokens = 100'000;
 
 // A plan copies a name for each of its uses.
 Status CheckNameLengths(Tokens tokens) {
-  constexpr size_t kMaxNameBytes = 512;
   for (const Token& token : tokens) {
     const bool name = token.kind == TokenKind::kWord || token.kind == TokenKind::kQuotedName;
     if (name && token.length > kMaxNameBytes) {

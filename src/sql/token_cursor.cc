@@ -62,8 +62,6 @@ Result<std::string> TokenCursor::Name(std::string_view what) {
   const Token& token = Peek();
   if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) return Expected(what);
   std::string name = FoldCase(NameValue(Text(token)));
-  // For names of every kind. Tools make those of constraints from several tables and columns.
-  constexpr size_t kMaxNameBytes = 512;
   if (name.size() > kMaxNameBytes) {
     return InvalidSql(
                fmt::format("Name is too long ({} bytes, max {})", name.size(), kMaxNameBytes))
