@@ -189,6 +189,13 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
                                                          storage::PrefixEnd(old_files), nullptr);
   for (it.SeekToFirst(); it.Valid(); it.Next()) ++files;
   KDB_RETURN_IF_ERROR(it.status());
+  it = deps.sources.store->NewIterator(storage::Family::kMeta, catalog::kBegunFilePrefix,
+                                       storage::PrefixEnd(catalog::kBegunFilePrefix), nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    const std::optional<catalog::BegunFile> begun = catalog::ReadBegunFileKey(it.key());
+    files += begun && begun->storage_id == id ? 1 : 0;
+  }
+  KDB_RETURN_IF_ERROR(it.status());
   if (files == 0) return std::string();
   return fmt::format(
       "{} old file(s) are still in it; they go when nobody reads them and it answers", files);

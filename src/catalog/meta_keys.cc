@@ -73,6 +73,21 @@ std::string SegmentKey(std::string_view scope, int64_t after) {
   return key;
 }
 
+std::string BegunFileKey(std::string_view scope, std::string_view storage, std::string_view path) {
+  std::string key = Key(kBegunFilePrefix[0], scope);
+  AppendEscaped(storage, &key);
+  return key.append(path);
+}
+
+std::optional<BegunFile> ReadBegunFileKey(std::string_view key) {
+  storage::OwnedKey part;
+  BegunFile file;
+  if (!part.Read(key.substr(1)) || !ReadEscaped(&part.rest, &file.storage_id)) return std::nullopt;
+  file.scope = part.scope;
+  file.path = part.rest;
+  return file;
+}
+
 std::string SupersededKey(std::string_view scope, int64_t seq) {
   std::string key = SupersededPrefix(scope);
   storage::AppendSeqKey(&key, seq);

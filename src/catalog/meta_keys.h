@@ -22,8 +22,10 @@
 //                                             (src/cold/segment.h)
 //   'D' likewise                           -> nothing: the row of this _seq is in a segment, and
 //                                             is not the newest version of its key any more
-//   'O' storage id, escaped | path         -> a file to be deleted: nothing for one that may have
-//                                             readers, or kUnnamedFile
+//   'O' storage id, escaped | path         -> nothing: a file of a former segment, to be deleted
+//   'B' owner's part of a table | storage id, escaped | path
+//                                          -> nothing: a file in a directory that a flush has
+//                                             begun to write, until a segment names it
 //   'F' owner's part of a table | file id, 8 bytes big-endian
 //                                          -> an uploaded file (src/cold/upload_record.h)
 //   'f' likewise | _seq, 8 bytes big-endian
@@ -84,8 +86,8 @@ std::string SegmentKey(std::string_view scope, int64_t after);
 std::string SupersededPrefix(std::string_view scope);
 std::string SupersededKey(std::string_view scope, int64_t seq);
 std::string OldFileKey(std::string_view storage, std::string_view path);
-// Its value for a file in a directory that is being written, until a segment names it.
-inline constexpr std::string_view kUnnamedFile = "u";
+inline constexpr std::string_view kBegunFilePrefix = "B";
+std::string BegunFileKey(std::string_view scope, std::string_view storage, std::string_view path);
 // `scope`: as above; empty: of all tables.
 std::string UploadPrefix(std::string_view scope);
 std::string UploadKey(std::string_view scope, int64_t file);
@@ -93,7 +95,7 @@ std::string ReleasedFilePrefix(std::string_view scope);
 std::string ReleasedFileKey(std::string_view scope, int64_t file, int64_t seq);
 inline constexpr std::string_view kDroppedFileColumnPrefix = "g";
 std::string DroppedFileColumnKey(TableId table, uint32_t column);
-// The readers of these three keys return nothing if the key is damaged.
+// The readers of these four keys return nothing if the key is damaged.
 struct FileOfKey {
   TableId table = 0;
   std::string owner;
@@ -101,6 +103,10 @@ struct FileOfKey {
 };
 std::optional<FileOfKey> ReadUploadKey(std::string_view key);
 std::optional<FileOfKey> ReadReleasedFileKey(std::string_view key);
+struct BegunFile {
+  std::string scope, storage_id, path;
+};
+std::optional<BegunFile> ReadBegunFileKey(std::string_view key);
 struct ColumnOfKey {
   TableId table = 0;
   uint32_t column = 0;

@@ -1,6 +1,5 @@
 #include "cold/file_collector.h"
 
-#include <optional>
 #include <set>
 #include <utility>
 
@@ -14,7 +13,7 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
-// A commit with an unknown outcome may still name a file that is recorded as old (NameSegment).
+// A commit with an unknown outcome may still name a file that is recorded as old or begun.
 // Once a later commit has succeeded, the records are final.
 Status FileCollector::SettleEarlierWrites() {
   catalog::MetaChange change;
@@ -22,12 +21,50 @@ Status FileCollector::SettleEarlierWrites() {
   return executor_->Execute(std::move(change));
 }
 
+// Nobody reads these files, so they need not wait. But a later attempt may have used the name again,
+// also through another storage of the same directory, or under a program that keeps no such records.
+Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
+  const auto records = [this] {
+    storage::Iterator it =
+        store_->NewIterator(Family::kMeta, catalog::kBegunFilePrefix,
+                            storage::PrefixEnd(catalog::kBegunFilePrefix), nullptr);
+    it.SeekToFirst();
+    return it;
+  };
+  if (const storage::Iterator first = records(); !first.Valid()) return first.status();
+  KDB_RETURN_IF_ERROR(SettleEarlierWrites());
+  catalog::MetaChange change;
+  change.durable = false;
+  Status first_failure;
+  storage::Iterator it = records();
+  for (; it.Valid(); it.Next()) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    const std::optional<catalog::BegunFile> file = catalog::ReadBegunFileKey(it.key());
+    if (!file) return Corruption("the record of a begun file is damaged");
+    bool named = false;
+    KDB_RETURN_IF_ERROR(
+        ForEachSegment(*store_, nullptr, file->scope,
+                       [&](std::string_view, const Segment& segment) -> Result<bool> {
+                         named = segment.path == file->path;
+                         return !named;
+                       }));
+    // RemoveAll also removes the directories that become empty, which have the owner's name.
+    Status removed = named ? Status() : storages_->RemoveAll(file->storage_id, file->path, &stop);
+    if (removed.ok()) change.batch.Delete(Family::kMeta, it.key());
+    if (first_failure.ok()) first_failure = std::move(removed);
+  }
+  KDB_RETURN_IF_ERROR(it.status());
+  if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
+  return first_failure;
+}
+
 Result<Collected> FileCollector::Collect(const StopToken& stop) {
   const std::string begin = catalog::OldFileKey("", "").substr(0, 1);
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
   Collected done;
-  std::optional<Status> settled;
+  done.failed = RemoveBegunFiles(stop);
+  bool settled = false;
   std::set<std::string> away;  // storages that have failed
   std::map<std::string, Waiting> still;
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
@@ -39,10 +76,8 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string key(it.key());
     const auto known = waiting_.find(key);
     const Waiting file = known == waiting_.end() ? now : known->second;
-    // Nobody reads an unnamed file. It must not wait: a flush may use its name again.
-    const bool unnamed = it.value() == catalog::kUnnamedFile;
-    if (!unnamed && (store_->IsReadBefore(file.gone_since) ||
-                     now.found_micros < file.found_micros + least_micros)) {
+    if (store_->IsReadBefore(file.gone_since) ||
+        now.found_micros < file.found_micros + least_micros) {
       ++done.left;
       still.emplace(std::move(key), file);
       continue;
@@ -51,11 +86,9 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string_view path = std::string_view(key).substr(1);
     if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
     if (away.contains(storage_id)) continue;
-    // The former segments of `local` must go on a full disk too, where no commit succeeds.
-    if (unnamed || storage_id != catalog::kLocalStorage) {
-      if (!settled) settled = SettleEarlierWrites();
-      if (!settled->ok()) continue;
-    }
+    // The old files of `local` were all named once, and must go on a full disk too.
+    if (storage_id != catalog::kLocalStorage && !std::exchange(settled, true))
+      KDB_RETURN_IF_ERROR(SettleEarlierWrites());
     std::string nothing;
     KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
     if (!is_old) continue;
@@ -70,7 +103,6 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
   }
   KDB_RETURN_IF_ERROR(it.status());
   waiting_ = std::move(still);
-  if (settled && done.failed.ok()) done.failed = *settled;
   if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
   return done;
 }

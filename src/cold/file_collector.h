@@ -29,6 +29,7 @@ class FileCollector {
 
  private:
   Status SettleEarlierWrites();
+  Status RemoveBegunFiles(const StopToken& stop);
 
   storage::HotStore* const store_;
   Storages* const storages_;

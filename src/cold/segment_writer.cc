@@ -11,6 +11,23 @@
 #include "cold/segment_paths.h"
 
 namespace kalamdb::cold {
+namespace {
+
+// Lets the FileCollector delete what a crash leaves. SaveSegments does this for object stores.
+Status RecordBegunFile(const FlushDeps& deps, std::string_view scope, const Segment& segment) {
+  shard::Command command;
+  command.meta.emplace().durable = false;  // as the file is, until it is saved
+  command.meta->batch.Put(storage::Family::kMeta,
+                          catalog::BegunFileKey(scope, segment.storage_id, segment.path), {});
+  if (!deps.storages->in_cluster()) return deps.executor->Execute(std::move(command)).status;
+  // A round of Raft for each file would double the time of a flush. If this commit fails, so does
+  // the one that names the file.
+  command.done = [](const shard::CommandOutcome&) {};
+  deps.executor->Submit(std::move(command));
+  return {};
+}
+
+}  // namespace
 
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop) {
@@ -24,9 +41,8 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.created_millis = deps.clock->WallMillis();
   s.storage_id = storage.id;
   // A part keeps its directory when its table is renamed, so one manifest names all its files.
-  KDB_ASSIGN_OR_RETURN(
-      const std::optional<Segment> last,
-      LastSegment(*deps.store, nullptr, storage::OwnerPrefix(rows.table->id, rows.owner)));
+  const std::string scope = storage::OwnerPrefix(rows.table->id, rows.owner);
+  KDB_ASSIGN_OR_RETURN(const std::optional<Segment> last, LastSegment(*deps.store, nullptr, scope));
   s.path = last && last->storage_id == storage.id
                ? last->directory()
                : SegmentDirectory(storage, *rows.table, rows.owner,
@@ -34,14 +50,7 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   // A PUT that has timed out may still arrive, and must not replace the file of a later attempt.
   s.path += "/" + SegmentFileName(number, InDirectory(storage) ? deps.writer : NewFileMark());
   KDB_ASSIGN_OR_RETURN(const std::string path, deps.storages->NewFile(storage, s.path));
-  if (InDirectory(storage)) {
-    // So the FileCollector deletes what a crash leaves. SaveSegments does this for object stores.
-    catalog::MetaChange unnamed;
-    unnamed.durable = false;  // as the file is, until it is saved
-    unnamed.batch.Put(storage::Family::kMeta, catalog::OldFileKey(storage.id, s.path),
-                      catalog::kUnnamedFile);
-    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(unnamed)));
-  }
+  if (InDirectory(storage)) KDB_RETURN_IF_ERROR(RecordBegunFile(deps, scope, s));
   std::error_code error;
   const Result<uint64_t> written = deps.files->Write(rows, path, &stop);
   if (!written.ok()) {
@@ -87,6 +96,9 @@ Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segme
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch) {
   batch->Put(storage::Family::kMeta, catalog::SegmentKey(scope, segment.after),
              EncodeSegment(segment));
+  batch->Delete(storage::Family::kMeta,
+                catalog::BegunFileKey(scope, segment.storage_id, segment.path));
+  if (segment.storage_id == catalog::kLocalStorage) return;
   batch->Delete(storage::Family::kMeta, catalog::OldFileKey(segment.storage_id, segment.path));
 }
 

@@ -20,6 +20,12 @@ def accounts(server, root, *names):
     return [server.login(name) for name in names]
 
 
+def add_owners(root):
+    """Each has a row in default.t. A flush writes the files of all of them before it names any."""
+    for i in range(100):
+        root.sql("CREATE USER u%d WITH PASSWORD '%s' ROLE user; EXECUTE AS USER 'u%d' (INSERT INTO t VALUES (1))" % (i, PASSWORD, i))
+
+
 def owners(server):
     return sorted(path.split("/")[-3] for path in segments(server))
 
@@ -37,15 +43,13 @@ class Leftovers(unittest.TestCase):
         with Server() as server:
             root = server.login()
             root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY)")
-            for i in range(100):
-                root.sql("CREATE USER u%d WITH PASSWORD '%s' ROLE user; EXECUTE AS USER 'u%d' (INSERT INTO t VALUES (1))" % (i, PASSWORD, i))
-            # A flush writes the files of all these owners before it names any.
+            add_owners(root)
             root.sql("STORAGE FLUSH TABLE default.t")
             wait_for(lambda: len(segments(server)) >= 2)
             root.sql("DROP TABLE default.t")
             server.kill()
             server.start()
-            wait_for(lambda: not segments(server))
+            wait_for(lambda: not os.listdir(server.directory + "/data/storage"))
 
     def test_files_of_a_killed_clean_up_go_with_an_erasure_and_at_the_next_start(self):
         with PgServer() as server:
@@ -133,6 +137,22 @@ class Directories(unittest.TestCase):
             root.sql("INSERT INTO %s (id) VALUES (3)" % table)
             cluster.settle()
             until(lambda: len({health(node)["last_applied"] for node in cluster.nodes}) == 1, "all nodes apply the log")
+
+    def test_a_begun_file_stays_when_another_storage_of_its_directory_names_it(self):
+        with Server() as server:
+            root, place = server.login(), server.directory + "/place"
+            root.sql("CREATE STORAGE a TYPE filesystem PATH '%s'; CREATE STORAGE b TYPE filesystem PATH '%s'" % (place, place))
+            root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY) WITH (STORAGE_ID = 'a', USE_USER_STORAGE = TRUE)")
+            add_owners(root)
+            job = job_of(root.sql("STORAGE FLUSH TABLE default.t"))
+            wait_for(lambda: glob.glob(place + "/default/t/u0/*/*.parquet"))
+            root.sql("ALTER USER u0 SET STORAGE 'b'; ALTER TABLE default.t ADD COLUMN n INT")  # the flush begins again
+            self.assertEqual(ended(root, job)["status"], "completed")
+            server.stop()
+            server.start()  # collects
+            root = server.login()
+            compact(root, "default.t")  # waits for the collector's lease
+            self.assertEqual(server.login("u0").rows("SELECT id FROM t"), [[1]])
 
     def test_the_owner_s_mark_stays_until_the_last_storage_of_a_place_is_dropped(self):
         with Server() as server:
