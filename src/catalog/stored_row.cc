@@ -39,6 +39,7 @@ Status StoredRow::Set(std::string_view encoded) {
     }
   }
   if (arena_.bytes() > 0) arena_.Reset();
+  converted_.clear();
   return Status::Ok();
 }
 
@@ -69,6 +70,10 @@ Datum StoredRow::TranslatedColumn(size_t ordinal) const {
 // between them, as a value does that is written anew after each change.
 Datum StoredRow::Convert(Datum value, DataType type, uint32_t version,
                          const kalamdb::Column& current) const {
+  if (type == current.type) return value.null ? Datum::Null(type.kind) : value;
+  for (const auto& [id, known] : converted_) {
+    if (id == current.id) return known;
+  }
   const auto has_type = [&](const Schema& schema) {
     const std::optional<size_t> ordinal = schema.FindById(current.id);
     return !ordinal || schema.column(*ordinal).type == type;
@@ -83,7 +88,8 @@ Datum StoredRow::Convert(Datum value, DataType type, uint32_t version,
     Result<Datum> converted = CastDatum(value, type, &arena_);
     value = converted.ok() ? *converted : Datum::Null(type.kind);
   }
-  return value.null ? Datum::Null(current.type.kind) : value;
+  return converted_.emplace_back(current.id, value.null ? Datum::Null(current.type.kind) : value)
+      .second;
 }
 
 // Old rows show the default that the column had when it was added, whatever it is now.

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "catalog/table.h"
 #include "expr/expr.h"
@@ -30,6 +32,8 @@ class StoredRow final : public expr::ColumnSource {
   RowView view_;
   const Schema* written_ = nullptr;
   mutable Arena arena_;  // converted values of rows of older versions
+  // By column id: an expression may read one column a thousand times.
+  mutable std::vector<std::pair<uint32_t, Datum>> converted_;
 };
 
 }  // namespace kalamdb::catalog

@@ -121,14 +121,17 @@ Status TableInfo::CheckBound() const {
 }
 
 size_t TableInfo::memory_bytes() const {
+  const auto bytes_of = [](const StoredExpr& e) {
+    return e.text.size() + (e.expr == nullptr ? 0 : e.expr->bytes());
+  };
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
   bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();
   for (const IndexInfo& index : indexes) {
-    for (const StoredExpr& term : index.terms) bytes += sizeof term + 4 * term.text.size();
-    bytes += 4 * index.condition.text.size();
+    for (const StoredExpr& term : index.terms) bytes += sizeof term + bytes_of(term);
+    bytes += bytes_of(index.condition);
   }
   for (const RouteInfo& route : routes) {
-    bytes += sizeof route + route.topic.size() + 4 * route.filter.text.size();
+    bytes += sizeof route + route.topic.size() + bytes_of(route.filter);
   }
   for (const SchemaPtr& version : versions) bytes += version->memory_bytes();
   for (const CheckInfo& check : checks) bytes += sizeof check + 4 * check.text.size();

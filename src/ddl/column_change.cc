@@ -33,6 +33,25 @@ uint32_t WalkAddedColumns(const catalog::TableInfo& table, const Visit& visit) {
   return last_id;
 }
 
+// An old row passes through each change of a type whenever it is read, also by the commit thread.
+Status CheckTypeChanges(const catalog::TableInfo& table) {
+  constexpr size_t kMaxTypeChanges = 200;
+  size_t changes = 0;
+  for (size_t v = 1; v < table.versions.size(); ++v) {
+    const Schema& before = *table.versions[v - 1];
+    for (const Column& c : table.versions[v]->columns()) {
+      const std::optional<size_t> then = before.FindById(c.id);
+      changes +=
+          then && before.column(*then).type != c.type && table.schema->FindById(c.id) ? 1 : 0;
+    }
+  }
+  if (changes < kMaxTypeChanges) return {};
+  return InvalidOperation(
+      fmt::format("The columns of {} have changed their types {} times, which is all they may; "
+                  "copy the values into a new column",
+                  table.qualified(), changes));
+}
+
 Status NoSuchColumn(std::string_view name) {
   return {ErrorCode::kInvalidSchemaEvolution, fmt::format("Column '{}' does not exist", name),
           Reason::kUndefinedColumn};
@@ -326,6 +345,7 @@ class Change {
                         column->name, SqlTypeName(column->type), SqlTypeName(to)));
       }
       KDB_RETURN_IF_ERROR(CheckDefaultKeepsMeaning(*column, to));
+      KDB_RETURN_IF_ERROR(CheckTypeChanges(table_));
       column->type = to;
       KDB_RETURN_IF_ERROR(FitDefault(column));
       changes = true;

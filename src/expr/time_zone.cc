@@ -67,14 +67,19 @@ std::optional<absl::TimeZone> ZoneOfFile(std::string_view name) {
 Result<absl::TimeZone> FindZone(std::string_view written) {
   constexpr size_t kLongestName = 64;
   const std::string name = AsciiLower(written.substr(0, CharOffset(written, kLongestName)));
+  const auto unknown = [&] {
+    return ExecutionError(
+        fmt::format("time zone \"{}\" not recognized", written.substr(0, name.size())),
+        Reason::kUndefinedTimeZone);
+  };
+  // Each call in an expression keeps the last name that it has found.
+  if (name.size() < written.size()) return unknown();
   for (const auto& known : kZoneAbbreviations) {
     if (name == known.name) return absl::FixedTimeZone(known.hours * 3600);
   }
   if (const std::optional<absl::TimeZone> zone = ZoneOfOffset(name)) return *zone;
   if (const std::optional<absl::TimeZone> zone = ZoneOfFile(name)) return *zone;
-  return ExecutionError(
-      fmt::format("time zone \"{}\" not recognized", written.substr(0, name.size())),
-      Reason::kUndefinedTimeZone);
+  return unknown();
 }
 
 // Operands: the zone, the time.

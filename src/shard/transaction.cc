@@ -132,12 +132,13 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
   key_.assign(to.scope).append(w->key);
   // Only the writer checks whether a generated key is taken, when it commits.
   bool found = false;
+  std::string newest_row;  // no member: it would keep the size of the largest row
   if (w->op != WriteOp::kInsertGenerated || staged_.Find(key_) != nullptr) {
-    KDB_ASSIGN_OR_RETURN(found, view().GetHeader(key_, &newest_, work));
+    KDB_ASSIGN_OR_RETURN(found, view().GetHeader(key_, &newest_row, work));
   }
   RowView newest;
   if (found) {
-    KDB_ASSIGN_OR_RETURN(newest, RowView::Parse(newest_));
+    KDB_ASSIGN_OR_RETURN(newest, RowView::Parse(newest_row));
   }
   KDB_ASSIGN_OR_RETURN(const Action action, DecideWrite(*to.table, w, found ? &newest : nullptr));
   const bool deleted = action == Action::kDelete;
@@ -179,7 +180,7 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     // It may be cold when the transaction commits, and another row may take the place of a deleted
     // one.
     if (to.table->needs_old_values() && row->replaced.empty()) {
-      row->replaced = IsColdHeader(newest_) ? row->row : newest_;
+      row->replaced = IsColdHeader(newest_row) ? row->row : newest_row;
     }
   }
   if (!to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));

@@ -152,7 +152,7 @@ class Transaction {
     const catalog::IndexInfo* index;
   };
   std::vector<Claim> claims_;  // of the command at hand
-  std::string key_, newest_;   // buffers
+  std::string key_;            // a buffer
 };
 
 }  // namespace kalamdb::shard

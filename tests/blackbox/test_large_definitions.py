@@ -1,0 +1,57 @@
+"""A table's definition, and the values that an account has read, take no memory or time that nobody counts."""
+import unittest
+
+from clusters import until
+from kalamdb import GENEROUS, Live, Server, SqlError
+
+
+class LargeDefinitions(unittest.TestCase):
+    def test_a_row_is_converted_once_however_often_it_is_read(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v DECIMAL(1, 0)); INSERT INTO t SELECT i, 1 FROM generate_series(1, 500) i")
+            for wider in ["DECIMAL(%d, 0)" % digits for digits in range(2, 39)] + ["TEXT"]:
+                root.sql("ALTER TABLE t ALTER COLUMN v TYPE " + wider)
+            before = server.cpu_seconds()
+            self.assertEqual(root.rows("SELECT id FROM t WHERE " + " OR ".join(["v IS NULL"] * 900)), [])
+            self.assertLess(server.cpu_seconds() - before, 0.3)
+            self.assertEqual(root.rows("SELECT v, v || v FROM t WHERE id < 3"), [["1", "11"]] * 2)
+
+    def test_types_do_not_change_for_ever(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TIMESTAMP, n INT)")
+            root.sql("ALTER TABLE t ALTER v TYPE DATETIME; ALTER TABLE t ALTER v TYPE TIMESTAMP;" * 100)
+            self.assertIn("200 times", root.error("ALTER TABLE t ALTER n TYPE BIGINT").message)
+            root.sql("ALTER TABLE t DROP COLUMN v; ALTER TABLE t ALTER n TYPE BIGINT")
+
+    def test_subscriptions_pay_for_the_tables_that_they_keep(self):
+        with Server(GENEROUS + '[memory]\nbudget = "128MiB"\n') as server:
+            root = server.login()
+            live = Live(server, root.token)
+            self.addCleanup(live.close)
+            patterns = " OR ".join("z ~ '(abcdefghijklmnopqrstuvwx%d){200}'" % i for i in range(60))
+            with self.assertRaisesRegex(SqlError, "definitions of the tables"):
+                for i in range(20):
+                    root.sql("CREATE TABLE t%d (id INT PRIMARY KEY, z TEXT, CHECK (%s))" % (i, patterns))
+                    live.subscribe("SELECT id FROM default.t%d" % i)
+            for key in range(20):  # those of one table share
+                live.subscribe("SELECT id FROM default.t0 WHERE id = %d" % key)
+
+    def test_a_long_text_is_no_name_of_a_time_zone(self):
+        with Server() as server:
+            self.assertIn("not recognized", server.login().error("SELECT timezone(repeat('a', 62) || '+1x', now())").message)
+
+    def test_a_transaction_keeps_no_row_that_it_has_rolled_back(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT); INSERT INTO t VALUES (1, repeat('x', 8000000))")
+            before = server.memory()[1]
+            for _ in range(16):
+                status, answer = root.post({"sql": "BEGIN; SAVEPOINT p; UPDATE t SET v = '' WHERE id = 1; ROLLBACK TO p", "transaction": "begin"})
+                self.assertEqual(status, 200, answer)
+            until(lambda: server.memory()[1] < before + 64_000, "the memory is given back")
+
+
+if __name__ == "__main__":
+    unittest.main()
