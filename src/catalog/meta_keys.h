@@ -24,8 +24,8 @@
 //                                             is not the newest version of its key any more
 //   'O' storage id, escaped | path         -> nothing: a file of a former segment, to be deleted
 //   'B' owner's part of a table | storage id, escaped | path
-//                                          -> nothing: a file in a directory that a flush has
-//                                             begun to write, until a segment names it
+//                                          -> varint number of a file in a directory that a flush
+//                                             has begun to write, until a segment names it
 //   'F' owner's part of a table | file id, 8 bytes big-endian
 //                                          -> an uploaded file (src/cold/upload_record.h)
 //   'f' likewise | _seq, 8 bytes big-endian

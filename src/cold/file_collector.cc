@@ -21,8 +21,8 @@ Status FileCollector::SettleEarlierWrites() {
   return executor_->Execute(std::move(change));
 }
 
-// Nobody reads these files, so they need not wait. But a later attempt may have used the name again,
-// also through another storage of the same directory, or under a program that keeps no such records.
+// Nobody reads these files, so they need not wait. NextNumber avoids their numbers, but a program
+// that keeps no such records may have used one again, perhaps through another storage.
 Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
   const auto records = [this] {
     storage::Iterator it =
@@ -41,11 +41,12 @@ Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
     KDB_RETURN_IF_ERROR(stop.Check());
     const std::optional<catalog::BegunFile> file = catalog::ReadBegunFileKey(it.key());
     if (!file) return Corruption("the record of a begun file is damaged");
+    const uint64_t number = ByteReader(it.value()).Varint();
     bool named = false;
     KDB_RETURN_IF_ERROR(
         ForEachSegment(*store_, nullptr, file->scope,
                        [&](std::string_view, const Segment& segment) -> Result<bool> {
-                         named = segment.path == file->path;
+                         named = segment.number == number;
                          return !named;
                        }));
     // RemoveAll also removes the directories that become empty, which have the owner's name.

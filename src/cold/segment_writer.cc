@@ -15,10 +15,12 @@ namespace {
 
 // Lets the FileCollector delete what a crash leaves. SaveSegments does this for object stores.
 Status RecordBegunFile(const FlushDeps& deps, std::string_view scope, const Segment& segment) {
+  std::string number;
+  AppendVarint(&number, segment.number);
   shard::Command command;
   command.meta.emplace().durable = false;  // as the file is, until it is saved
   command.meta->batch.Put(storage::Family::kMeta,
-                          catalog::BegunFileKey(scope, segment.storage_id, segment.path), {});
+                          catalog::BegunFileKey(scope, segment.storage_id, segment.path), number);
   if (!deps.storages->in_cluster()) return deps.executor->Execute(std::move(command)).status;
   // A round of Raft for each file would double the time of a flush. If this commit fails, so does
   // the one that names the file.
@@ -118,6 +120,13 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
                                        next = std::max(next, segment.number + 1);
                                        return true;
                                      }));
+  // Of files that an earlier attempt has begun: the FileCollector is about to delete them.
+  const std::string begun = std::string(catalog::kBegunFilePrefix).append(scope);
+  storage::Iterator it =
+      deps.store->NewIterator(storage::Family::kMeta, begun, storage::PrefixEnd(begun), nullptr);
+  for (it.SeekToFirst(); it.Valid(); it.Next())
+    next = std::max(next, ByteReader(it.value()).Varint() + 1);
+  KDB_RETURN_IF_ERROR(it.status());
   return next;
 }
 

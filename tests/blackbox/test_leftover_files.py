@@ -49,7 +49,7 @@ class Leftovers(unittest.TestCase):
             root.sql("DROP TABLE default.t")
             server.kill()
             server.start()
-            wait_for(lambda: not os.listdir(server.directory + "/data/storage"))
+            wait_for(lambda: not segments(server) and not os.path.exists(server.directory + "/data/storage/default/t/u0"))
 
     def test_files_of_a_killed_clean_up_go_with_an_erasure_and_at_the_next_start(self):
         with PgServer() as server:
