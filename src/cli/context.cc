@@ -111,7 +111,7 @@ void NoteTransaction(Context* context, std::string_view sql,
 // server, or did not reach it.
 bool LeavesGapInTransaction(std::string_view sql, const Result<client::SqlReply>& reply) {
   if (reply.ok() && (reply->ok() || !reply->transaction.empty())) return false;
-  if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) return true;
+  if (client::TransactionEndIn(sql) != client::TransactionEnd::kCommit) return true;
   // A COMMIT alone may be tried again, and one with an unknown outcome may be done.
   const bool refused = reply.ok() ? reply->http_status < 500
                                   : reply.code() == ErrorCode::kExecution ||

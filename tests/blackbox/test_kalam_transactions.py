@@ -36,6 +36,11 @@ class TestKalamTransactions(KalamCase):
             self.kalam(text=text)
             self.assertEqual(self.rows(), ROWS, text)
 
+    def test_a_rollback_that_is_refused_is_not_forgotten(self):
+        text = b"BEGIN;\n" + EMPTY.encode() + b"ROLLBACK; -- annul\xe9\nCOMMIT;\n"
+        subprocess.run(self.command(), input=text, capture_output=True, env=self.environment(), timeout=60)
+        self.assertEqual(self.rows(), ROWS)
+
     def test_a_copy_changes_no_value(self):
         self.assertIn("UTF-8", self.fails("-c", "\\copy default.t from " + self.write("latin.csv", b"id,v\n3,caf\xe9\n")))
         self.assertIn("CR LF", self.fails("-c", "\\copy default.t from " + self.write("old.csv", b"id,v\r3,a\r")))
