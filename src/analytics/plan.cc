@@ -96,6 +96,11 @@ size_t AnalyticalPlan::memory_bytes() const {
                  statement_.values.capacity() * sizeof(BoundValue);
   for (const ScanSource& scan : statement_.scans) {
     if (scan.lookup.table != nullptr) bytes += scan.lookup.table->memory_bytes();
+    bytes += expr::BytesOf(scan.spec.predicate);
+  }
+  for (const BoundValue& value : statement_.values) {
+    if (!value.literal.null() && value.literal.datum().has_bytes())
+      bytes += value.literal.datum().text().size();
   }
   for (const StatementColumn& column : statement_.columns) {
     bytes += sizeof(column) + column.name.capacity();

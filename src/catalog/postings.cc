@@ -232,7 +232,7 @@ Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMe
     KDB_RETURN_IF_ERROR(changed.Stem(work));
     changed.AppendRecords(&prepared);
   }
-  *words = std::move(prepared);
+  words->swap(prepared);  // an assignment of a short text would keep the large buffer
   return {};
 }
 
@@ -242,7 +242,7 @@ void TrimWords(const TableInfo& table, const RowChangeSides& change, std::string
     if (index.method != IndexMethod::kText || !index.CheckBound().ok()) continue;
     ChangedWords(index, change, *words).AppendRecords(&needed);
   }
-  *words = std::move(needed);
+  words->swap(needed);  // as above
 }
 
 size_t CountPostings(std::string_view words) {

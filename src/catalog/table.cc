@@ -121,9 +121,7 @@ Status TableInfo::CheckBound() const {
 }
 
 size_t TableInfo::memory_bytes() const {
-  const auto bytes_of = [](const StoredExpr& e) {
-    return e.text.size() + (e.expr == nullptr ? 0 : e.expr->bytes());
-  };
+  const auto bytes_of = [](const StoredExpr& e) { return e.text.size() + expr::BytesOf(e.expr); };
   size_t bytes = sizeof *this + indexes.capacity() * sizeof(IndexInfo);
   bytes += sequences.capacity() * sizeof(ColumnSequence) + comment.size();
   for (const IndexInfo& index : indexes) {

@@ -241,7 +241,6 @@ struct TableInfo {
   int64_t policies_millis = 0;
   std::vector<uint32_t> policy_columns;  // ids of the columns that the policies read
   mutable ExtensionSlot row_rules;       // scan/row_rules.h
-  mutable ExtensionSlot live_memory;     // what subscriptions have claimed for this definition
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
   // statements and commands that hold it prepare themselves again. There is at most one unflagged
   // TableInfo of a table.

@@ -184,6 +184,8 @@ void AppendFingerprint(const Expr& expr, std::string* out);
 std::string FingerprintOf(const Expr& expr);
 // Whether `is_wanted` is true for the expression or for any node below it.
 bool HasNode(const Expr& expr, const std::function<bool(const Expr&)>& is_wanted);
+// Expr::bytes, or 0 for null.
+inline size_t BytesOf(const ExprPtr& expr) { return expr == nullptr ? 0 : expr->bytes(); }
 // The conjuncts of a chain of "and", left to right.
 void SplitConjuncts(const ExprPtr& expr, std::vector<ExprPtr>* out);
 // TRUE as a WHERE sees it: not NULL, not FALSE. Check frame.error afterwards.

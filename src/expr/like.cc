@@ -130,6 +130,15 @@ bool LikePattern::MatchesPieces(std::string_view text, EvalFrame& frame) const {
   return MatchAt(tail, rest, start, &units) == rest.size();
 }
 
+size_t LikePattern::memory_bytes() const {
+  size_t bytes = pieces_.capacity() * sizeof(Piece);
+  for (const Piece& piece : pieces_) {
+    bytes += piece.items.capacity() * sizeof(Item);
+    for (const Item& item : piece.items) bytes += item.bytes.size();
+  }
+  return bytes;
+}
+
 namespace {
 
 class LikeNode final : public Operation {
@@ -139,7 +148,9 @@ class LikeNode final : public Operation {
            std::unique_ptr<const LikePattern> compiled)
       : Operation(Node::kCall, name, DataType::Of(TypeKind::kBoolean), std::move(args)),
         compiled_(std::move(compiled)),
-        fold_case_(name == "ilike") {}
+        fold_case_(name == "ilike") {
+    if (compiled_ != nullptr) bytes_ += compiled_->memory_bytes();
+  }
   Datum Eval(EvalFrame& frame) const override {
     const Datum x = Read(0, frame);
     if (x.null) return Null();

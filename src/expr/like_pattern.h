@@ -23,6 +23,7 @@ class LikePattern {
 
   // A compiled wildcard takes about a hundred bytes of memory.
   static constexpr size_t kMaxWildcards = 16384;
+  [[nodiscard]] size_t memory_bytes() const;
 
  private:
   // `skip` characters of any kind, then these bytes.

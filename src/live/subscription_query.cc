@@ -138,30 +138,6 @@ bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
   return true;
 }
 
-// A subscription keeps its table in memory, whatever the bound of the catalog's cache. All
-// subscriptions of a table share one claim.
-bool ClaimTableMemory(const query::Sources& sources, SubscriptionQuery* query) {
-  constexpr size_t kFreeBytes = 64 << 10;
-  struct Claimed final : catalog::TableExtension {
-    std::weak_ptr<const MemoryClaim> claim;
-  };
-  const catalog::TableInfo& table = *query->table;
-  if (const auto known = std::static_pointer_cast<const Claimed>(table.live_memory.load())) {
-    query->table_memory = known->claim.lock();
-    if (query->table_memory != nullptr) return true;
-  }
-  const auto rules = query::RowRules::Of(sources, table);
-  const size_t bytes =
-      table.memory_bytes() + (rules.ok() && *rules != nullptr ? (*rules)->memory_bytes() : 0);
-  if (bytes <= kFreeBytes) return true;
-  MemoryClaim claim(sources.filter_memory, kFreeBytes);
-  if (!claim.Hold(bytes)) return false;
-  auto claimed = std::make_shared<Claimed>();
-  claimed->claim = query->table_memory = std::make_shared<const MemoryClaim>(std::move(claim));
-  table.live_memory.store(std::move(claimed));
-  return true;
-}
-
 // Finds a conjunct `column = constant` whose constant is of the column's own type, so that equal
 // values have equal bytes.
 void FindEquality(SubscriptionQuery* query) {
@@ -214,11 +190,6 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
     return Refusal{
         kSubscriptionLimit,
         "The filters of all live queries take too much memory (memory.budget); use a shorter one"};
-  }
-  if (!ClaimTableMemory(sources, query.get())) {
-    return Refusal{
-        kSubscriptionLimit,
-        "The definitions of the tables of all live queries take too much memory (memory.budget)"};
   }
   FindEquality(query.get());
   query->meaning_version = MeaningVersion(*query);

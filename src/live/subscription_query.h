@@ -31,9 +31,8 @@ struct SubscriptionQuery {
   catalog::TablePtr table;
   std::string owner;     // the subscriber for USER and STREAM tables, empty for SHARED
   expr::ExprPtr filter;  // null: every row
-  std::shared_ptr<const MemoryClaim> memory;        // of a large filter
-  std::shared_ptr<const MemoryClaim> table_memory;  // of a large definition of the table
-  bool all_columns = false;                         // SELECT *
+  std::shared_ptr<const MemoryClaim> memory;  // of a large filter
+  bool all_columns = false;                   // SELECT *
   std::vector<uint16_t> columns;  // projected ordinals; for * all in order, system columns included
   query::ViewPath views;
   std::string default_ns;      // as the subscriber gave it

@@ -114,6 +114,7 @@ Status PlanAnswer(const query::Sources& sources, query::AnalyticalEngine* analyt
   }
   if (bound->grouping != nullptr) {
     AddAnswerTable(bound->grouping->scan.table, bound);
+    bound->memory_bytes += bound->grouping->memory_bytes();
     return {};
   }
   KDB_ASSIGN_OR_RETURN(bound->plan, query::PlanSelect(select, sources, analytics, options));

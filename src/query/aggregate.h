@@ -20,6 +20,10 @@ struct Aggregate {
   expr::ExprPtr filter;  // null: every row
   bool distinct = false;
   DataType type;  // of the result
+
+  [[nodiscard]] size_t memory_bytes() const {
+    return sizeof *this + expr::BytesOf(arg) + expr::BytesOf(filter);
+  }
 };
 
 // Binds the aggregate calls of a select list. kNeedsAnalytics for what only the other engine has.

@@ -20,6 +20,15 @@ Status EvalEach(const std::vector<expr::ExprPtr>& exprs, expr::EvalFrame& frame,
 
 }  // namespace
 
+size_t GroupingPlan::memory_bytes() const {
+  size_t bytes = expr::BytesOf(scan.predicate) + expr::BytesOf(having);
+  for (const Aggregate& aggregate : aggregates) bytes += aggregate.memory_bytes();
+  for (const auto* const list : {&keys, &outputs, &order}) {
+    for (const expr::ExprPtr& e : *list) bytes += expr::BytesOf(e);
+  }
+  return bytes;
+}
+
 Datum KeptGroups::Group::Column(size_t ordinal) const {
   return ordinal < GroupingPlan::kFirstKey ? run.Column(ordinal)
                                            : keys[ordinal - GroupingPlan::kFirstKey].datum();

@@ -34,6 +34,9 @@ struct GroupingPlan {
   std::vector<SortKey> sort_keys;
   std::vector<ResultColumn> columns;
   RowLimit limit;
+
+  // Of its expressions.
+  [[nodiscard]] size_t memory_bytes() const;
 };
 using GroupingPlanPtr = std::shared_ptr<const GroupingPlan>;
 

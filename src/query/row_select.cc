@@ -275,7 +275,9 @@ class RowPlanner {
     size_t bytes = sizeof(RowPlan);
     // A plan keeps the definition that it was made for, whether or not the catalog still has it.
     if (plan_->scan_.table != nullptr) bytes += plan_->scan_.table->memory_bytes();
-    if (plan_->scan_.predicate != nullptr) bytes += plan_->scan_.predicate->bytes();
+    for (const expr::ExprPtr& e : {plan_->scan_.predicate, plan_->limit_, plan_->offset_})
+      bytes += expr::BytesOf(e);
+    for (const Aggregate& aggregate : plan_->aggregates_) bytes += aggregate.memory_bytes();
     for (const OutputExpr& output : plan_->outputs_) bytes += output.expr->bytes();
     for (const OutputExpr& key : plan_->sort_exprs_) bytes += key.expr->bytes();
     for (const ResultColumn& column : plan_->columns_) bytes += sizeof column + column.name.size();

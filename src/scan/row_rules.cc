@@ -81,7 +81,6 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
   for (const catalog::CheckInfo& check : table.checks) {
     const std::string text = CheckText(check);
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindCondition("CHECK", check.name, text, scope, nullptr));
-    rules->bytes_ += bound->bytes();
     rules->checks_.push_back({check.name, std::move(bound)});
   }
   for (size_t i = 0; i < table.schema->size(); ++i) {
@@ -101,8 +100,6 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
     } else {
       new_row = old_row;
     }
-    if (old_row != nullptr) rules->bytes_ += old_row->bytes();
-    if (new_row != old_row) rules->bytes_ += new_row->bytes();
     for (Policies* role : {policy.for_users ? &rules->users_ : nullptr,
                            policy.for_services ? &rules->services_ : nullptr}) {
       if (role == nullptr) continue;

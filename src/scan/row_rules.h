@@ -33,8 +33,6 @@ class RowRules final : public catalog::TableExtension {
                                                          const catalog::TableInfo& table,
                                                          std::vector<std::string>* unindexed);
 
-  // Of the compiled conditions.
-  [[nodiscard]] size_t memory_bytes() const { return bytes_; }
   // Tables that policies look into.
   [[nodiscard]] const std::vector<LookedUpTable>& looked_up() const { return looked_up_; }
   // The name of a column that would break the look-ups into table `id`, or change their meaning, if
@@ -68,7 +66,6 @@ class RowRules final : public catalog::TableExtension {
   [[nodiscard]] Status CheckSnapshot(const Sources& sources, const catalog::TableInfo& table,
                                      const RunContext& context) const;
 
-  size_t bytes_ = 0;
   std::vector<size_t> with_lengths_;  // ordinals
   std::vector<Condition> checks_;
   Policies users_, services_;

@@ -2,7 +2,7 @@
 import unittest
 
 from clusters import until
-from kalamdb import GENEROUS, Live, Server, SqlError
+from kalamdb import Live, Server, SqlError
 
 
 class LargeDefinitions(unittest.TestCase):
@@ -25,18 +25,41 @@ class LargeDefinitions(unittest.TestCase):
             self.assertIn("200 times", root.error("ALTER TABLE t ALTER n TYPE BIGINT").message)
             root.sql("ALTER TABLE t DROP COLUMN v; ALTER TABLE t ALTER n TYPE BIGINT")
 
-    def test_subscriptions_pay_for_the_tables_that_they_keep(self):
-        with Server(GENEROUS + '[memory]\nbudget = "128MiB"\n') as server:
+    def test_cached_plans_count_their_compiled_patterns(self):
+        patterns = " OR ".join(["v ~ '(?:(?:ab){40}){30}'"] * 100)
+        with Server() as server:
             root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT); SELECT v FROM t GROUP BY v")
+            before = server.memory()[1]
+            for form in ("SELECT v FROM t WHERE id <> %d AND (%s) GROUP BY v", "SELECT count(CASE WHEN id <> %d AND (%s) THEN 1 END) FROM t"):
+                for i in range(80):
+                    root.sql(form % (i // 2, patterns))
+                self.assertLess(server.memory()[1], before + 60_000)
+
+    def test_live_queries_count_their_compiled_patterns(self):
+        patterns = " OR ".join(["v ~ '(?:(?:ab){40}){30}'"] * 100)
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT)")
             live = Live(server, root.token)
             self.addCleanup(live.close)
-            patterns = " OR ".join("z ~ '(abcdefghijklmnopqrstuvwx%d){200}'" % i for i in range(60))
-            with self.assertRaisesRegex(SqlError, "definitions of the tables"):
+            with self.assertRaises(SqlError):
+                live.subscribe("SELECT id FROM default.t WHERE v LIKE '%s'" % ("a%" * 16000))
+            with self.assertRaises(SqlError):
                 for i in range(20):
-                    root.sql("CREATE TABLE t%d (id INT PRIMARY KEY, z TEXT, CHECK (%s))" % (i, patterns))
-                    live.subscribe("SELECT id FROM default.t%d" % i)
-            for key in range(20):  # those of one table share
-                live.subscribe("SELECT id FROM default.t0 WHERE id = %d" % key)
+                    live.subscribe("SELECT count(*) FROM default.t WHERE id <> %d AND (%s)" % (i, patterns))
+
+    def test_a_transaction_keeps_no_words_that_its_rows_have_lost(self):
+        text = " ".join("w%03d" % i + "x" * 1990 for i in range(250))
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT); CREATE INDEX ON t USING gin (to_tsvector('simple', v))")
+            before = server.memory()[1]
+            transaction = root.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+            for i in range(40):
+                for sql, params in (("INSERT INTO t VALUES ($1, $2)", [i, text]), ("UPDATE t SET v = NULL WHERE id = $1", [i])):
+                    self.assertEqual(root.post({"sql": sql, "params": params, "transaction": transaction})[0], 200)
+            self.assertLess(server.memory()[1], before + 40_000)
 
     def test_a_long_text_is_no_name_of_a_time_zone(self):
         with Server() as server:
