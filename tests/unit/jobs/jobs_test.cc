@@ -260,6 +260,7 @@ TEST_F(JobsTest, JobsThatAnEndOfTheServerCutOffGoOnOrFail) {
 }
 
 TEST_F(JobsTest, OnlyACopyThatHasNotBegunSurvivesARestartAndNoneARestore) {
+  OpenJobs();
   for (const bool restored : {false, true}) {
     const auto open = [this] {
       Restart();
