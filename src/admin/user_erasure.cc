@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "backup/user_export.h"
 #include "base/whole_number.h"
+#include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
 #include "jobs/parameters.h"
@@ -21,6 +23,40 @@ constexpr std::string_view kErasure = "user_cleanup";
 constexpr std::string_view kFilesLeft = "files ";
 // With pauses of up to ten minutes, this lasts over a week. Nobody would notice if the job gave up.
 constexpr int kRetries = 2000;
+
+// An unreachable storage must not prevent erasing the rows, so this does not fail the job.
+void WarnOfUnnamedFiles(const Deps& deps, const jobs::JobContext& context, const Status& why) {
+  deps.log->Warn("jobs", "job {} cannot look for files of an interrupted flush: {}", context.id,
+                 why.message());
+}
+
+// Erases the rows, and the files of a first flush that no record names: a power failure, a lost
+// leader or a restore can leave them. Only the rows tell where such files can be, so the files go
+// first. A directory with uploads has to stay for as long as rows refer to them.
+Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
+                         const jobs::JobContext& context) {
+  if (deps.flush_jobs == nullptr) return eraser->Erase(context.stop);
+  const auto remove = [&](const cold::Flusher::Directory& directory) {
+    // It is not interrupted, because no later run might find the directory.
+    const Status removed =
+        deps.sources.storages->RemoveAll(directory.storage_id, directory.path, nullptr);
+    if (!removed.ok()) WarnOfUnnamedFiles(deps, context, removed);
+  };
+  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> scopes, eraser->Scopes());
+  std::vector<cold::Flusher::Directory> with_uploads;
+  for (const std::string& scope : scopes) {
+    KDB_RETURN_IF_ERROR(context.stop.Check());
+    const auto found = deps.flush_jobs->flusher().FindUnnamedFiles(scope);
+    if (!found.ok()) {
+      WarnOfUnnamedFiles(deps, context, found.status());
+    } else if (const std::optional<cold::Flusher::Directory>& directory = *found) {
+      directory->has_uploads ? with_uploads.push_back(*directory) : remove(*directory);
+    }
+  }
+  KDB_ASSIGN_OR_RETURN(const size_t rows, eraser->Erase(context.stop));
+  std::ranges::for_each(with_uploads, remove);
+  return rows;
+}
 
 // A query that still reads the files fails. That is acceptable, because the account is gone. The
 // files of dropped tables go too, because their clean-up may never end.
@@ -61,7 +97,7 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     // Rows that were written during a wait go too, because the files that follow may hold them.
     shard::OwnerEraser eraser = new_eraser();
-    KDB_ASSIGN_OR_RETURN(size_t rows, eraser.Erase(context->stop));
+    KDB_ASSIGN_OR_RETURN(size_t rows, EraseRows(deps, &eraser, *context));
     if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
     KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));

@@ -10,6 +10,7 @@
 #include "base/fault_point.h"
 #include "base/snowflake.h"
 #include "base/work_meter.h"
+#include "cold/segment_paths.h"
 #include "shard/command.h"
 #include "storage/keys.h"
 #include "storage/row_walk.h"
@@ -284,6 +285,25 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
     ++flushed->files;
   }
   return commit();
+}
+
+Result<std::optional<Flusher::Directory>> Flusher::FindUnnamedFiles(std::string_view scope) const {
+  std::optional<Directory> found;
+  KDB_ASSIGN_OR_RETURN(const Pending pending, FindPending(nullptr, scope, 0, 1));
+  KDB_ASSIGN_OR_RETURN(const std::optional<Segment> last,
+                       LastSegment(*deps_.store, nullptr, scope));
+  storage::OwnedKey part;
+  if (pending.rows == 0 || last || !part.Read(scope)) return found;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps_.catalog->FindTableById(part.table));
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
+                       deps_.storages->For(*table, part.owner, deps_.storage_of_user));
+  if (InDirectory(storage)) {
+    found = Directory{
+        storage.id,
+        SegmentDirectory(storage, *table, part.owner, deps_.shards.Of(*table, part.owner)),
+        table->schema->has_files()};
+  }
+  return found;
 }
 
 }  // namespace kalamdb::cold

@@ -51,6 +51,14 @@ class Flusher {
                         const StopToken& stop);
   // Whether any row of the table is in no segment.
   [[nodiscard]] Result<bool> HasRowsToFlush(const catalog::TableInfo& table) const;
+  struct Directory {
+    std::string storage_id, path;
+    bool has_uploads = false;  // the table has a FILE column, whose files lie there too
+  };
+  // Where an interrupted first flush of this part (storage::OwnerPrefix) may have left files that
+  // no record names. Returns nothing for an object store, because an unreachable one would delay an
+  // erasure.
+  Result<std::optional<Directory>> FindUnnamedFiles(std::string_view scope) const;
 
  private:
   // A file whose rows are still to be moved.
