@@ -15,6 +15,7 @@
 #include "config/storage_template.h"
 #include "storage/data_directory.h"
 #include "storage/keys.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::admin {
 namespace {
@@ -184,14 +185,13 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
         return Status();
       }));
   if (files != 0) return fmt::format("{} uploaded file(s) are still in it", files);
-  const std::string old_files = catalog::OldFileKey(id, "");
-  storage::Iterator it = deps.sources.store->NewIterator(storage::Family::kMeta, old_files,
-                                                         storage::PrefixEnd(old_files), nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) ++files;
+  const storage::HotStore& store = *deps.sources.store;
+  storage::Iterator it =
+      storage::WalkPrefix(store, storage::Family::kMeta, catalog::OldFileKey(id, ""), nullptr);
+  for (; it.Valid(); it.Next()) ++files;
   KDB_RETURN_IF_ERROR(it.status());
-  it = deps.sources.store->NewIterator(storage::Family::kMeta, catalog::kBegunFilePrefix,
-                                       storage::PrefixEnd(catalog::kBegunFilePrefix), nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+  it = storage::WalkPrefix(store, storage::Family::kMeta, catalog::kBegunFilePrefix, nullptr);
+  for (; it.Valid(); it.Next()) {
     const std::optional<catalog::BegunFile> begun = catalog::ReadBegunFileKey(it.key());
     files += begun && begun->storage_id == id ? 1 : 0;
   }

@@ -7,6 +7,7 @@
 #include "base/fault_point.h"
 #include "catalog/meta_keys.h"
 #include "storage/keys.h"
+#include "storage/prefix_walk.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::cold {
@@ -25,11 +26,7 @@ Status FileCollector::SettleEarlierWrites() {
 // that keeps no such records may have used one again, perhaps through another storage.
 Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
   const auto records = [this] {
-    storage::Iterator it =
-        store_->NewIterator(Family::kMeta, catalog::kBegunFilePrefix,
-                            storage::PrefixEnd(catalog::kBegunFilePrefix), nullptr);
-    it.SeekToFirst();
-    return it;
+    return storage::WalkPrefix(*store_, Family::kMeta, catalog::kBegunFilePrefix, nullptr);
   };
   if (const storage::Iterator first = records(); !first.Valid()) return first.status();
   KDB_RETURN_IF_ERROR(SettleEarlierWrites());
@@ -71,9 +68,8 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
   // The other nodes of a cluster read pages of live queries, of which this node knows nothing.
   const int64_t least_micros = storages_->in_cluster() ? 30'000'000 : 0;
-  storage::Iterator it =
-      store_->NewIterator(Family::kMeta, begin, storage::PrefixEnd(begin), nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+  storage::Iterator it = storage::WalkPrefix(*store_, Family::kMeta, begin, nullptr);
+  for (; it.Valid(); it.Next()) {
     std::string key(it.key());
     const auto known = waiting_.find(key);
     const Waiting file = known == waiting_.end() ? now : known->second;

@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
 #include "storage/keys.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
 
@@ -53,9 +54,8 @@ Result<std::vector<TableId>> DroppedTablesWithFiles(const storage::HotStore& sto
   std::string record;
   for (const auto prefix_of : {catalog::SegmentPrefix, catalog::UploadPrefix}) {
     const std::string all = prefix_of("");
-    storage::Iterator it =
-        store.NewIterator(Family::kMeta, all, storage::PrefixEnd(all), snapshot.get());
-    for (it.SeekToFirst(); it.Valid();) {
+    storage::Iterator it = storage::WalkPrefix(store, Family::kMeta, all, snapshot.get());
+    while (it.Valid()) {
       storage::OwnedKey part;
       if (!part.Read(it.key().substr(all.size())))
         return Corruption("the key of a file is damaged");

@@ -9,6 +9,7 @@
 #include "cold/checksum.h"
 #include "cold/manifest.h"
 #include "cold/segment_paths.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -122,10 +123,8 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
                                      }));
   // Of files that an earlier attempt has begun: the FileCollector is about to delete them.
   const std::string begun = std::string(catalog::kBegunFilePrefix).append(scope);
-  storage::Iterator it =
-      deps.store->NewIterator(storage::Family::kMeta, begun, storage::PrefixEnd(begun), nullptr);
-  for (it.SeekToFirst(); it.Valid(); it.Next())
-    next = std::max(next, ByteReader(it.value()).Varint() + 1);
+  storage::Iterator it = storage::WalkPrefix(*deps.store, storage::Family::kMeta, begun, nullptr);
+  for (; it.Valid(); it.Next()) next = std::max(next, ByteReader(it.value()).Varint() + 1);
   KDB_RETURN_IF_ERROR(it.status());
   return next;
 }

@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
 #include "shard/file_references.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -20,13 +21,6 @@ constexpr size_t kUnusedAtOnce = 256;
 // far, within these bounds.
 constexpr int64_t kLeastReaderPauseMillis = 100, kMostReaderPauseMillis = 5000;
 constexpr int64_t kStorageAwayPauseMillis = 60'000;
-
-storage::Iterator WalkPrefix(const storage::HotStore& store, Family family, std::string_view prefix,
-                             const storage::Snapshot* snapshot) {
-  storage::Iterator it = store.NewIterator(family, prefix, storage::PrefixEnd(prefix), snapshot);
-  it.SeekToFirst();
-  return it;
-}
 
 }  // namespace
 
@@ -166,7 +160,7 @@ Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
 Status Uploads::ReleaseDroppedColumns(const StopToken& stop) const {
   const storage::HotStore& store = *deps_.store;
   storage::Iterator dropped =
-      WalkPrefix(store, Family::kMeta, catalog::kDroppedFileColumnPrefix, nullptr);
+      storage::WalkPrefix(store, Family::kMeta, catalog::kDroppedFileColumnPrefix, nullptr);
   for (; dropped.Valid(); dropped.Next()) {
     const auto gone = catalog::ReadDroppedFileColumnKey(dropped.key());
     if (!gone) return Corruption("the note about a dropped FILE column is damaged");
@@ -175,7 +169,7 @@ Status Uploads::ReleaseDroppedColumns(const StopToken& stop) const {
     // clock, so these notes sort after those of earlier changes.
     const int64_t seq = deps_.ids->Snowflake();
     catalog::MetaChange change;
-    storage::Iterator it = WalkPrefix(
+    storage::Iterator it = storage::WalkPrefix(
         store, Family::kSeqs, storage::IndexPrefix(table, shard::kFileReferenceIndex), nullptr);
     for (; it.Valid(); it.Next()) {
       KDB_RETURN_IF_ERROR(stop.Check());
@@ -203,8 +197,8 @@ Result<jobs::RecurringOutcome> Uploads::Collect(const StopToken& stop) {
   const bool waited = notes_ != nullptr;
   if (!waited) notes_millis_ = now;
   const storage::SnapshotPtr notes = waited ? std::move(notes_) : deps_.store->GetSnapshot();
-  storage::Iterator it =
-      WalkPrefix(*deps_.store, Family::kMeta, catalog::ReleasedFilePrefix(""), notes.get());
+  storage::Iterator it = storage::WalkPrefix(*deps_.store, Family::kMeta,
+                                             catalog::ReleasedFilePrefix(""), notes.get());
   if (it.Valid() && deps_.store->IsReadBefore(notes->moment().sequence)) {
     notes_ = notes;
     outcome.next_due_millis =
