@@ -41,8 +41,9 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
 // Whether the file has rows that an interrupted flush left in it, or a dropped column.
 bool HasHiddenValues(const catalog::TableInfo& table, const Segment& segment) {
   if (segment.until < segment.file_until) return true;
-  if (segment.rows == 0 || segment.schema_version - 1 >= table.versions.size()) return false;
-  return std::ranges::any_of(table.versions[segment.schema_version - 1]->columns(),
+  const Schema* const written = table.version(segment.schema_version);
+  if (segment.rows == 0 || written == nullptr) return false;
+  return std::ranges::any_of(written->columns(),
                              [&](const Column& c) { return !table.schema->FindById(c.id); });
 }
 
@@ -106,12 +107,12 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   if (!part.Read(scope)) return Corruption("the key of a segment is damaged");
   KDB_ASSIGN_OR_RETURN(const std::vector<int64_t> superseded,
                        SupersededRows(*deps_.store, snapshot.get(), scope));
-  KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
   const bool asked_for = max_segments == 0;
   const size_t count = segments.size();
   const std::vector<Group> groups = Groups(std::move(segments), superseded);
   // Full files do not count, or else each flush of a large part would rewrite its last file.
   if (count - (groups.size() - 1) <= max_segments) return {};
+  KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
   bool merged = false;
   for (const Group& group : groups) {
     const bool worthwhile =
