@@ -123,11 +123,8 @@ bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& co
     return true;
   }
   const std::optional<size_t> ordinal = table.schema->FindById(column.id);
-  const auto is_it = [ordinal](const expr::Expr& e) {
-    return e.node() == expr::Node::kColumn && e.index() == ordinal;
-  };
   const auto reads = [&](const StoredExpr& term) {
-    return term.expr != nullptr && expr::HasNode(*term.expr, is_it);
+    return term.expr != nullptr && std::ranges::find(term.ordinals, ordinal) != term.ordinals.end();
   };
   return reads(index.condition) || std::any_of(index.terms.begin(), index.terms.end(), reads);
 }

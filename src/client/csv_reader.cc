@@ -1,11 +1,12 @@
 // A field at a time, each known by its first character.
 #include "client/csv_reader.h"
-#include "client/text.h"
 
 #include <fmt/format.h>
 
 #include <string_view>
 #include <utility>
+
+#include "client/text.h"
 
 namespace kalamdb::client {
 namespace {

@@ -20,8 +20,7 @@ struct BoundAssignment {
 // Approximate memory use.
 inline size_t BytesOf(const std::vector<BoundAssignment>& assignments) {
   size_t bytes = 0;
-  for (const BoundAssignment& item : assignments)
-    bytes += sizeof item + (item.value ? item.value->bytes() : 0);
+  for (const BoundAssignment& item : assignments) bytes += sizeof item + expr::BytesOf(item.value);
   return bytes;
 }
 // The ordinal of the column, if SET may make this assignment after those that are `earlier`.

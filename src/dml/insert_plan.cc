@@ -409,11 +409,11 @@ class InsertPlanner {
     size_t bytes = sizeof(InsertPlan) + plan_->table_->memory_bytes() +
                    plan_->targets_.size() * sizeof(size_t);
     for (const auto& row : plan_->values_) {
-      for (const ExprPtr& e : row) bytes += sizeof(ExprPtr) + (e ? e->bytes() : 0);
+      for (const ExprPtr& e : row) bytes += sizeof(ExprPtr) + expr::BytesOf(e);
     }
     if (plan_->source_ != nullptr) bytes += plan_->source_->memory_bytes();
     if (const BoundConflict* const conflict = plan_->conflict_.get()) {
-      bytes += BytesOf(conflict->set) + (conflict->where ? conflict->where->bytes() : 0);
+      bytes += BytesOf(conflict->set) + expr::BytesOf(conflict->where);
     }
     if (plan_->returning_ != nullptr) bytes += plan_->returning_->memory_bytes();
     plan_->memory_ = bytes;

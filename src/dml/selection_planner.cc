@@ -92,7 +92,7 @@ class SelectionPlanner {
     size_t bytes = sizeof(RowSelectionPlan) + plan_->table_->memory_bytes();
     bytes += BytesOf(plan_->set_);
     if (plan_->returning_ != nullptr) bytes += plan_->returning_->memory_bytes();
-    if (plan_->scan_.predicate != nullptr) bytes += plan_->scan_.predicate->bytes();
+    bytes += expr::BytesOf(plan_->scan_.predicate);
     if (plan_->selection_ != nullptr) bytes += plan_->selection_->memory_bytes();
     plan_->memory_ = bytes;
     return DmlPlanPtr(std::move(plan_));

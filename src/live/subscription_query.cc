@@ -130,7 +130,7 @@ Status BindProjection(const sql::Select& select, const Schema& schema, Subscript
 // Small filters are free, so that other accounts' large ones cannot keep them out.
 bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
   constexpr size_t kFreeBytes = 8 << 10;
-  const size_t bytes = query->filter == nullptr ? 0 : query->filter->bytes();
+  const size_t bytes = expr::BytesOf(query->filter);
   if (bytes <= kFreeBytes) return true;
   MemoryClaim claim(budget, kFreeBytes);
   if (!claim.Hold(bytes)) return false;
