@@ -26,6 +26,12 @@ void RunAtLowPriority(const Body& body) {
   }).join();
 }
 
+// A client has no part in these steps, so only a lack of memory is not our own fault.
+Status SetUpError(const char* text) {
+  if (IsOutOfMemory(text)) return QueryMemoryExceeded();
+  return InternalError(fmt::format("DuckDB: {}", text));
+}
+
 }  // namespace
 
 Result<std::unique_ptr<DuckDbDatabase>> DuckDbDatabase::Open(const DuckDbApi& api,
@@ -85,7 +91,7 @@ Status DuckDbDatabase::Configure(const DuckDbSettings& settings) {
   }
   KDB_RETURN_IF_ERROR(status);
   if (opened != DuckDBSuccess) {
-    status = InternalError(fmt::format("DuckDB: {}", error != nullptr ? error : "cannot open"));
+    status = SetUpError(error);
     if (error != nullptr) api_.free(error);
     database_ = nullptr;
     return status;
@@ -118,15 +124,9 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
 }
 
 Status DuckDbDatabase::Execute(duckdb_connection connection, const char* sql) {
-  duckdb_result result;
-  const bool ok = api_.query(connection, sql, &result) == DuckDBSuccess;
-  Status status;
-  if (!ok) {
-    const char* text = api_.result_error(&result);
-    status = InternalError(fmt::format("DuckDB: {}", text != nullptr ? text : sql));
-  }
-  api_.destroy_result(&result);
-  return status;
+  DuckDbResult result(api_);
+  if (api_.query(connection, sql, result.get()) == DuckDBSuccess) return Status::Ok();
+  return SetUpError(api_.result_error(result.get()));
 }
 
 uint64_t DuckDbDatabase::ConnectionId(duckdb_connection connection) const {

@@ -82,23 +82,32 @@ bool NamesFileOf(std::string_view sql, std::string_view message) {
              std::string_view::npos;
 }
 
-}  // namespace
-
-Status QueryMemoryExceeded() { return LimitExceeded(kQueryMemoryExceeded, Reason::kQueryMemory); }
-
-Status TranslateError(std::string_view text, std::string_view sql, bool* broken) {
+// "Binder Error: text" as its kind, which may be missing, and its message.
+std::pair<std::string_view, std::string> SplitError(std::string_view text) {
   std::string_view kind;
   if (const size_t colon = text.find(" Error: "); colon != std::string_view::npos && colon < 40) {
     kind = text.substr(0, colon);
     text.remove_prefix(colon + std::string_view(" Error: ").size());
   }
   // Behind the first line: positions in SQL that the client never wrote, and candidates.
-  std::string message(text.substr(0, text.find('\n')));
+  return {kind, std::string(text.substr(0, text.find('\n')))};
+}
+
+}  // namespace
+
+Status QueryMemoryExceeded() { return LimitExceeded(kQueryMemoryExceeded, Reason::kQueryMemory); }
+
+bool IsOutOfMemory(const char* text) {
+  if (text == nullptr) return true;
+  const auto [kind, message] = SplitError(text);
   // What DuckDB throws inside a callback of ours comes back as JSON, under another kind.
-  if (kind == "Out of Memory" || message == kQueryMemoryExceeded ||
-      message.starts_with(R"({"exception_type":"Out of Memory")")) {
-    return QueryMemoryExceeded();
-  }
+  return kind == "Out of Memory" || message == kQueryMemoryExceeded ||
+         message.starts_with(R"({"exception_type":"Out of Memory")");
+}
+
+Status TranslateError(const char* text, std::string_view sql, bool* broken) {
+  if (IsOutOfMemory(text)) return QueryMemoryExceeded();
+  auto [kind, message] = SplitError(text);
   // It keeps what it read of a file, and would not notice that a damaged one was repaired.
   if (kind == "IO" || NamesFileOf(sql, message)) *broken = true;
   if (kind == "INTERNAL" || kind == "FATAL") {

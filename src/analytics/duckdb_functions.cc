@@ -155,7 +155,8 @@ class EvaluatedCalls {
   // The first argument of kdb_call_..., and the constants that it names.
   Status ReadName(const DuckDbApi& api, duckdb_bind_info info) {
     Value name;
-    if (!ReadConstant(api, info, 0, &name)) return InternalError("a call without name");
+    // The name is a literal: DuckDB fails to fold it only for lack of memory.
+    if (!ReadConstant(api, info, 0, &name)) return QueryMemoryExceeded();
     name_ = name.datum().text();
     std::string_view rest = name_;
     const size_t end = std::min(rest.find(':'), rest.size());

@@ -101,7 +101,7 @@ void ThrowDuckDbFailure() {
   try {
     throw;
   } catch (const std::bad_alloc&) {
-    text = "Out of Memory Error: ";
+    text = kQueryMemoryExceeded;
   } catch (const std::exception& e) {
     text = e.what();
   } catch (...) {

@@ -11,7 +11,9 @@
 #include <memory>
 #include <stdexcept>
 #include <string>
+#include <type_traits>
 
+#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_memory.h"
 #include "base/status.h"
 
@@ -63,6 +65,16 @@ class DuckDbFailure : public std::runtime_error {
 // Only while an exception that DuckDB threw is being handled.
 [[noreturn]] void ThrowDuckDbFailure();
 
+// The results that are null only on failure. Some functions catch the exception of a refused
+// allocation and return null, and the function that gets the handle next does not check it.
+template <typename R>
+inline constexpr bool kIsNeverNull =
+    std::disjunction_v<std::is_same<R, duckdb_vector>, std::is_same<R, duckdb_logical_type>,
+                       std::is_same<R, duckdb_value>, std::is_same<R, duckdb_expression>,
+                       std::is_same<R, duckdb_scalar_function>,
+                       std::is_same<R, duckdb_scalar_function_set>,
+                       std::is_same<R, duckdb_table_function>, std::is_same<R, char*>>;
+
 // One function of the C API.
 template <typename Function>
 class DuckDbFunction;
@@ -71,10 +83,12 @@ class DuckDbFunction<R (*)(Args...)> {
  public:
   using Pointer = R (*)(Args...);
   R operator()(Args... args) const {
-    try {
-      return function_(args...);
-    } catch (...) {
-      ThrowDuckDbFailure();
+    if constexpr (kIsNeverNull<R>) {
+      const R made = Call(args...);
+      if (made == nullptr) throw DuckDbFailure(kQueryMemoryExceeded);
+      return made;
+    } else {
+      return Call(args...);
     }
   }
   // For handles, which destroy what they own.
@@ -82,6 +96,14 @@ class DuckDbFunction<R (*)(Args...)> {
   void Resolve(void* symbol) { function_ = reinterpret_cast<Pointer>(symbol); }
 
  private:
+  R Call(Args... args) const {
+    try {
+      return function_(args...);
+    } catch (...) {
+      ThrowDuckDbFailure();
+    }
+  }
+
   Pointer function_ = nullptr;
 };
 
@@ -136,5 +158,19 @@ class DuckDbHandle {
   T handle_;
 };
 using DuckDbType = DuckDbHandle<duckdb_logical_type>;
+
+// Owns a result. A query that fails may fill it with its error, or leave it as it is.
+class DuckDbResult {
+ public:
+  explicit DuckDbResult(const DuckDbApi& api) : api_(api) {}
+  ~DuckDbResult() { api_.destroy_result(&result_); }
+  DuckDbResult(const DuckDbResult&) = delete;
+  DuckDbResult& operator=(const DuckDbResult&) = delete;
+  duckdb_result* get() { return &result_; }
+
+ private:
+  const DuckDbApi& api_;
+  duckdb_result result_{};
+};
 
 }  // namespace kalamdb::analytics

@@ -15,20 +15,6 @@
 namespace kalamdb::analytics {
 namespace {
 
-// A result is destroyed even when its query failed.
-class QueryResult {
- public:
-  explicit QueryResult(const DuckDbApi& api) : api_(api) {}
-  ~QueryResult() { api_.destroy_result(&result_); }
-  QueryResult(const QueryResult&) = delete;
-  QueryResult& operator=(const QueryResult&) = delete;
-  duckdb_result* get() { return &result_; }
-
- private:
-  const DuckDbApi& api_;
-  duckdb_result result_{};
-};
-
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
   if (!known) return read;
@@ -170,12 +156,11 @@ Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
     if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
     if (watched.exceeded_memory()) return QueryMemoryExceeded();
     if (Status cause = run.error(); !cause.ok()) return cause;
-    if (text == nullptr) text = "";
-    Status cause = run.Explanation(text);
+    Status cause = text == nullptr ? Status() : run.Explanation(text);
     return cause.ok() ? TranslateError(text, sql, broken) : cause;
   };
   // The handles are destroyed outside of the guard.
-  QueryResult result(api);
+  DuckDbResult result(api);
   DuckDbHandle<duckdb_prepared_statement> prepared(api.destroy_prepare);
   try {
     {
