@@ -130,6 +130,12 @@ class TestStatements(AttackTest):
         if max(seconds for seconds, _, _ in answers) >= SECONDS + GRACE_SECONDS:
             raise TookLong(str(answers))
 
+    def test_an_outer_join_by_two_inequalities_ends_with_its_time(self):
+        """One part of the join is slow, and other threads would wait for it. Several copies would leave no thread to wait."""
+        side = "(SELECT i::INT, CASE WHEN i < 50000 THEN %d ELSE %d END j FROM generate_series(1, 1000000) s(i))"
+        error = self.mallory.error("SELECT MAX(a.i + b.i) FROM %s a LEFT JOIN %s b ON a.i < b.i AND a.j > b.j" % (side % (5, 0), side % (1, 9)))
+        self.assertIn("handler_timeout_seconds", error.message)
+
     def test_the_planner_gets_no_long_text_to_copy(self):
         """EXPLAIN does what the record of a slow statement does."""
         self.mallory.sql("SELECT count(*) FROM generate_series(1, 2) a, generate_series(1, 2) b")  # opens DuckDB
