@@ -65,10 +65,10 @@ bool TakeFromReserve(size_t bytes) {
 bool DuckDbMemory::Take(size_t bytes) {
   const size_t limit = limit_.load(std::memory_order_relaxed);
   size_t held = held_.load(std::memory_order_relaxed);
-  bool reserved = false;
+  bool exempt = false;
   do {
     const bool fits = bytes <= limit && held <= limit - bytes;
-    if (!fits && !reserved && !(reserved = TakeFromReserve(bytes))) {
+    if (!fits && !exempt && !(exempt = TakeFromReserve(bytes) || !unwinding_.IsSafe())) {
       refused_.store(true, std::memory_order_relaxed);
       return false;
     }
@@ -123,7 +123,7 @@ DuckDbMemory* DuckDbMemory::Install(void* library) {
   unsigned arenas = 0;
   size_t size = sizeof(arenas);
   if (control("arenas.narenas", &arenas, &size, nullptr, 0) != 0) return nullptr;
-  auto* memory = new DuckDbMemory;
+  auto* memory = new DuckDbMemory(library);
   memory->control_ = control;
   BoundedHooks* bounded = nullptr;
   for (unsigned i = 0; i < arenas; ++i) {

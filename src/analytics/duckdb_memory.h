@@ -2,12 +2,14 @@
 //
 // DuckDB's own limit counts the blocks of its buffers, not the texts and lists in its vectors. Its
 // allocator (jemalloc) takes both from the system in extents, and calls our hooks for each. Beyond
-// the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. Internal
-// to the analytical engine.
+// the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. They grant
+// what DuckDB could not survive losing (unwinding.h). Internal to the analytical engine.
 #pragma once
 
 #include <atomic>
 #include <cstddef>
+
+#include "analytics/unwinding.h"
 
 namespace kalamdb::analytics {
 
@@ -32,13 +34,14 @@ class DuckDbMemory {
 
  private:
   friend struct ExtentHooks;
-  DuckDbMemory() = default;
+  explicit DuckDbMemory(void* library) : unwinding_(library) {}
 
   // Counts `bytes` more; false, and nothing counted, when they are too many.
   bool Take(size_t bytes);
   void Return(size_t bytes);
 
   using Control = int (*)(const char*, void*, size_t*, void*, size_t);  // mallctl
+  const Unwinding unwinding_;
   Control control_ = nullptr;
   const void* hooks_ = nullptr;  // the allocator calls them for as long as the process lives
   std::atomic<size_t> limit_{SIZE_MAX};

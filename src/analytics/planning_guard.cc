@@ -9,11 +9,13 @@
 #include <string_view>
 #include <utility>
 
+#include "analytics/unwinding.h"
+
 namespace kalamdb::analytics {
 namespace {
 
-// An exception in a destructor would end the process. DuckDB's destructors allocate little, so only
-// a thread that has allocated this often is refused: some 10 ms of planning.
+// A refusal may leave the database half changed. So only a thread that has allocated this often is
+// refused: some 10 ms of planning.
 constexpr size_t kAllocationsAfterInterrupt = 50'000;
 // A large allocation counts as one for so many bytes, up to a hundredth of the above.
 constexpr size_t kBytesOfAllocation = 1024, kHeaviestAllocation = kAllocationsAfterInterrupt / 100;
@@ -28,6 +30,7 @@ struct LibraryRuntime {
   void* (*allocate)(size_t) = nullptr;
   void (*throw_bad_alloc)() = nullptr;
   int (*uncaught_exceptions)() = nullptr;
+  Unwinding unwinding;
 };
 constinit LibraryRuntime library_runtime;
 constinit thread_local PlanningGuard* innermost_guard = nullptr;
@@ -67,7 +70,8 @@ bool PlanningGuard::Install(void* library) {
   if (slot == nullptr || thrower == nullptr || counter == nullptr) return false;
   // The library was opened with RTLD_NOW, so the slot holds the function itself.
   library_runtime = {reinterpret_cast<void* (*)(size_t)>(*slot),
-                     reinterpret_cast<void (*)()>(thrower), reinterpret_cast<int (*)()>(counter)};
+                     reinterpret_cast<void (*)()>(thrower), reinterpret_cast<int (*)()>(counter),
+                     Unwinding(library)};
   *slot = reinterpret_cast<void*>(&Allocate);
   return true;
 }
@@ -83,7 +87,7 @@ void* PlanningGuard::Allocate(size_t bytes) {
     guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
     const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
     if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
-        library_runtime.uncaught_exceptions() == 0) {
+        library_runtime.uncaught_exceptions() == 0 && library_runtime.unwinding.IsSafe()) {
       // DuckDB may catch the exception and continue, so counting starts again.
       if (!refused_again) guard->allocations_ = 0;
       *guard->fired_ = true;

@@ -63,6 +63,7 @@ def cell(v):
 
 class Script:
     def __init__(self, path, server, clients, flushed):
+        self.path = path
         self.name = os.path.basename(path)[:-4]
         self.ns = ("f_" if flushed else "s_") + self.name
         self.flushed = flushed
@@ -71,6 +72,18 @@ class Script:
         self.root = root = clients["root"]
         self.client = root
         root.sql("CREATE NAMESPACE " + self.ns)
+
+    def blocks(self):
+        """Yields (line number, lines) of the blocks that belong to this run."""
+        skip = False
+        for number, lines in blocks(self.path):
+            if skip or lines == ["hot"]:
+                skip = self.flushed and not skip
+                continue
+            yield number, [line.replace("{ns}", self.ns) for line in lines]
+
+    def report(self, number, lines, problem):
+        print("FAIL - %s:%d%s: %s\n  %s" % (self.path, number, " (flushed)" * self.flushed, "\n  ".join(lines[1:])[:500], problem), flush=True)
 
     def become(self, name):
         if name not in self.clients:
@@ -140,30 +153,27 @@ class Script:
         return "what is `%s`?" % lines[0]
 
 
+def paths_of(names):
+    """The scripts whose paths hold one of `names`; all without any."""
+    paths = sorted(glob.glob(os.path.join(os.path.dirname(os.path.abspath(__file__)), "*.sql")))
+    return [path for path in paths if not names or any(name in path for name in names)]
+
+
 def main():
-    here = os.path.dirname(os.path.abspath(__file__))
-    wanted = sys.argv[1:]
     passed = failed = 0
     with Server(env=JUNK_MEMORY) as server:
         root = server.login()
-        for path in sorted(glob.glob(os.path.join(here, "*.sql"))):
-            if wanted and not any(w in path for w in wanted):
-                continue
+        for path in paths_of(sys.argv[1:]):
             clients = {"root": root}
             for flushed in (False, True):
                 script = Script(path, server, clients, flushed)
-                skip = False
-                for number, lines in blocks(path):
-                    if skip or lines == ["hot"]:
-                        skip = flushed and not skip
-                        continue
-                    problem = script.run([line.replace("{ns}", script.ns) for line in lines])
+                for number, lines in script.blocks():
+                    problem = script.run(lines)
                     if problem is None:
                         passed += lines[0].split()[0] != "user"
                     else:
                         failed += 1
-                        print("FAIL - %s:%d%s: %s\n  %s" % (path, number, " (flushed)" * flushed, "\n  ".join(lines[1:])[:500], problem),
-                              flush=True)
+                        script.report(number, lines, problem)
     print("%d passed, %d failed" % (passed, failed))
     return 1 if failed or not passed else 0
 

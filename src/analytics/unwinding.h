@@ -1,0 +1,23 @@
+// Tells whether an allocation of DuckDB may fail at this point of the stack
+// (docs/decisions/069-destructors-are-not-refused.md). Internal to the analytical engine.
+#pragma once
+
+namespace kalamdb::analytics {
+
+class Unwinding {
+ public:
+  Unwinding() = default;
+  // `library`: DuckDB's handle from dlopen.
+  explicit Unwinding(void* library);
+
+  // False if an exception from the caller would end the process: it would leave a destructor or
+  // another noexcept function, or a function of DuckDB that is known to break its object. This
+  // recognizes noexcept only in code that gcc compiled, as DuckDB is. It walks the whole stack, in
+  // some microseconds, and allocates nothing.
+  [[nodiscard]] bool IsSafe() const;
+
+ private:
+  const void* window_states_ = nullptr;
+};
+
+}  // namespace kalamdb::analytics
