@@ -88,6 +88,7 @@ void Assembly::Impl::Stop() {
   if (services.reclaimer != nullptr) services.reclaimer->Stop();
   if (services.broker != nullptr) services.broker->Stop();
   network.Stop(keeps_store ? &next->sockets : nullptr);
+  stops = "workers";
   if (services.jobs != nullptr) services.jobs->Stop();
   if (data.store != nullptr) keeps_store ? data.store->EndWaits() : data.store->PrepareToClose();
   if (runtime.workers != nullptr) runtime.workers->Stop();

@@ -168,12 +168,6 @@ int Run(int argc, char** argv) {
   if (options->heap_profiles) {
     if (Status bad = StartWithHeapProfiles(argv); !bad.ok()) return Fatal(bad.message());
   }
-  auto config = LoadConfig(options->config_path, ReadEnvironment());
-  if (!config.ok()) {
-    return Fatal(config.status().message(), "Server cannot start without valid configuration");
-  }
-  fmt::print(stderr, "Loaded config from: {}\n", options->config_path);
-
   // Every thread inherits the mask: signals come through the descriptor alone.
   sigset_t set;
   sigemptyset(&set);
@@ -185,6 +179,12 @@ int Run(int argc, char** argv) {
   signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error of that write
   const int signals = signalfd(-1, &set, SFD_CLOEXEC);
   if (signals < 0) return Fatal("cannot wait for signals");
+
+  auto config = LoadConfig(options->config_path, ReadEnvironment());
+  if (!config.ok()) {
+    return Fatal(config.status().message(), "Server cannot start without valid configuration");
+  }
+  fmt::print(stderr, "Loaded config from: {}\n", options->config_path);
 
   auto log = Logger::Open(LogOptionsOf(*config));
   if (!log.ok()) return Fatal(log.status().message());
@@ -200,7 +200,8 @@ int Run(int argc, char** argv) {
   const Status served = Serve(*config, *options, signals, &ending, log->get());
   if (served.ok()) return 0;
   (*log)->Error("server", "the server ends: {}", served.message());
-  return Fatal(served.message());
+  // A signal also ends the wait of a node that has not joined its cluster yet. That is no failure.
+  return IsReadable(signals) ? 0 : Fatal(served.message());
 }
 
 }  // namespace
