@@ -37,6 +37,7 @@ bool Call::HasRoom(int64_t now_micros, MemoryGuard::Room least) {
   // The end of a transaction gives memory back.
   if (!request.transaction.empty() && TransactionEndIn(request.sql) != TransactionEnd::kNone)
     return true;
+  if (IsAdmin(request.role) && IsRemedy(request.sql)) return true;
   Refuse(MemoryGuard::Refusal());
   return false;
 }

@@ -3,11 +3,14 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/ascii.h"
 #include "base/sql_scanner.h"
 #include "sql/lexer.h"
 
 namespace kalamdb::engine {
 namespace {
+
+constexpr size_t kShortRequestBytes = 256;
 
 template <typename S, typename... Statements>
 constexpr bool kIsOneOf = (std::is_same_v<S, Statements> || ...);
@@ -80,8 +83,7 @@ StatementTraits TraitsOf(const sql::Statement& statement) {
 }
 
 TransactionEnd TransactionEndIn(std::string_view request) {
-  constexpr size_t kLongest = 256;
-  if (request.size() > kLongest) return TransactionEnd::kNone;
+  if (request.size() > kShortRequestBytes) return TransactionEnd::kNone;
   TransactionEnd end = TransactionEnd::kNone;
   bool over = false;  // a semicolon has ended the statement
   for (SqlScanner scanner(request); !scanner.AtEnd();) {
@@ -98,6 +100,21 @@ TransactionEnd TransactionEndIn(std::string_view request) {
     if (end == TransactionEnd::kNone) break;
   }
   return end;
+}
+
+bool IsRemedy(std::string_view request) {
+  if (request.size() > kShortRequestBytes) return false;
+  bool first = true;
+  for (SqlScanner scanner(request); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (token.is_blank_or_comment()) continue;
+    const auto is = [&](std::string_view word) {
+      return EqualsIgnoreCase(token.In(request), word);
+    };
+    if (is("running_statements") || (first && (is("kill") || is("cluster")))) return true;
+    first = false;
+  }
+  return false;
 }
 
 }  // namespace kalamdb::engine

@@ -6,6 +6,17 @@
 namespace kalamdb::engine {
 namespace {
 
+TEST(IsRemedy, NamesWhatFindsOrEndsTheCauseOfAnOverload) {
+  for (const char* text : {"KILL STATEMENT '1'", "/* now */ cluster transfer-leader 2",
+                           "SELECT * FROM system.running_statements"}) {
+    EXPECT_TRUE(IsRemedy(text)) << text;
+  }
+  for (const char* text : {"", "SELECT kill FROM t", "SELECT 'running_statements'"}) {
+    EXPECT_FALSE(IsRemedy(text)) << text;
+  }
+  EXPECT_FALSE(IsRemedy("KILL JOB '1';" + std::string(1000, ' ') + "SELECT 1"));
+}
+
 TEST(TransactionEndIn, NamesCommitAndRollbackOnlyIfNothingElseWouldRun) {
   using enum TransactionEnd;
   const std::pair<std::string, TransactionEnd> cases[] = {
