@@ -7,15 +7,14 @@
 #include <utility>
 
 #include "admin/handmade_columns.h"
-#include "catalog/meta_keys.h"
 #include "cold/segment.h"
 #include "cold/storage_health.h"
+#include "cold/storage_presence.h"
 #include "cold/storages.h"
 #include "cold/upload_record.h"
 #include "config/storage_template.h"
 #include "storage/data_directory.h"
 #include "storage/keys.h"
-#include "storage/prefix_walk.h"
 
 namespace kalamdb::admin {
 namespace {
@@ -185,17 +184,7 @@ Result<std::string> UseOf(const Deps& deps, const std::string& id) {
         return Status();
       }));
   if (files != 0) return fmt::format("{} uploaded file(s) are still in it", files);
-  const storage::HotStore& store = *deps.sources.store;
-  storage::Iterator it =
-      storage::WalkPrefix(store, storage::Family::kMeta, catalog::OldFileKey(id, ""), nullptr);
-  for (; it.Valid(); it.Next()) ++files;
-  KDB_RETURN_IF_ERROR(it.status());
-  it = storage::WalkPrefix(store, storage::Family::kMeta, catalog::kBegunFilePrefix, nullptr);
-  for (; it.Valid(); it.Next()) {
-    const std::optional<catalog::BegunFile> begun = catalog::ReadBegunFileKey(it.key());
-    files += begun && begun->storage_id == id ? 1 : 0;
-  }
-  KDB_RETURN_IF_ERROR(it.status());
+  KDB_ASSIGN_OR_RETURN(files, cold::CountLeftoverFiles(*deps.sources.store, id));
   if (files == 0) return std::string();
   return fmt::format(
       "{} old file(s) are still in it; they go when nobody reads them and it answers", files);

@@ -27,8 +27,9 @@ constexpr std::string_view kRestoredCounter = "restored";
 // What an earlier run left of spilled queries and batches.
 void CleanTemporary(const std::string& path) {
   std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(path, error))
-    std::filesystem::remove_all(entry, error);
+  if (const auto entries = ListDirectory(path); entries.ok()) {
+    for (const auto& entry : *entries) std::filesystem::remove_all(entry, error);
+  }
 }
 
 storage::StoreOptions StoreOptionsOf(const ServerConfig& config) {
@@ -59,7 +60,8 @@ shard::RetentionRules DataLayer::RetentionRules() const {
 
 Status DataLayer::OpenFiles() {
   const storage::DataDirectory& data = runtime_.data;
-  if (runtime_.node != nullptr && backup::IsRestoreStaged(data)) {
+  KDB_ASSIGN_OR_RETURN(const bool is_staged, backup::IsRestoreStaged(data));
+  if (runtime_.node != nullptr && is_staged) {
     return InvalidOperation(
         "a backup waits to take the place of the data: start once without [cluster]");
   }

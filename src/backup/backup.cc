@@ -92,18 +92,17 @@ class Backup {
   // The numbers of the copies. An error if the directory holds anything else.
   [[nodiscard]] Result<std::vector<uint64_t>> ListCopies() const {
     std::vector<uint64_t> numbers;
-    std::error_code error;
-    for (const auto& entry : fs::directory_iterator(directory_, error)) {
-      const std::string name = entry.path().filename();
+    KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(directory_));
+    for (const fs::path& entry : entries) {
+      const std::string name = entry.filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         // Another backup, whose directory happens to have such a name.
-        if (ReadMark(entry.path()).ok()) return HoldsOtherFiles(name);
+        if (ReadMark(entry).ok()) return HoldsOtherFiles(name);
         numbers.push_back(*number);
       } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
         return HoldsOtherFiles(name);
       }
     }
-    if (error) return FileError("read", directory_, error);
     return numbers;
   }
 
@@ -126,13 +125,12 @@ class Backup {
 
   // A damaged copy must not take the place of a good one.
   Status VerifyCheckpoint() const {
-    std::error_code error;
-    for (const auto& entry : fs::directory_iterator(copy_ / part::kStore.name, error)) {
+    KDB_ASSIGN_OR_RETURN(const auto files, ListDirectory(copy_ / part::kStore.name));
+    for (const fs::path& file : files) {
       KDB_RETURN_IF_ERROR(stop_.Check());
-      if (entry.path().extension() != ".sst") continue;
-      KDB_RETURN_IF_ERROR(storage::VerifyTableFile(entry.path()));
+      if (file.extension() == ".sst") KDB_RETURN_IF_ERROR(storage::VerifyTableFile(file));
     }
-    return error ? FileError("read", copy_, error) : Status();
+    return {};
   }
 
   // Path and size are not enough: the former copy may be of another data directory, or damaged.

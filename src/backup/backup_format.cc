@@ -154,7 +154,8 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   };
   std::error_code error;
   const std::string current = storage::DataDirectory(copy).Path(storage::part::kStore, "CURRENT");
-  if (!fs::exists(current, error)) return damaged(current);
+  KDB_ASSIGN_OR_RETURN(const bool has_current, FileExists(current));
+  if (!has_current) return damaged(current);
   const auto files = ReadFileList(list);
   if (!files) return damaged(directory / kMark);
   // Only the checksums show that a list is whole. A list without them is older, or was cut short.

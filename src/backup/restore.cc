@@ -72,15 +72,13 @@ Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_
   }
   KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kLocalStorage)));
   KDB_RETURN_IF_ERROR(MakeDirectory(staged.Path(part::kRestoredFiles)));
-  std::error_code error;
-  const std::string storages = from.Path(part::kLocalStorage);
-  for (const auto& of_storage : fs::directory_iterator(storages, error)) {
-    const std::string id = of_storage.path().filename();
+  KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(from.Path(part::kLocalStorage)));
+  for (const fs::path& of_storage : storages) {
+    const std::string id = of_storage.filename();
     const std::string to = id == catalog::kLocalStorage ? staged.Path(part::kLocalStorage)
                                                         : staged.Path(part::kRestoredFiles, id);
-    KDB_RETURN_IF_ERROR(CopyTree(of_storage.path(), to, rules));
+    KDB_RETURN_IF_ERROR(CopyTree(of_storage, to, rules));
   }
-  if (error) return FileError("read", storages, error);
   KDB_RETURN_IF_ERROR(
       WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
   KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
@@ -92,9 +90,8 @@ Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_
 
 Status CheckBackup(const std::string& directory) {
   std::error_code error;
-  if (!fs::exists(directory, error)) {
-    return NotFound(fmt::format("Backup directory '{}' not found", directory));
-  }
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(directory));
+  if (!exists) return NotFound(fmt::format("Backup directory '{}' not found", directory));
   if (!fs::is_directory(directory, error)) {
     return InvalidOperation(fmt::format(
         "'{}' is not a directory. RESTORE DATABASE expects a backup directory, not a file.",
@@ -125,21 +122,22 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
   return copied;
 }
 
-bool IsRestoreStaged(const DataDirectory& data) {
-  std::error_code error;
-  return fs::exists(Staged(data).CompleteMark(), error);
+Result<bool> IsRestoreStaged(const DataDirectory& data) {
+  return FileExists(Staged(data).CompleteMark());
 }
 
 Result<bool> AdoptRestored(const DataDirectory& data) {
-  if (!IsRestoreStaged(data)) return false;
+  KDB_ASSIGN_OR_RETURN(const bool is_staged, IsRestoreStaged(data));
+  if (!is_staged) return false;
   const std::string before_name = "before-restore";
   const fs::path root = data.root();
   const DataDirectory staged = Staged(data), before(root / before_name);
   std::error_code error;
   // FORMAT is the first part to go, so it tells whether an earlier call has begun.
   static_assert(part::kAll[0] == part::kFormat);
-  const bool begins = fs::exists(staged.Path(part::kFormat), error);
-  if (begins && fs::exists(data.Path(part::kFormat), error)) {
+  KDB_ASSIGN_OR_RETURN(const bool begins, FileExists(staged.Path(part::kFormat)));
+  KDB_ASSIGN_OR_RETURN(const bool has_data, FileExists(data.Path(part::kFormat)));
+  if (begins && has_data) {
     // It may hold the only copy of what was written before an earlier restore.
     fs::remove(before.root(), error);  // only if it is empty
     KDB_RETURN_IF_ERROR(MoveIfThere(before.root(), root / FreeName(root, before_name)));

@@ -19,7 +19,7 @@ Status CheckBackup(const std::string& directory);
 Status StageBackup(const std::string& directory, const storage::DataDirectory& data,
                    int64_t now_seconds, const StopToken& stop);
 
-[[nodiscard]] bool IsRestoreStaged(const storage::DataDirectory& data);
+Result<bool> IsRestoreStaged(const storage::DataDirectory& data);
 // Before the store is opened: puts a staged backup in the place of the data, which goes to
 // before-restore/; an earlier directory of that name gets a number. Returns whether there was one.
 // Until FinishRestore, each further call finishes what is left and returns true.

@@ -46,9 +46,23 @@ Result<bool> FileExists(const std::filesystem::path& path) {
   return exists;
 }
 
-Status MakeDirectory(const std::filesystem::path& path) {
+Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path) {
+  std::vector<std::filesystem::path> entries;
   std::error_code error;
-  std::filesystem::create_directories(path, error);
+  std::filesystem::directory_iterator it(path, error), end;
+  if (error == std::errc::no_such_file_or_directory) return entries;
+  for (; !error && it != end; it.increment(error)) entries.push_back(it->path());
+  if (error) return FileError("read", path, error);
+  return entries;
+}
+
+Status MakeDirectory(const std::filesystem::path& path) {
+  constexpr int kTries = 8;
+  std::error_code error;
+  for (int i = 0; i < kTries; ++i) {
+    std::filesystem::create_directories(path, error);
+    if (error != std::errc::no_such_file_or_directory) break;
+  }
   return error ? FileError("create", path, error) : Status();
 }
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string_view>
 #include <system_error>
+#include <vector>
 
 #include "base/status.h"
 #include "base/stop_token.h"
@@ -15,7 +16,9 @@ Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
 // An error of the disk is not taken for a missing file.
 Result<bool> FileExists(const std::filesystem::path& path);
-// Also creates missing parent directories.
+// The paths of the entries, in no order. A directory that does not exist has none.
+Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path);
+// Also creates missing parent directories, even if another thread removes empty ones meanwhile.
 Status MakeDirectory(const std::filesystem::path& path);
 // Syncs a file, and its name in each directory from its own up to `base`.
 Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative);

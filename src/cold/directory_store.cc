@@ -1,6 +1,9 @@
 #include "cold/directory_store.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 
@@ -80,7 +83,8 @@ Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken*)
   if (!IsRemoved(error)) return FileError("delete", all, error);
   for (fs::path above = all.parent_path(); above != base && above.has_relative_path();
        above = above.parent_path()) {
-    if (!fs::remove(above, error)) break;  // others use it
+    // Not fs::remove: it would delete a link to a directory that others use.
+    if (rmdir(above.c_str()) != 0 && errno != ENOENT) break;
   }
   return {};
 }
@@ -95,6 +99,7 @@ Result<std::vector<std::string>> DirectoryStore::List(const std::string& directo
   for (fs::recursive_directory_iterator it(base / directory, error), end; !error && it != end;
        it.increment(error)) {
     if (it->is_regular_file(error)) paths.push_back(it->path().lexically_relative(base));
+    if (error && error != std::errc::no_such_file_or_directory) break;
   }
   if (error) return FileError("read", base / directory, error);
   return paths;

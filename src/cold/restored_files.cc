@@ -6,6 +6,7 @@
 #include <fstream>
 
 #include "base/local_files.h"
+#include "cold/directory_store.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -47,18 +48,13 @@ void RestoredFiles::Remove(const std::string& storage_id, const std::string& pat
 
 Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) const {
   if (!pending()) return {};
-  std::error_code error;
-  for (const auto& of_storage : fs::directory_iterator(directory_, error)) {
-    const fs::path& base = of_storage.path();
+  KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
+  for (const fs::path& base : storages) {
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
-    for (const auto& file : fs::recursive_directory_iterator(base, error)) {
-      if (!file.is_regular_file(error)) continue;
-      KDB_RETURN_IF_ERROR(files->Put(file.path().lexically_relative(base), file.path(), stop));
-    }
-    if (error) return FileError("read", base, error);
+    KDB_ASSIGN_OR_RETURN(const auto paths, DirectoryStore(base).List("", stop));
+    for (const std::string& path : paths) KDB_RETURN_IF_ERROR(files->Put(path, base / path, stop));
     KDB_RETURN_IF_ERROR(files->Sync());
   }
-  if (error) return FileError("read", directory_, error);
   const std::ofstream returned(directory_ + kReturned);
   return returned ? Status() : StorageError(fmt::format("cannot write to {}", directory_));
 }

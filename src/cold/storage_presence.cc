@@ -1,11 +1,13 @@
 #include "cold/storage_presence.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
+#include "base/local_files.h"
 #include "catalog/catalog.h"
+#include "catalog/meta_keys.h"
 #include "cold/segment.h"
 #include "cold/upload_record.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
 
@@ -24,8 +26,24 @@ Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view stora
   return found;
 }
 
+Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id) {
+  size_t files = 0;
+  storage::Iterator it = storage::WalkPrefix(store, storage::Family::kMeta,
+                                             catalog::OldFileKey(storage_id, ""), nullptr);
+  for (; it.Valid(); it.Next()) ++files;
+  KDB_RETURN_IF_ERROR(it.status());
+  it = storage::WalkPrefix(store, storage::Family::kMeta, catalog::kBegunFilePrefix, nullptr);
+  for (; it.Valid(); it.Next()) {
+    const std::optional<catalog::BegunFile> begun = catalog::ReadBegunFileKey(it.key());
+    files += begun && begun->storage_id == storage_id ? 1 : 0;
+  }
+  KDB_RETURN_IF_ERROR(it.status());
+  return files;
+}
+
 Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory) {
-  if (access(directory.c_str(), F_OK) == 0) return {};
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(directory));
+  if (exists) return {};
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(store, catalog::kLocalStorage));
   if (!needed) return {};
   return InvalidOperation(fmt::format(

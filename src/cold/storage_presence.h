@@ -12,6 +12,9 @@ namespace kalamdb::cold {
 // records.
 Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view storage_id);
 
+// The old and begun files that the FileCollector has still to delete in this storage.
+Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id);
+
 // For the storage 'local', at the start. Fails if `directory` does not exist, although the store
 // names files in it.
 Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory);

@@ -146,8 +146,8 @@ Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* st
   if (InDirectory(storage)) {
     KDB_ASSIGN_OR_RETURN(const std::string base, MountOf(storage));
     std::string path = base + "/" + segment.path;
-    std::error_code error;
-    if (!fs::exists(path, error)) return NotFound(path);
+    KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(path));
+    if (!exists) return NotFound(path);
     return std::make_shared<const std::string>(std::move(path));
   }
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenKnown(storage));
@@ -287,6 +287,7 @@ Result<std::string> Storages::Locate(const std::string& storage_id, const std::s
   }
   std::error_code error;
   if (fs::file_size(file, error) == bytes) return file;
+  KDB_RETURN_IF_ERROR(FileExists(file).status());
   return NotFound(fmt::format("{} is missing in the storage '{}', or cut off", path, storage_id));
 }
 
@@ -330,13 +331,13 @@ Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
   if (!InDirectory(storage) || restored_.pending() || options_.store == nullptr) return {};
-  std::error_code error;
-  for (const auto& entry : fs::directory_iterator(storage.base_directory, error)) {
-    const fs::path name = entry.path().filename();
-    if (!IsLostAndFound(name) && name != kHealthDirectory) return {};
+  KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(storage.base_directory));
+  for (const fs::path& entry : entries) {
+    if (!IsLostAndFound(entry) && entry.filename() != kHealthDirectory) return {};
   }
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
-  if (!needed) return {};
+  KDB_ASSIGN_OR_RETURN(const size_t leftovers, CountLeftoverFiles(*options_.store, storage.id));
+  if (!needed && leftovers == 0) return {};
   return StorageError(
       fmt::format("the directory of the storage '{}' is empty: mount it "
                   "again. If its files are lost for good, create an empty file {} there",

@@ -98,7 +98,7 @@ class Storages {
                    const StopToken* stop);
   // Empties this node's cache of object stores, but for the files that are being read.
   void DropUnreadCopies() { cache_.RemoveUnread(); }
-  // kStorage if the storage has segments, and its directory is empty. New files would be hidden
+  // kStorage if the storage has files, and its directory is empty. New files would be hidden
   // when the real directory is mounted again, and deleted ones would come back.
   [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;
   // kInvalidOperation: another server owns the storage.

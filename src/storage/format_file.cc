@@ -67,12 +67,10 @@ Status LockDataDirectory(const std::string& directory) {
 }
 
 Status CheckStoreIsThere(const DataDirectory& data) {
-  std::error_code ec;
-  if (!fs::exists(data.Path(part::kFormat), ec) ||
-      !fs::exists(data.Path(part::kLocalStorage), ec) ||
-      fs::exists(data.Path(part::kStore, "CURRENT"), ec)) {
-    return {};
-  }
+  KDB_ASSIGN_OR_RETURN(const bool has_format, FileExists(data.Path(part::kFormat)));
+  KDB_ASSIGN_OR_RETURN(const bool has_storage, FileExists(data.Path(part::kLocalStorage)));
+  KDB_ASSIGN_OR_RETURN(const bool has_store, FileExists(data.Path(part::kStore, "CURRENT")));
+  if (!has_format || !has_storage || has_store) return {};
   return InvalidOperation(
       fmt::format("the store {0}/rocksdb or its file CURRENT is missing. Put it back, or move {0} "
                   "away to begin with an empty database",
@@ -80,11 +78,10 @@ Status CheckStoreIsThere(const DataDirectory& data) {
 }
 
 Status CheckHasCurrent(const std::string& store) {
-  const fs::path path = store;
-  std::error_code error;
-  if (fs::exists(path / "CURRENT", error)) return {};
-  for (const auto& entry : fs::directory_iterator(path, error)) {
-    const fs::path& file = entry.path();
+  KDB_ASSIGN_OR_RETURN(const bool has_current, FileExists(fs::path(store) / "CURRENT"));
+  if (has_current) return {};
+  KDB_ASSIGN_OR_RETURN(const auto files, ListDirectory(store));
+  for (const fs::path& file : files) {
     const bool numbered = file.stem().string().find_first_not_of("0123456789") == std::string::npos;
     if (!numbered || (file.extension() != ".sst" && file.extension() != ".log")) continue;
     return InvalidOperation(fmt::format(

@@ -179,6 +179,39 @@ class Directories(unittest.TestCase):
             root.sql("INSERT INTO t VALUES (2)")
             self.assertIn("mount it again", ended(root, job_of(root.sql("STORAGE FLUSH TABLE default.t")))["message"])
 
+    def test_an_unmounted_directory_with_only_begun_files_is_noticed(self):
+        with Server() as server:
+            root, place = server.login(), server.directory + "/place"
+            root.sql("CREATE STORAGE s TYPE filesystem PATH '%s'" % place)
+            root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY) WITH (STORAGE_ID = 's')")
+            add_owners(root)
+            root.sql("STORAGE FLUSH TABLE default.t")
+            wait_for(lambda: len(glob.glob(place + "/default/t/*")) >= 2)
+            server.kill()
+            os.rename(place, place + ".away")
+            os.mkdir(place)
+            server.start()
+            self.assertIn("mount it again", str(server.login().rows("STORAGE CHECK s")))
+
+    def test_a_link_to_another_disk_outlives_the_tables_behind_it(self):
+        with Server() as server:
+            root = server.login()
+            os.mkdir(server.directory + "/disk")
+            os.symlink(server.directory + "/disk", server.directory + "/data/storage/default")
+            for table in ("default.kept", "default.t"):
+                root.sql("CREATE USER TABLE %s (id INT PRIMARY KEY); INSERT INTO %s VALUES (1)" % (table, table))
+                flush(root, table)
+            self.assertEqual(ended(root, job_of(root.sql("DROP TABLE default.t")))["status"], "completed")
+            self.assertEqual(root.rows("SELECT id FROM kept"), [[1]])
+
+    def test_a_restore_that_cannot_be_read_is_not_put_off(self):
+        with Server() as server:
+            server.stop()
+            os.mkdir(server.directory + "/data/restore")
+            os.symlink("COMPLETE", server.directory + "/data/restore/COMPLETE")
+            with self.assertRaisesRegex(RuntimeError, "cannot look for .*COMPLETE"):
+                server.start()
+
     def test_a_service_flushes_no_table_that_it_may_not_read(self):
         with Server() as server:
             root = server.login()
