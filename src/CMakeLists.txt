@@ -103,10 +103,9 @@ if(KDB_ANALYTICS)
            interval_arithmetic repeated_operands run_watch scope semi_joins vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
-  # The library takes these from the program: see duckdb_memory.cc and serial_operators.cc.
-  foreach(symbol duckdb_je_malloc_conf_2_conf_harder _ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv
-                 _ZN6duckdb23IEJoinGlobalSourceState10MaxThreadsEv)
-    target_link_options(kdb_analytics INTERFACE -Wl,--undefined=${symbol},--export-dynamic-symbol=${symbol})
+  # The library takes these from the program: see duckdb_memory.cc and replaced_functions.h.
+  foreach(symbols duckdb_je_malloc_conf_2_conf_harder _ZN6duckdb* _ZNK6duckdb*)
+    target_link_options(kdb_analytics INTERFACE -Wl,--export-dynamic-symbol=${symbols})
   endforeach()
   list(APPEND server_rooms analytics)
 endif()

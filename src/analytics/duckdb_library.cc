@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "analytics/planning_guard.h"
+#include "analytics/replaced_functions.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -82,8 +83,8 @@ ExceptionGlobals* (*&CallbackExceptions())() {
   return function;
 }
 
-// The server may have its own C++ runtime. An exception that is thrown in one runtime and caught in
-// the other stays counted as uncaught in the first, and DuckDB's destructors then skip their work.
+}  // namespace
+
 void CountCaught() {
   if (CallbackExceptions() == nullptr) return;
   ExceptionGlobals* theirs = CallbackExceptions()();
@@ -92,8 +93,6 @@ void CountCaught() {
   --theirs->uncaught;
   ++ours->uncaught;
 }
-
-}  // namespace
 
 void ThrowDuckDbFailure() {
   CountCaught();
@@ -136,6 +135,11 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
   if (!version.starts_with(kVersionLine)) {
     return NotImplemented(fmt::format(
         "The analytical engine is not available: DuckDB {} instead of {}x", version, kVersionLine));
+  }
+  static const bool replaced = FindReplacedFunctions(library);
+  if (!replaced) {
+    return NotImplemented(
+        "The analytical engine is not available: its library hides its functions");
   }
   std::call_once(CallbackOnce(), [&] {
     CallbackStorage() = loaded->api_;

@@ -62,6 +62,10 @@ class DuckDbFailure : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
+// Call it after catching an exception of DuckDB that is not thrown again.
+// The server may have its own C++ runtime. An exception that is thrown in one runtime and caught in
+// the other stays counted as uncaught in the first, and DuckDB's destructors then skip their work.
+void CountCaught();
 // Only while an exception that DuckDB threw is being handled.
 [[noreturn]] void ThrowDuckDbFailure();
 

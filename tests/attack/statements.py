@@ -72,9 +72,10 @@ STATEMENTS = {
     "texts split by a pattern": "SELECT " + ", ".join("ARRAY_LENGTH(REGEXP_SPLIT_TO_ARRAY(REPEAT('a,b', %d), ','))" % (2000000 - i) for i in range(9)),
     "constant texts": "SELECT " + " + ".join("LENGTH(REPEAT('a,b', %d))" % (4000000 - i) for i in range(100)),
     "a long answer in a row": "SELECT %s" % ", ".join(["REPEAT('x', 16000000)"] * 50),
-    # Its threads would wait for the one that fails.
+    # Loops of DuckDB that would never end.
     "a window that runs out of memory": "SELECT COUNT(x) FROM (SELECT ARRAY_AGG(i) OVER (ORDER BY i ROWS 5 PRECEDING) x "
                                         "FROM generate_series(1, 1000000) s(i)) w",
+    "many groupings that share the memory": " UNION ALL ".join(["SELECT COUNT(DISTINCT i) FROM generate_series(1, 3) s(i)"] * 120),
     # Planning.
     "columns that double": doubling_columns(),
     "ANY of many long arrays": "SELECT id FROM bag.t WHERE " + " OR ".join(["v < ANY('{' || REPEAT('a,', 30000) || 'a}')"] * 100),

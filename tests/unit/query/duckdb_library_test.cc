@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "../storage/temp_dir.h"
 #include "analytics/duckdb_registration.h"
 
 // DuckDB loses the frame of the expression that it could not copy.
@@ -79,6 +80,41 @@ TEST_F(DuckDbLibraryTest, WhatOurFunctionsThrowIsAnErrorOfTheStatement) {
   ASSERT_TRUE(function.Register(connection_.get()).ok());
   EXPECT_NE(Run("SELECT hungry(1)").find("memory limit"), std::string::npos);
   EXPECT_EQ(Run("SELECT 1"), "");
+}
+
+// The destructor of the grouping needs its spilled blocks, to free the texts of the aggregate.
+TEST_F(DuckDbLibraryTest, AGroupingIsDestroyedWhileThePoolIsFull) {
+  const storage::TempDir spill;
+  ASSERT_EQ(
+      Run(fmt::format("SET temp_directory = '{}'; SET threads = 1; SET memory_limit = '32MiB'",
+                      spill.path())
+              .c_str()),
+      "");
+  analytics::DuckDbHandle<duckdb_connection> other(api_.disconnect);
+  ASSERT_EQ(api_.connect(database_.get(), other.out()), DuckDBSuccess);
+  analytics::DuckDbHandle<duckdb_prepared_statement> prepared(api_.destroy_prepare);
+  ASSERT_EQ(api_.prepare(other.get(), "SELECT max(i::text) FROM range(1000000) t(i) GROUP BY i",
+                         prepared.out()),
+            DuckDBSuccess);
+  analytics::DuckDbResult result(api_);
+  ASSERT_EQ(api_.execute_prepared_streaming(prepared.get(), result.get()), DuckDBSuccess);
+  // The limit sinks to what is pinned.
+  int kib = 32 << 10;
+  while (kib > 0 && Run(fmt::format("SET memory_limit = '{}KiB'", kib).c_str()).empty()) kib -= 128;
+  ASSERT_LT(kib, 32 << 10);
+  analytics::DuckDbResult next(api_);
+  api_.query(other.get(), "SELECT 1", next.get());  // ends the first query
+  EXPECT_EQ(std::uncaught_exceptions(), 0);
+  EXPECT_EQ(Run("SET memory_limit = '32MiB'; SELECT 1"), "");
+}
+
+TEST_F(DuckDbLibraryTest, AHandleThatCannotBeMadeIsAnError) {
+  const analytics::DuckDbType type(api_.destroy_logical_type,
+                                   api_.create_logical_type(DUCKDB_TYPE_BIGINT));
+  library_->memory()->ReturnFree();
+  library_->memory()->SetLimit(0);
+  EXPECT_THROW(api_.create_vector(type.get(), 1 << 20), analytics::DuckDbFailure);
+  library_->memory()->SetLimit(SIZE_MAX);
 }
 
 // The allocator makes a cache for each thread, and does not look whether there was memory for it.

@@ -1,0 +1,119 @@
+// See replaced_functions.h.
+#include "analytics/replaced_functions.h"
+
+#include <dlfcn.h>
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+#include "analytics/duckdb_library.h"
+#include "analytics/unwinding.h"
+
+// Declares a member function of DuckDB by its mangled name, with the object as first parameter.
+#define KDB_REPLACES(name) asm(name) __attribute__((visibility("default")))
+#define KDB_NEW_OPERATOR "_ZN6duckdb20TemporaryMemoryStateC1ERNS_22TemporaryMemoryManagerEm"
+#define KDB_END_OPERATOR \
+  "_ZN6duckdb22TemporaryMemoryManager10UnregisterERNS_20TemporaryMemoryStateE"
+#define KDB_RESERVATION \
+  "_ZNK6duckdb22TemporaryMemoryManager18ComputeReservationERKNS_20TemporaryMemoryStateE"
+#define KDB_EVICT                                                                         \
+  "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
+  "St14default_deleteIS3_ELb1EEE"
+
+namespace kalamdb::analytics::replaced {
+
+// BufferPool::EvictionResult. It owns nothing after a failure. The destructor makes it travel in
+// memory, as the original does.
+struct Eviction {
+  ~Eviction() {}  // NOLINT(modernize-use-equals-default)
+  bool success;
+  uint64_t reservation[3];
+};
+
+uint64_t WindowThreads(void* state)
+    KDB_REPLACES("_ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv");
+uint64_t IeJoinThreads(void* state)
+    KDB_REPLACES("_ZN6duckdb23IEJoinGlobalSourceState10MaxThreadsEv");
+void NewOperator(void* state, void* manager, uint64_t minimum) KDB_REPLACES(KDB_NEW_OPERATOR);
+void EndOperator(void* manager, void* state) KDB_REPLACES(KDB_END_OPERATOR);
+uint64_t Reservation(const void* manager, const void* state) KDB_REPLACES(KDB_RESERVATION);
+Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
+    KDB_REPLACES(KDB_EVICT);
+
+namespace {
+
+// A double holds the product of this many sizes.
+constexpr int kMostOperatorsToWeigh = 15;
+
+// Written by FindReplacedFunctions.
+struct Originals {
+  using Getter = uint64_t (*)(const void* state);
+  decltype(&NewOperator) new_operator = nullptr;
+  decltype(&EndOperator) end_operator = nullptr;
+  decltype(&Reservation) reservation = nullptr;
+  decltype(&Evict) evict = nullptr;
+  Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
+  Unwinding unwinding;
+};
+constinit Originals originals;
+// The joins, groupings and sorts that share DuckDB's memory, in all databases of the process.
+constinit std::atomic<int> operators{0};
+
+}  // namespace
+
+// The threads of these two operators wait for each other in loops that never end if one of them
+// fails or is interrupted.
+uint64_t WindowThreads(void*) { return 1; }
+uint64_t IeJoinThreads(void*) { return 1; }
+
+void NewOperator(void* state, void* manager, uint64_t minimum) {
+  originals.new_operator(state, manager, minimum);
+  ++operators;
+}
+
+void EndOperator(void* manager, void* state) {
+  originals.end_operator(manager, state);
+  --operators;
+}
+
+// The original multiplies the sizes of all operators, and never returns if the product overflows.
+// An operator's minimum is up to a sixteenth of the memory, so it is a fair share among so many.
+uint64_t Reservation(const void* manager, const void* state) {
+  if (operators <= kMostOperatorsToWeigh) return originals.reservation(manager, state);
+  return std::min(originals.wanted(state),
+                  std::max(originals.minimum(state), originals.reserved(state)));
+}
+
+// The destructor of a grouping reads its spilled blocks again, one after the other. It may exceed
+// the limit if the pool has no room for them, or the disk has none for what it would evict.
+Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer) {
+  try {
+    const Eviction eviction = originals.evict(pool, tag, bytes, limit, buffer);
+    if (eviction.success || originals.unwinding.IsSafe()) return eviction;
+  } catch (...) {
+    if (originals.unwinding.IsSafe()) throw;
+    CountCaught();
+  }
+  return originals.evict(pool, tag, bytes, UINT64_MAX, buffer);
+}
+
+}  // namespace kalamdb::analytics::replaced
+
+namespace kalamdb::analytics {
+
+bool FindReplacedFunctions(void* library) {
+  const auto find = [library]<typename F>(F* function, const char* name) {
+    *function = reinterpret_cast<F>(dlsym(library, name));
+    return *function != nullptr;
+  };
+  replaced::Originals& o = replaced::originals;
+  o.unwinding = Unwinding(library);
+  return find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
+         find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
+         find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
+         find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&
+         find(&o.reserved, "_ZNK6duckdb20TemporaryMemoryState14GetReservationEv");
+}
+
+}  // namespace kalamdb::analytics
