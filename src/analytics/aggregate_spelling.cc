@@ -29,15 +29,11 @@ std::string SumOfIntervals(std::string_view value, std::string_view behind) {
       value, behind);
 }
 
-// What stands between the parentheses of the call.
-std::string Inside(const AggregateCall& call, std::string_view args) {
-  return fmt::format("{}{}{}", call.written.distinct ? "DISTINCT " : "", args, call.ordered);
-}
-
-std::string Inside(const AggregateCall& call) {
-  std::string args;
-  for (const Fragment& arg : call.args) args += (args.empty() ? "" : ", ") + arg.sql;
-  return Inside(call, args);
+// Applies `name` to the arguments as they were written.
+std::string ApplyToArguments(const AggregateCall& call, std::string_view name) {
+  std::string more;
+  for (size_t i = 1; i < call.args.size(); ++i) more += ", " + call.args[i].sql;
+  return Apply(call, name, call.args.empty() ? "" : call.args[0].sql, more);
 }
 
 bool IsDecimalWithDigits(const Fragment& value) {
@@ -46,7 +42,7 @@ bool IsDecimalWithDigits(const Fragment& value) {
 
 // What the aggregate collects: the key of WITHIN GROUP, else its first argument. Null: nothing.
 const Fragment* Collected(const AggregateCall& call) {
-  if (call.written.within_group) return &call.key;
+  if (call.written.within_group && !call.order.empty()) return &call.order[0].value;
   return call.args.empty() ? nullptr : &call.args[0];
 }
 
@@ -91,7 +87,7 @@ Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType>
   const std::string_view name = call.function.name, spelling = call.function.duckdb;
   const size_t first = spelling.find('$');
   if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
-    return Fragment::Of(fmt::format("{}({}){}", spelling, Inside(call), call.behind), type);
+    return Fragment::Of(ApplyToArguments(call, spelling), type);
   }
   const size_t open = spelling.rfind('(', first);
   const size_t close = open == std::string_view::npos ? open : Closing(spelling, open);
@@ -107,12 +103,17 @@ Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType>
     KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(name, spelling, texts));
     return Fragment::Of(std::move(sql), type);
   }
-  KDB_ASSIGN_OR_RETURN(const std::string args,
-                       ExpandTemplate(name, spelling.substr(open, close - open + 1), texts));
-  return Fragment::Of(fmt::format("{}({}){}{}", spelling.substr(0, open),
-                                  Inside(call, args.substr(1, args.size() - 2)), call.behind,
-                                  spelling.substr(close + 1)),
-                      type);
+  // Only the first argument of the inner call has places for the client's.
+  const std::string_view inner = spelling.substr(open + 1, close - open - 1);
+  const size_t comma = std::min(inner.find(", ", inner.rfind('$')), inner.size());
+  const size_t begin = spelling.find_last_of("( ", open - 1) + 1;
+  KDB_ASSIGN_OR_RETURN(const std::string value,
+                       ExpandTemplate(name, inner.substr(0, comma), texts));
+  return Fragment::Of(
+      fmt::format("{}{}{}", spelling.substr(0, begin),
+                  Apply(call, spelling.substr(begin, open - begin), value, inner.substr(comma)),
+                  spelling.substr(close + 1)),
+      type);
 }
 
 Result<Fragment> SpellUsual(const AggregateCall& call) {
@@ -125,7 +126,7 @@ Result<Fragment> SpellUsual(const AggregateCall& call) {
 
 Result<Fragment> SpellCount(const AggregateCall& call) {
   return Fragment::Of(
-      fmt::format("count({}){}", call.written.star ? "*" : Inside(call), call.behind),
+      call.written.star ? "count(*)" + call.behind : ApplyToArguments(call, "count"),
       DataType::Of(TypeKind::kBigInt));
 }
 
@@ -136,7 +137,7 @@ Result<Fragment> SpellSum(const AggregateCall& call) {
     return Fragment::Interval(SumOfIntervals(value.sql, call.behind));
   }
   if (!value.Is(TypeKind::kFloat) && !IsDecimalWithDigits(value)) return SpellUsual(call);
-  const std::string sum = fmt::format("sum({}){}", Inside(call), call.behind);
+  const std::string sum = ApplyToArguments(call, "sum");
   if (value.Is(TypeKind::kFloat)) return Fragment::Of("CAST(" + sum + " AS FLOAT)", value.type);
   const int grown = std::min<int>(value.type->precision + 10, kMaxDecimalPrecision);
   return Fragment::Of(fmt::format("CAST({} AS DECIMAL({},{}))", sum, grown, value.type->scale),
@@ -153,10 +154,10 @@ Result<Fragment> SpellAverage(const AggregateCall& call) {
   };
   const DataType result =
       DataType::Decimal(widened(value.type->precision), widened(value.type->scale));
-  return Fragment::Of(
-      fmt::format("CAST({0}(sum({1}){2}, count({1}){2}) AS DECIMAL({3},{4}))", kAverageFunction,
-                  Inside(call), call.behind, result.precision, result.scale),
-      result);
+  return Fragment::Of(fmt::format("CAST({}({}, {}) AS DECIMAL({},{}))", kAverageFunction,
+                                  ApplyToArguments(call, "sum"), ApplyToArguments(call, "count"),
+                                  result.precision, result.scale),
+                      result);
 }
 
 Result<Fragment> SpellMedian(const AggregateCall& call) {
@@ -166,10 +167,11 @@ Result<Fragment> SpellMedian(const AggregateCall& call) {
   }
   // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
   const auto middle = [&](std::string_view fraction) {
-    return fmt::format("CAST(quantile_disc({}, {}){} AS DECIMAL({},{}))", Inside(call), fraction,
-                       call.behind, kMaxDecimalPrecision, value.type->scale);
+    return fmt::format("CAST({} AS DECIMAL({},{}))",
+                       Apply(call, "quantile_disc", value.sql, fraction), kMaxDecimalPrecision,
+                       value.type->scale);
   };
-  return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle("0.5"), middle("-0.5")),
+  return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle(", 0.5"), middle(", -0.5")),
                       DataType::Decimal(kMaxDecimalPrecision, value.type->scale + 1));
 }
 
@@ -204,10 +206,10 @@ Result<Fragment> SpellRegression(const AggregateCall& call) {
   if (IsOneOf(name, {"corr", "regr_r2"})) {
     sql += fmt::format(" WHEN NOT {} THEN {}", varies(kY), name == "corr" ? "NULL" : "1");
   }
-  sql += fmt::format(" WHEN {} OR {} THEN CAST('NaN' AS DOUBLE) ELSE {}({}){} END)",
+  sql += fmt::format(" WHEN {} OR {} THEN CAST('NaN' AS DOUBLE) ELSE {} END)",
                      name == "regr_syy" ? "false" : not_finite(kX),
-                     name == "regr_sxx" ? "false" : not_finite(kY), name,
-                     Inside(call, finite(kY) + ", " + finite(kX)), call.behind);
+                     name == "regr_sxx" ? "false" : not_finite(kY),
+                     Apply(call, name, finite(kY), ", " + finite(kX)));
   return Fragment::Of(std::move(sql), DataType::Of(TypeKind::kDouble));
 }
 
@@ -252,6 +254,7 @@ bool CollectsJson(std::string_view aggregate) {
 }
 
 Result<Fragment> SpellAggregate(const AggregateCall& call) {
+  KDB_RETURN_IF_ERROR(CheckCall(call));
   for (const auto& [name, spell] : kOwnSpellings) {
     if (name == call.function.duckdb) return spell(call);
   }

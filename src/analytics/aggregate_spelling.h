@@ -3,22 +3,11 @@
 // PostgreSQL's.
 #pragma once
 
-#include <string>
 #include <string_view>
-#include <vector>
 
-#include "analytics/sql_writer.h"
+#include "analytics/aggregate_call.h"
 
 namespace kalamdb::analytics {
-
-struct AggregateCall {
-  const sql::Expr& written;
-  const expr::FunctionInfo& function;
-  std::vector<Fragment> args;
-  std::string ordered;  // the ORDER BY behind the arguments, after a blank; or empty
-  std::string behind;   // WITHIN GROUP, FILTER and OVER, each after a blank
-  Fragment key;         // the first of ORDER BY or WITHIN GROUP, if there is one
-};
 
 // Whether the aggregate takes JSON texts and joins them into a document.
 bool CollectsJson(std::string_view aggregate);

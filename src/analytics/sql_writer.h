@@ -97,6 +97,19 @@ struct Fragment {
   }
 };
 
+// A key of the ORDER BY of an aggregate or a window.
+struct OrderKey {
+  Fragment value;
+  std::string sql;  // of `value`, in the form that Guarded gives
+  bool descending = false, nulls_first = false;
+
+  // Only the direction is set.
+  static OrderKey Of(const sql::OrderItem& item);
+  [[nodiscard]] std::string Direction() const;  // "ASC NULLS LAST"
+};
+// "ORDER BY ..."
+std::string OrderBy(const std::vector<OrderKey>& keys);
+
 // Whether it is the same for all rows, as far as its form shows it.
 bool IsConstant(const sql::Expr& e);
 // Whether it names a column or holds a subquery, and so may differ from row to row.
@@ -341,14 +354,12 @@ class SqlWriter {
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
                                   const Scope& scope);
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
-  // The ORDER BY of a call of percentile_cont or percentile_disc. It may change `fraction`.
-  // `first` gets the key.
-  Result<std::string> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                           std::string_view guard, Fragment* fraction,
-                                           Fragment* first);
-  // `guard`: see Guarded. `first` gets the first key.
-  Result<std::string> WriteOrderList(const std::vector<sql::OrderItem>& order, const Scope& scope,
-                                     std::string_view guard, Fragment* first);
+  // `guard`: see Guarded.
+  Result<std::vector<OrderKey>> WriteOrderKeys(const std::vector<sql::OrderItem>& order,
+                                               const Scope& scope, std::string_view guard);
+  // The same for a call of percentile_cont or percentile_disc. It may change `fraction`.
+  Result<std::vector<OrderKey>> WritePercentileOrder(const sql::Expr& call, const Scope& scope,
+                                                     std::string_view guard, Fragment* fraction);
   // `unit`: what the offsets are added to. That is the key for RANGE, and else a BIGINT.
   Result<std::string> WriteFrame(const sql::Window& window, const Fragment& unit,
                                  const Scope& scope);

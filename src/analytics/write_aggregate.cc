@@ -6,6 +6,7 @@
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
+#include "scan/sort.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -60,7 +61,33 @@ Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, cons
   return {};
 }
 
+// DuckDB turns a subquery that uses columns of a query around it into a grouping by them.
+bool MayBeGrouped(const Scope& scope) {
+  if (scope.level != nullptr && scope.level->groups) return true;
+  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
+    if (!outer->relations.empty()) return true;
+  }
+  return false;
+}
+
 }  // namespace
+
+OrderKey OrderKey::Of(const sql::OrderItem& item) {
+  const query::SortKey key = query::SortKey::Of(item);
+  return {.descending = key.descending, .nulls_first = key.nulls_first};
+}
+
+std::string OrderKey::Direction() const {
+  return fmt::format("{} NULLS {}", descending ? "DESC" : "ASC", nulls_first ? "FIRST" : "LAST");
+}
+
+std::string OrderBy(const std::vector<OrderKey>& keys) {
+  std::string sql;
+  for (const OrderKey& key : keys) {
+    sql += fmt::format("{}{} {}", sql.empty() ? "ORDER BY " : ", ", key.sql, key.Direction());
+  }
+  return sql;
+}
 
 std::string Guarded(std::string_view filter, const Fragment& value, const sql::Expr& written) {
   if (filter.empty()) return value.sql;
@@ -164,48 +191,55 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
-  std::string ordered, behind;
-  Fragment key;
-  if (!e.order_by.empty()) {
-    const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
-                            e.order_by.size() == 1 && args.size() == 1;
-    KDB_ASSIGN_OR_RETURN(std::string order,
-                         percentile ? WritePercentileOrder(e, scope, guard, &args[0], &key)
-                                    : WriteOrderList(e.order_by, scope, guard, &key));
-    if (e.within_group) {
-      behind += " WITHIN GROUP (" + order + ")";
-    } else {
-      ordered = " " + order;
-    }
-  }
+  const bool percentile = e.name.starts_with("percentile_") && e.within_group &&
+                          e.order_by.size() == 1 && args.size() == 1;
+  KDB_ASSIGN_OR_RETURN(std::vector<OrderKey> order,
+                       percentile ? WritePercentileOrder(e, scope, guard, &args[0])
+                                  : WriteOrderKeys(e.order_by, scope, guard));
   KDB_RETURN_IF_ERROR(CheckLevel(e, scope, uses));
   // The key that WriteOver adds counts only for a call without an order of its own.
-  if (!ordered.empty() && JoinsWholePartition(e, scope))
-    ordered += fmt::format(", {}()", kPositionFunction);
+  if (!order.empty() && !e.within_group && JoinsWholePartition(e, scope))
+    order.push_back({.sql = fmt::format("{}()", kPositionFunction)});
   if (KeepsValues(e.name)) {
     filter += fmt::format("{}{}({})", filter.empty() ? "" : " AND ", kKeepFunction,
                           e.over != nullptr ? kWindowWeight : 1);
   }
+  std::string behind;
   if (!filter.empty()) behind += " FILTER (WHERE " + filter + ")";
   if (e.over != nullptr) {
     KDB_ASSIGN_OR_RETURN(std::string over, WriteOver(e, scope));
     behind += " OVER " + over;
   }
   if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
-  return SpellAggregate(
-      {e, function, std::move(args), std::move(ordered), std::move(behind), std::move(key)});
+  return SpellAggregate({e, function, std::move(args), std::move(order), std::move(behind),
+                         e.over == nullptr && MayBeGrouped(scope)});
 }
 
-Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const Scope& scope,
-                                                    std::string_view guard, Fragment* fraction,
-                                                    Fragment* first) {
-  const sql::OrderItem& item = call.order_by[0];
-  KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*item.expr, scope));
-  // DuckDB cuts a value between two decimals to their scale.
-  if (call.name == "percentile_cont" && key.Is(TypeKind::kDecimal)) {
-    key = Cast(key, DataType::Of(TypeKind::kDouble), false);
+Result<std::vector<OrderKey>> SqlWriter::WriteOrderKeys(const std::vector<sql::OrderItem>& order,
+                                                        const Scope& scope,
+                                                        std::string_view guard) {
+  std::vector<OrderKey> keys;
+  for (const sql::OrderItem& item : order) {
+    OrderKey& key = keys.emplace_back(OrderKey::Of(item));
+    KDB_ASSIGN_OR_RETURN(key.value, WriteExpr(*item.expr, scope));
+    key.value.sql = ForAnything(key.value.sql);
+    key.sql = Guarded(guard, key.value, *item.expr);
   }
-  *first = key;
+  return keys;
+}
+
+Result<std::vector<OrderKey>> SqlWriter::WritePercentileOrder(const sql::Expr& call,
+                                                              const Scope& scope,
+                                                              std::string_view guard,
+                                                              Fragment* fraction) {
+  const sql::OrderItem& item = call.order_by[0];
+  OrderKey key = OrderKey::Of(item);
+  KDB_ASSIGN_OR_RETURN(key.value, WriteExpr(*item.expr, scope));
+  // DuckDB cuts a value between two decimals to their scale.
+  if (call.name == "percentile_cont" && key.value.Is(TypeKind::kDecimal)) {
+    key.value = Cast(key.value, DataType::Of(TypeKind::kDouble), false);
+  }
+  key.sql = Guarded(guard, key.value, *item.expr);
   // DuckDB 1.4.4 fails internally at an array that is NULL, and refuses a NULL within one.
   if (fraction->Is(TypeKind::kList))
     fraction->sql = fmt::format("coalesce({}, [NULL])", fraction->sql);
@@ -226,8 +260,7 @@ Result<std::string> SqlWriter::WritePercentileOrder(const sql::Expr& call, const
              MayRepeat(fraction->sql, written)) {
     fraction->sql = above_zero(fraction->sql);
   }
-  return fmt::format("ORDER BY {}{}", Guarded(guard, key, *item.expr),
-                     item.descending ? " DESC" : "");
+  return std::vector{std::move(key)};
 }
 
 }  // namespace kalamdb::analytics

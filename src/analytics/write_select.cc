@@ -5,7 +5,6 @@
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
 #include "scan/ranking.h"
-#include "scan/sort.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -33,11 +32,7 @@ bool IsWholeNumber(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
 }
 
-std::string Direction(const sql::OrderItem& item) {
-  const query::SortKey key = query::SortKey::Of(item);
-  return fmt::format(" {} NULLS {}", key.descending ? "DESC" : "ASC",
-                     key.nulls_first ? "FIRST" : "LAST");
-}
+std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(item).Direction(); }
 
 // The one output of that name, as a position from 1; 0 when there is none, or there are several
 // that differ.
@@ -356,6 +351,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   level.declared_columns = rows == Rows::kValues || select.distinct ||
                            !RulesOf(options_.dialect).star_has_system_columns ||
                            (rows == Rows::kResult && options_.declared_columns);
+  level.groups = !select.group_by.empty();
   Scope scope;
   scope.parent = &outer;
   scope.level = &level;
@@ -540,20 +536,6 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
     *sql += Direction(item);
   }
   return Status::Ok();
-}
-
-Result<std::string> SqlWriter::WriteOrderList(const std::vector<sql::OrderItem>& order,
-                                              const Scope& scope, std::string_view guard,
-                                              Fragment* first) {
-  std::string sql;
-  for (size_t i = 0; i < order.size(); ++i) {
-    KDB_ASSIGN_OR_RETURN(Fragment key, WriteExpr(*order[i].expr, scope));
-    key.sql = ForAnything(key.sql);
-    if (i == 0) *first = key;
-    sql += i > 0 ? ", " : "ORDER BY ";
-    sql += Guarded(guard, key, *order[i].expr) + Direction(order[i]);
-  }
-  return sql;
 }
 
 Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql) {

@@ -152,9 +152,9 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   }
   Fragment first;
   if (clauses.order != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const std::string order,
-                         WriteOrderList(clauses.order->order_by, scope, {}, &first));
-    AddClause(order, &sql);
+    KDB_ASSIGN_OR_RETURN(const auto keys, WriteOrderKeys(clauses.order->order_by, scope, {}));
+    first = keys[0].value;
+    AddClause(OrderBy(keys), &sql);
   }
   std::string frame;
   if (clauses.frame != nullptr) {

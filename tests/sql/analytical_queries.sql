@@ -400,3 +400,18 @@ SELECT (SELECT max(x)), (SELECT count(*) FILTER (WHERE y > max_x) FROM generate_
 
 statement error not allowed in window definitions
 SELECT rank() OVER (ORDER BY (SELECT rank() OVER ()))
+
+# A grouping collects lists for these aggregates. The second group has only NULL.
+query
+SELECT g, max(s), min(ARRAY[s]), string_agg(s, '-' ORDER BY n DESC), array_agg(n ORDER BY s DESC NULLS LAST, n) FILTER (WHERE n <> 2),
+  string_agg(DISTINCT s, '' ORDER BY s), mode() WITHIN GROUP (ORDER BY n DESC), median(n), percentile_disc(ARRAY[0, 0.5]) WITHIN GROUP (ORDER BY n DESC)
+FROM (VALUES (1, 1, 'b'), (1, 2, 'a'), (1, 3, NULL), (1, 4, 'b'), (2, NULL, NULL)) v(g, n, s) GROUP BY g ORDER BY g
+----
+1|b|["a"]|b-a-b|[1,4,3]|ab|4|2.5|[4,3]
+2|NULL|[null]|NULL|NULL|NULL|NULL|NULL|NULL
+
+statement error range
+SELECT percentile_cont(-0.5) WITHIN GROUP (ORDER BY i) FROM generate_series(1, 3) s(i) GROUP BY i
+
+statement error must appear in the argument list
+SELECT array_agg(DISTINCT i ORDER BY -i) FROM generate_series(1, 3) s(i) GROUP BY i

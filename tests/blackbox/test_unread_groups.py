@@ -1,0 +1,33 @@
+"""A grouping whose groups are not all read leaves no memory behind."""
+import unittest
+
+from kalamdb import Server
+
+TEXT = "repeat(md5(i::text), 3)"
+AGGREGATES = ["max(%s)" % TEXT, "min(ARRAY[%s])" % TEXT, "array_agg(%s ORDER BY -i)" % TEXT, "json_agg(%s ORDER BY -i)" % TEXT,
+              "median(%s)" % TEXT, "approx_median(i)", "mode() WITHIN GROUP (ORDER BY %s)" % TEXT,
+              "percentile_disc(0.5) WITHIN GROUP (ORDER BY %s DESC)" % TEXT]
+QUERIES = ["SELECT %s FROM generate_series(1, 40000) s(i) GROUP BY i LIMIT 1",
+           "SELECT (SELECT %s FROM generate_series(1, 40000) s(i) WHERE i = k) IS NULL OR 1 / (k - k) > 0 FROM generate_series(1, 40000) o(k)"]
+
+
+class UnreadGroups(unittest.TestCase):
+    def test_the_heap_does_not_grow(self):
+        with Server() as server:
+            root = server.login()
+
+            def heap():
+                return int(root.value("SELECT bytes FROM system.memory WHERE part = 'unexplained'"))
+
+            for aggregate in AGGREGATES:
+                with self.subTest(aggregate=aggregate):
+                    root.sql(QUERIES[0] % aggregate)
+                    before = heap()
+                    for _ in range(10):
+                        root.sql(QUERIES[0] % aggregate)
+                    root.error(QUERIES[1] % aggregate)
+                    self.assertLess(heap() - before, 16 << 20)
+
+
+if __name__ == "__main__":
+    unittest.main()
