@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "analytics/duckdb_functions.h"
+#include "analytics/repeated_operands.h"
 #include "base/ascii.h"
 
 namespace kalamdb::analytics {
@@ -19,9 +20,10 @@ bool OwnsMemory(std::string_view name) {
   return IsOneOf(name, {"approx_quantile", "median", "mode", "quantile_disc"});
 }
 
-// Sums are among them, because the order decides how they round.
-bool DependsOnOrder(std::string_view name) {
-  return IsOneOf(name, {"any_value", "array_agg", "avg", "mode", "string_agg", "sum"});
+bool DependsOnOrder(std::string_view name, const Fragment& value) {
+  // The order decides how a sum rounds.
+  if (IsOneOf(name, {"avg", "sum"})) return !value.type || IsFloating(value.type->kind);
+  return IsOneOf(name, {"any_value", "array_agg", "mode", "string_agg"});
 }
 
 std::string Collect(const AggregateCall& call, std::string_view aggregate, std::string_view args) {
@@ -29,25 +31,42 @@ std::string Collect(const AggregateCall& call, std::string_view aggregate, std::
                      call.behind);
 }
 
-std::string SortedList(const AggregateCall& call, std::string_view value) {
+// Bytes that compare as the keys of the call's ORDER BY do.
+std::string SortKeyOf(const AggregateCall& call) {
   std::string keys;
   for (const OrderKey& key : call.order) {
     keys += fmt::format("{}{}, '{}'", keys.empty() ? "" : ", ", key.sql, key.Direction());
   }
-  const std::string pair = fmt::format("{{'k': create_sort_key({}), 'v': {}}}", keys, value);
-  return fmt::format("list_transform(list_sort({}), lambda kdb_pair: kdb_pair['v'])",
-                     Collect(call, "list", pair));
+  return "create_sort_key(" + keys + ")";
+}
+
+// Values with equal keys keep the order of their rows, so that two arrays of a group line up. The
+// outer list only gives a name to the pairs.
+std::string SortedList(const AggregateCall& call, std::string_view value) {
+  return fmt::format(
+      "list_transform([{}], lambda kdb_pairs: list_select("
+      "list_transform(kdb_pairs, lambda kdb_pair: kdb_pair['v']), "
+      "list_grade_up(list_transform(kdb_pairs, lambda kdb_pair, kdb_place: "
+      "{{'k': kdb_pair['k'], 'p': kdb_place}}))))[1]",
+      Collect(call, "list", fmt::format("{{'k': {}, 'v': {}}}", SortKeyOf(call), value)));
 }
 
 // The quantiles count from the top for a negative fraction. 2 makes them refuse the client's own.
-std::string QuantileFraction(const Fragment& fraction, bool descending) {
-  const bool several = fraction.Is(TypeKind::kList);
-  std::string list = fraction.sql;
-  if (!fraction.type || fraction.Is(TypeKind::kText)) list = "CAST(" + list + " AS DOUBLE)";
-  if (!several) list = "[" + list + "]";
-  return fmt::format(
-      "list_transform({}, lambda kdb_part: CASE WHEN kdb_part < 0 THEN 2 ELSE {}kdb_part END){}",
-      list, descending ? "-" : "", several ? "" : "[1]");
+std::string QuantileFraction(const AggregateCall& call) {
+  const auto checked = [&](std::string_view fraction) {
+    return fmt::format("CASE WHEN ({0}) < 0 THEN 2 ELSE {1}({0}) END", fraction,
+                       call.order[0].descending ? "-" : "");
+  };
+  const auto each = [&](std::string_view list) {
+    return fmt::format("list_transform({}, lambda kdb_part: {})", list, checked("kdb_part"));
+  };
+  const Fragment& fraction = call.args[0];
+  if (fraction.Is(TypeKind::kList)) return each(fraction.sql);
+  const bool typed = fraction.type && !fraction.Is(TypeKind::kText);
+  const std::string number = typed ? fraction.sql : "CAST(" + fraction.sql + " AS DOUBLE)";
+  // DuckDB does not take a lambda for a constant while the call stands in another lambda.
+  if (MayRepeat(number, *call.written.args[0])) return checked(number);
+  return each("[" + number + "]") + "[1]";
 }
 
 // `args` is empty for mode, and the fraction for a percentile.
@@ -68,7 +87,7 @@ std::string ApplyWithinGroup(const AggregateCall& call, std::string_view name,
   }
   return fmt::format("list_aggregate({}, '{}', {})", values,
                      name == "percentile_cont" ? "quantile_cont" : "quantile_disc",
-                     QuantileFraction(call.args[0], key.descending));
+                     QuantileFraction(call));
 }
 
 }  // namespace
@@ -94,7 +113,8 @@ std::string Apply(const AggregateCall& call, std::string_view name, std::string_
   if (IsOneOf(name, {"min", "max"}) && !HasFixedSize(call.args[0])) {
     return "(" + Collect(call, name, args + ", 1") + ")[1]";  // the first of the best values
   }
-  const bool sorts = !call.order.empty() && DependsOnOrder(name);
+  const bool sorts = !call.order.empty() && DependsOnOrder(name, call.args[0]);
+  if (sorts && name == "any_value") return Collect(call, "arg_min", args + ", " + SortKeyOf(call));
   if (!sorts && !OwnsMemory(name)) return Collect(call, name, args);
   const std::string values = sorts ? SortedList(call, value) : Collect(call, "list", value);
   if (name == "array_agg") return values;

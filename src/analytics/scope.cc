@@ -50,6 +50,10 @@ Status Ambiguous(const std::vector<std::string>& path) {
                     Reason::kAmbiguousColumn);
 }
 
+void NoteUse(const Scope& owner, const Scope& user) {
+  if (&owner != &user && owner.level != nullptr) owner.level->used_from_inside = true;
+}
+
 }  // namespace
 
 const CommonTableInfo* Scope::FindCommonTable(std::string_view name) const {
@@ -90,7 +94,10 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
       }
     }
     if (matches > 1) return Ambiguous(path);
-    if (matches == 1) return ResolvedColumn{*found, s == &scope, s->level};
+    if (matches == 1) {
+      NoteUse(*s, scope);
+      return ResolvedColumn{*found, s == &scope, s->level};
+    }
     if (qualified) break;  // this table hides outer ones of its name
   }
   return UnknownField(scope, path);
@@ -125,7 +132,9 @@ Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<st
       if (found != nullptr) return Ambiguous(path);
       found = relation;
     }
-    if (found != nullptr) return found;
+    if (found == nullptr) continue;
+    NoteUse(*s, scope);
+    return found;
   }
   return InvalidSql(fmt::format("Invalid qualifier {}", fmt::join(path, ".")));
 }

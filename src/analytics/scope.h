@@ -85,6 +85,7 @@ struct LevelState {
   bool in_select_list = false;           // set-returning functions are allowed
   bool aggregates = false;               // one was seen outside a window
   bool groups = false;                   // it has GROUP BY
+  bool used_from_inside = false;         // a subquery has named one of its columns or tables
   bool declared_columns = false;         // * leaves out what the server adds to each row
   bool reads_sorted_subquery = false;    // and nothing else
   size_t column_uses = 0;                // of its columns, also by its subqueries

@@ -150,8 +150,12 @@ class SqlWriter {
 
  private:
   SqlWriter(const query::Sources& sources, const query::PlanOptions& options,
-            WidenedColumns* widened)
-      : sources_(sources), options_(options), widened_(widened), default_ns_(options.default_ns) {}
+            WidenedColumns* widened, bool may_correlate)
+      : sources_(sources),
+        options_(options),
+        widened_(widened),
+        may_correlate_(may_correlate),
+        default_ns_(options.default_ns) {}
   Result<AnalyticalStatement> WriteOnce(const sql::Select& select);
 
   // A query and its outputs; the sql of a column is its quoted name.
@@ -354,6 +358,8 @@ class SqlWriter {
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,
                                   const Scope& scope);
   Result<std::string> WriteOver(const sql::Expr& call, const Scope& scope);
+  // See AggregateCall::grouped.
+  bool MayBeGrouped(const Scope& scope);
   // `guard`: see Guarded.
   Result<std::vector<OrderKey>> WriteOrderKeys(const std::vector<sql::OrderItem>& order,
                                                const Scope& scope, std::string_view guard);
@@ -369,8 +375,12 @@ class SqlWriter {
   const query::Sources& sources_;
   const query::PlanOptions& options_;
   WidenedColumns* const widened_;  // found by this pass and the earlier ones
-  size_t recursions_ = 0;          // recursive queries that were begun
-  std::string default_ns_;         // of the query, or of the view, that is being written
+  // Whether a subquery uses columns of a query around it shows only at the end. A pass that has
+  // assumed so in vain is repeated without that assumption.
+  const bool may_correlate_;
+  bool assumed_correlation_ = false, correlated_ = false;
+  size_t recursions_ = 0;   // recursive queries that were begun
+  std::string default_ns_;  // of the query, or of the view, that is being written
   int view_depth_ = 0;
   AnalyticalStatement statement_;
   std::deque<Relation> relations_;  // scopes point at them

@@ -61,15 +61,6 @@ Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, cons
   return {};
 }
 
-// DuckDB turns a subquery that uses columns of a query around it into a grouping by them.
-bool MayBeGrouped(const Scope& scope) {
-  if (scope.level != nullptr && scope.level->groups) return true;
-  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
-    if (!outer->relations.empty()) return true;
-  }
-  return false;
-}
-
 }  // namespace
 
 OrderKey OrderKey::Of(const sql::OrderItem& item) {
@@ -213,6 +204,16 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
   return SpellAggregate({e, function, std::move(args), std::move(order), std::move(behind),
                          e.over == nullptr && MayBeGrouped(scope)});
+}
+
+// DuckDB turns a subquery that uses columns of a query around it into a grouping by them.
+bool SqlWriter::MayBeGrouped(const Scope& scope) {
+  if (scope.level != nullptr && scope.level->groups) return true;
+  const Scope* outer = scope.parent;
+  while (outer != nullptr && outer->relations.empty()) outer = outer->parent;
+  if (outer == nullptr || !may_correlate_) return false;
+  assumed_correlation_ = true;
+  return true;
 }
 
 Result<std::vector<OrderKey>> SqlWriter::WriteOrderKeys(const std::vector<sql::OrderItem>& order,

@@ -127,8 +127,12 @@ Result<AnalyticalStatement> SqlWriter::Write(const sql::Select& select,
   WidenedColumns widened;
   for (int pass = 1;; ++pass) {
     const WidenedColumns known = widened;
-    Result<AnalyticalStatement> written = SqlWriter(sources, options, &widened).WriteOnce(select);
-    if (widened == known) return written;
+    SqlWriter writer(sources, options, &widened, /*may_correlate=*/true);
+    Result<AnalyticalStatement> written = writer.WriteOnce(select);
+    if (widened == known) {
+      if (!written.ok() || !writer.assumed_correlation_ || writer.correlated_) return written;
+      return SqlWriter(sources, options, &widened, /*may_correlate=*/false).WriteOnce(select);
+    }
     if (pass == kMostPasses) {
       return InvalidSql(
           "a recursive query would round its values: cast the columns of its first term");
@@ -429,6 +433,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   }
   KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
   RankScan(select, scope);
+  correlated_ = correlated_ || level.used_from_inside;
   return query;
 }
 

@@ -415,3 +415,16 @@ SELECT percentile_cont(-0.5) WITHIN GROUP (ORDER BY i) FROM generate_series(1, 3
 
 statement error must appear in the argument list
 SELECT array_agg(DISTINCT i ORDER BY -i) FROM generate_series(1, 3) s(i) GROUP BY i
+
+# Rows with equal keys keep their order, so two arrays line up.
+query
+SELECT array_agg(n ORDER BY k), array_agg(s ORDER BY k), any_value(s ORDER BY k), array_position(ARRAY[percentile_disc(0.5) WITHIN GROUP (ORDER BY n)], 2)
+FROM (VALUES (1, 'b', 1), (2, 'z', 0), (3, 'a', 0)) v(n, s, k) GROUP BY n > 0
+----
+[2,3,1]|["z","a","b"]|z|1
+
+# A subquery that uses no outer column is no grouping, and need not keep its values.
+query
+SELECT (SELECT approx_median(i % 3) FROM generate_series(1, 9000000) s(i)) FROM generate_series(1, 1) o(k)
+----
+1

@@ -84,7 +84,7 @@ TEST_F(DuckDbLibraryTest, WhatOurFunctionsThrowIsAnErrorOfTheStatement) {
 
 // The destructor of the grouping needs its spilled blocks, to free the texts of the aggregate.
 TEST_F(DuckDbLibraryTest, AGroupingIsDestroyedWhileThePoolIsFull) {
-  const storage::TempDir spill;
+  const TempDir spill;
   ASSERT_EQ(
       Run(fmt::format("SET temp_directory = '{}'; SET threads = 1; SET memory_limit = '32MiB'",
                       spill.path())
