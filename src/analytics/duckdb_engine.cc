@@ -17,6 +17,9 @@ namespace {
 
 // What its allocator may keep between runs.
 constexpr size_t kMemoryKept = 32 << 20;
+// A database keeps the records of blocks that it has freed, some 30 KiB for each run and up to
+// 35 MiB in all, until it is closed.
+constexpr uint64_t kRunsOfDatabase = 256;
 
 }  // namespace
 
@@ -96,7 +99,9 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
       return QueryMemoryExceeded();
     }
     KDB_ASSIGN_OR_RETURN(database, std::move(opened));
+    runs_of_database = 0;
   }
+  ++runs_of_database;
   ++active;
   used = true;
   return database;
@@ -114,10 +119,12 @@ void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool 
   // A database goes on counting each block that the allocator refused, so its limit shrinks. It is
   // replaced only when no run uses it: two databases cannot make room for each other.
   if (memory != nullptr && memory->TakeRefusal()) database.reset();
+  const bool is_old = runs_of_database >= kRunsOfDatabase;
+  if (is_old) database.reset();
   const size_t held = memory == nullptr ? 0 : memory->held();
   if (held > std::min(kMemoryKept, options.memory_limit_bytes / 4)) memory->ReturnFree();
   // Plans and states of aggregates are on the heap.
-  if (ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
+  if (is_old || ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
 }
 
 }  // namespace kalamdb::analytics

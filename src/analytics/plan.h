@@ -67,6 +67,7 @@ struct DuckDbEngine::Impl {
   bool used = false;                         // since ReleaseIfIdle last checked
   int64_t idle_since_micros = 0;
   uint64_t databases_opened = 0;
+  uint64_t runs_of_database = 0;
   bool load_tried = false;  // of the library, which may be missing
 };
 
