@@ -17,6 +17,7 @@
   "_ZN6duckdb22TemporaryMemoryManager10UnregisterERNS_20TemporaryMemoryStateE"
 #define KDB_RESERVATION \
   "_ZNK6duckdb22TemporaryMemoryManager18ComputeReservationERKNS_20TemporaryMemoryStateE"
+#define KDB_NEW_VECTOR "_ZN6duckdb6VectorC1ENS_11LogicalTypeEm"
 #define KDB_EVICT                                                                         \
   "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
   "St14default_deleteIS3_ELb1EEE"
@@ -38,6 +39,7 @@ uint64_t IeJoinThreads(void* state)
 void NewOperator(void* state, void* manager, uint64_t minimum) KDB_REPLACES(KDB_NEW_OPERATOR);
 void EndOperator(void* manager, void* state) KDB_REPLACES(KDB_END_OPERATOR);
 uint64_t Reservation(const void* manager, const void* state) KDB_REPLACES(KDB_RESERVATION);
+void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) KDB_REPLACES(KDB_NEW_VECTOR);
 Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
     KDB_REPLACES(KDB_EVICT);
 
@@ -45,6 +47,8 @@ namespace {
 
 // A double holds the product of this many sizes.
 constexpr int kMostOperatorsToWeigh = 15;
+// LogicalTypeId::POINTER. A LogicalType begins with its id.
+constexpr uint8_t kPointerType = 51;
 
 // Written by FindReplacedFunctions.
 struct Originals {
@@ -53,12 +57,16 @@ struct Originals {
   decltype(&EndOperator) end_operator = nullptr;
   decltype(&Reservation) reservation = nullptr;
   decltype(&Evict) evict = nullptr;
+  decltype(&NewVector) new_vector = nullptr;
+  decltype(&duckdb_vector_get_data) vector_data = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
   Unwinding unwinding;
 };
 constinit Originals originals;
 // The joins, groupings and sorts that share DuckDB's memory, in all databases of the process.
 constinit std::atomic<int> operators{0};
+// An aggregate's state of all zeros owns nothing, so it can be destroyed any number of times.
+alignas(16) constinit char empty_state[256] = {};
 
 }  // namespace
 
@@ -98,6 +106,16 @@ Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* bu
   return originals.evict(pool, tag, bytes, UINT64_MAX, buffer);
 }
 
+// The aggregates over lists fill a vector with the addresses of their states, one row after the
+// other. After a failure they destroy the states of all rows, also of those that they have not
+// reached.
+void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) {
+  const bool holds_pointers = *type == kPointerType;
+  originals.new_vector(vector, type, rows);
+  if (holds_pointers)
+    std::fill_n(static_cast<void**>(originals.vector_data(vector)), rows, &empty_state[0]);
+}
+
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
@@ -111,6 +129,7 @@ bool FindReplacedFunctions(void* library) {
   o.unwinding = Unwinding(library);
   return find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
+         find(&o.new_vector, KDB_NEW_VECTOR) && find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&
          find(&o.reserved, "_ZNK6duckdb20TemporaryMemoryState14GetReservationEv");

@@ -11,7 +11,8 @@
 #include <dlfcn.h>
 #include <unwind.h>
 
-#include <cstdint>
+#include <algorithm>
+#include <span>
 
 namespace kalamdb::analytics {
 namespace {
@@ -44,7 +45,7 @@ bool ForbidsExceptions(const uint8_t* table, uintptr_t call) {
 }
 
 struct Walk {
-  uintptr_t fragile_function;
+  std::span<const uintptr_t> fragile_functions;
   bool safe = true;
 };
 
@@ -54,19 +55,27 @@ _Unwind_Reason_Code VisitFrame(_Unwind_Context* frame, void* argument) {
   const auto* table = static_cast<const uint8_t*>(_Unwind_GetLanguageSpecificData(frame));
   // The frame knows the address behind its call.
   const uintptr_t call = _Unwind_GetIP(frame) - 1 - function;
-  walk.safe = (function == 0 || function != walk.fragile_function) &&
+  walk.safe = (function == 0 || std::ranges::count(walk.fragile_functions, function) == 0) &&
               (table == nullptr || !ForbidsExceptions(table, call));
   return walk.safe ? _URC_NO_REASON : _URC_NORMAL_STOP;
 }
 
 }  // namespace
 
-// If WindowAggregateStates::Initialize fails, the destructor of its object throws.
-Unwinding::Unwinding(void* library)
-    : window_states_(dlsym(library, "_ZN6duckdb21WindowAggregateStates10InitializeEm")) {}
+Unwinding::Unwinding(void* library) {
+  const auto find = [library](const char* name) {
+    return reinterpret_cast<uintptr_t>(dlsym(library, name));
+  };
+  fragile_functions_ = {// After a failure, the destructor of its object throws.
+                        find("_ZN6duckdb21WindowAggregateStates10InitializeEm"),
+                        // After a failure, the rollback crashes.
+                        find("_ZN6duckdb15MetaTransaction14GetTransactionERNS_16AttachedDatabaseE"),
+                        // After a failure, it waits for a mutex that it holds.
+                        find("_ZN6duckdb22TemporaryMemoryManager8RegisterERNS_13ClientContextE")};
+}
 
 bool Unwinding::IsSafe() const {
-  Walk walk{reinterpret_cast<uintptr_t>(window_states_)};
+  Walk walk{fragile_functions_};
   _Unwind_Backtrace(VisitFrame, &walk);
   return walk.safe;
 }

@@ -2,6 +2,9 @@
 // (docs/decisions/069-destructors-are-not-refused.md). Internal to the analytical engine.
 #pragma once
 
+#include <array>
+#include <cstdint>
+
 namespace kalamdb::analytics {
 
 class Unwinding {
@@ -17,7 +20,7 @@ class Unwinding {
   [[nodiscard]] bool IsSafe() const;
 
  private:
-  const void* window_states_ = nullptr;
+  std::array<uintptr_t, 3> fragile_functions_{};  // their addresses; 0: not in the library
 };
 
 }  // namespace kalamdb::analytics

@@ -1,4 +1,4 @@
-"""A grouping whose groups are not all read leaves no memory behind."""
+"""A grouping whose groups are not all read leaves no memory behind, and frees none that it does not own."""
 import unittest
 
 from kalamdb import Server
@@ -27,6 +27,15 @@ class UnreadGroups(unittest.TestCase):
                         root.sql(QUERIES[0] % aggregate)
                     root.error(QUERIES[1] % aggregate)
                     self.assertLess(heap() - before, 16 << 20)
+
+    def test_groups_that_run_out_of_memory_are_an_error(self):
+        """The lists fit, and the copies of their texts do not."""
+        with Server() as server:
+            root = server.login()
+            for aggregate in ("median", "mode"):
+                error = root.error("SELECT max(length(m)) FROM (SELECT %s(repeat('x', 1000) || i) m FROM generate_series(1, 38000) s(i) "
+                                   "GROUP BY i %% 100) g" % aggregate)
+                self.assertIn("memory limit", error.message)
 
 
 if __name__ == "__main__":

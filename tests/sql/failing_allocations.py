@@ -23,7 +23,7 @@ NEVER = 1 << 62
 # A query that changes something cannot be repeated.
 CHANGES = re.compile(r"nextval|setval|insert|update|delete|begin|create", re.IGNORECASE)
 # DuckDB hides some refusals behind another error. That is still no wrong answer, and does not blame the client.
-ACCEPTED = re.compile(r"^(400 .*Query memory limit exceeded|500 INTERNAL_ERROR)")
+ACCEPTED = re.compile(r"^(400 .*Query memory limit exceeded|50[03] INTERNAL_ERROR)")
 
 
 class Allocator:
