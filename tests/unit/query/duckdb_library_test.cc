@@ -5,10 +5,10 @@
 
 #include <barrier>
 #include <exception>
+#include <functional>
 #include <thread>
 #include <vector>
 
-#include "../storage/temp_dir.h"
 #include "analytics/duckdb_registration.h"
 
 // DuckDB loses the frame of the expression that it could not copy.
@@ -82,30 +82,26 @@ TEST_F(DuckDbLibraryTest, WhatOurFunctionsThrowIsAnErrorOfTheStatement) {
   EXPECT_EQ(Run("SELECT 1"), "");
 }
 
-// The destructor of the grouping needs its spilled blocks, to free the texts of the aggregate.
-TEST_F(DuckDbLibraryTest, AGroupingIsDestroyedWhileThePoolIsFull) {
-  const TempDir spill;
-  ASSERT_EQ(
-      Run(fmt::format("SET temp_directory = '{}'; SET threads = 1; SET memory_limit = '32MiB'",
-                      spill.path())
-              .c_str()),
-      "");
-  analytics::DuckDbHandle<duckdb_connection> other(api_.disconnect);
-  ASSERT_EQ(api_.connect(database_.get(), other.out()), DuckDBSuccess);
-  analytics::DuckDbHandle<duckdb_prepared_statement> prepared(api_.destroy_prepare);
-  ASSERT_EQ(api_.prepare(other.get(), "SELECT max(i::text) FROM range(1000000) t(i) GROUP BY i",
-                         prepared.out()),
-            DuckDBSuccess);
-  analytics::DuckDbResult result(api_);
-  ASSERT_EQ(api_.execute_prepared_streaming(prepared.get(), result.get()), DuckDBSuccess);
-  // The limit sinks to what is pinned.
-  int kib = 32 << 10;
-  while (kib > 0 && Run(fmt::format("SET memory_limit = '{}KiB'", kib).c_str()).empty()) kib -= 128;
-  ASSERT_LT(kib, 32 << 10);
-  analytics::DuckDbResult next(api_);
-  api_.query(other.get(), "SELECT 1", next.get());  // ends the first query
-  EXPECT_EQ(std::uncaught_exceptions(), 0);
-  EXPECT_EQ(Run("SET memory_limit = '32MiB'; SELECT 1"), "");
+TEST_F(DuckDbLibraryTest, NoLimitHoldsInItsDestructors) {
+  constexpr const char* kQuery = "SELECT count(DISTINCT i) FROM range(200000) t(i)";
+  const auto expect_exempt = [&] {
+    EXPECT_NE(Run(kQuery), "");
+    std::string error = "not called";
+    std::function<void()> run = [&] { error = Run(kQuery); };
+    {
+      const analytics::Registration function(api_, "dying", DUCKDB_TYPE_INTEGER, ThrowMemory);
+      api_.scalar_function_set_extra_info(
+          function.get(), &run, [](void* f) { (*static_cast<std::function<void()>*>(f))(); });
+    }
+    EXPECT_EQ(error, "");
+  };
+  ASSERT_EQ(Run("SET threads = 1; SET temp_directory = ''; SET memory_limit = '1MiB'"), "");
+  expect_exempt();
+  ASSERT_EQ(Run("SET memory_limit = '1GiB'"), "");
+  library_->memory()->ReturnFree();
+  library_->memory()->SetLimit(0);
+  expect_exempt();
+  library_->memory()->SetLimit(SIZE_MAX);
 }
 
 TEST_F(DuckDbLibraryTest, AHandleThatCannotBeMadeIsAnError) {
