@@ -60,14 +60,15 @@ shard::RetentionRules DataLayer::RetentionRules() const {
 
 Status DataLayer::OpenFiles() {
   const storage::DataDirectory& data = runtime_.data;
-  KDB_ASSIGN_OR_RETURN(const bool is_staged, backup::IsRestoreStaged(data));
-  if (runtime_.node != nullptr && is_staged) {
+  KDB_ASSIGN_OR_RETURN(restored, backup::IsRestoreStaged(data));
+  if (runtime_.node != nullptr && restored) {
     return InvalidOperation(
         "a backup waits to take the place of the data: start once without [cluster]");
   }
-  KDB_ASSIGN_OR_RETURN(restored, backup::AdoptRestored(data));
-  if (restored)
+  if (restored) {
+    KDB_RETURN_IF_ERROR(backup::AdoptRestored(data));
     runtime_.log->Warn("storage", "a backup was restored; what was there is in before-restore/");
+  }
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(storage::part::kTemporary)));
   // A member of a cluster copies what it lacks.
   if (runtime_.node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));

@@ -126,9 +126,7 @@ Result<bool> IsRestoreStaged(const DataDirectory& data) {
   return FileExists(Staged(data).CompleteMark());
 }
 
-Result<bool> AdoptRestored(const DataDirectory& data) {
-  KDB_ASSIGN_OR_RETURN(const bool is_staged, IsRestoreStaged(data));
-  if (!is_staged) return false;
+Status AdoptRestored(const DataDirectory& data) {
   const std::string before_name = "before-restore";
   const fs::path root = data.root();
   const DataDirectory staged = Staged(data), before(root / before_name);
@@ -153,8 +151,7 @@ Result<bool> AdoptRestored(const DataDirectory& data) {
     KDB_RETURN_IF_ERROR(MoveIfThere(staged.Path(one), data.Path(one)));
   }
   fs::remove_all(data.Path(part::kCache), error);  // of files that had these names elsewhere
-  KDB_RETURN_IF_ERROR(SyncFileSystem(root));
-  return true;
+  return SyncFileSystem(root);
 }
 
 Status FinishRestore(const DataDirectory& data) {

@@ -20,10 +20,10 @@ Status StageBackup(const std::string& directory, const storage::DataDirectory& d
                    int64_t now_seconds, const StopToken& stop);
 
 Result<bool> IsRestoreStaged(const storage::DataDirectory& data);
-// Before the store is opened: puts a staged backup in the place of the data, which goes to
-// before-restore/; an earlier directory of that name gets a number. Returns whether there was one.
-// Until FinishRestore, each further call finishes what is left and returns true.
-Result<bool> AdoptRestored(const storage::DataDirectory& data);
+// Before the store is opened, if IsRestoreStaged: puts the backup in the place of the data, which
+// goes to before-restore/; an earlier directory of that name gets a number. Until FinishRestore,
+// the backup counts as staged, and each further call finishes what is left.
+Status AdoptRestored(const storage::DataDirectory& data);
 // Call it when the store has recorded the restore, and before any job runs.
 Status FinishRestore(const storage::DataDirectory& data);
 // Before the store is opened: keeps the data as it is, for somebody who goes back to an earlier
