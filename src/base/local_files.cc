@@ -49,9 +49,10 @@ Result<bool> FileExists(const std::filesystem::path& path) {
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path) {
   std::vector<std::filesystem::path> entries;
   std::error_code error;
-  std::filesystem::directory_iterator it(path, error), end;
-  if (error == std::errc::no_such_file_or_directory) return entries;
-  for (; !error && it != end; it.increment(error)) entries.push_back(it->path());
+  for (std::filesystem::directory_iterator it(path, error), end; !error && it != end;
+       it.increment(error)) {
+    entries.push_back(it->path());
+  }
   if (error) return FileError("read", path, error);
   return entries;
 }

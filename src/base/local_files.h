@@ -16,7 +16,7 @@ Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
 // An error of the disk is not taken for a missing file.
 Result<bool> FileExists(const std::filesystem::path& path);
-// The paths of the entries, in no order. A directory that does not exist has none.
+// The paths of the entries, in no order. A directory that does not exist is an error.
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path);
 // Also creates missing parent directories, even if another thread removes empty ones meanwhile.
 Status MakeDirectory(const std::filesystem::path& path);

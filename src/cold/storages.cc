@@ -331,7 +331,11 @@ Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
   if (!InDirectory(storage) || restored_.pending() || options_.store == nullptr) return {};
-  KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(storage.base_directory));
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(storage.base_directory));
+  std::vector<fs::path> entries;
+  if (exists) {
+    KDB_ASSIGN_OR_RETURN(entries, ListDirectory(storage.base_directory));
+  }
   for (const fs::path& entry : entries) {
     if (!IsLostAndFound(entry) && entry.filename() != kHealthDirectory) return {};
   }

@@ -79,7 +79,8 @@ Status CheckStoreIsThere(const DataDirectory& data) {
 
 Status CheckHasCurrent(const std::string& store) {
   KDB_ASSIGN_OR_RETURN(const bool has_current, FileExists(fs::path(store) / "CURRENT"));
-  if (has_current) return {};
+  KDB_ASSIGN_OR_RETURN(const bool has_directory, FileExists(store));
+  if (has_current || !has_directory) return {};
   KDB_ASSIGN_OR_RETURN(const auto files, ListDirectory(store));
   for (const fs::path& file : files) {
     const bool numbered = file.stem().string().find_first_not_of("0123456789") == std::string::npos;

@@ -11,6 +11,12 @@ namespace {
 
 namespace fs = std::filesystem;
 
+TEST(ListDirectory, TellsAMissingDirectoryFromAnEmptyOne) {
+  const TempDir directory;
+  EXPECT_TRUE(ListDirectory(directory.path())->empty());
+  EXPECT_FALSE(ListDirectory(directory.path() + "/missing").ok());
+}
+
 class CopyTreeTest : public ::testing::Test {
  protected:
   CopyTreeTest() {
