@@ -2,13 +2,14 @@
 import fcntl
 import glob
 import os
+import pathlib
 import shutil
 import tempfile
 import unittest
 
 from kalamdb import PASSWORD, Server, SqlError
 from test_history import flush
-from test_jobs import ended, job_of
+from test_jobs import ended, job_of, wait_for
 from uploads import insert
 
 
@@ -169,11 +170,23 @@ class TestBackups(MistakeTest):
     def test_a_store_with_a_damaged_file_makes_no_backup(self):
         self.root.sql("INSERT INTO t SELECT * FROM generate_series(2, 5000)")
         self.backup(self.server.directory + "/first")  # it writes the rows to a file
-        largest = max((path for path in files_of(self.data + "/rocksdb") if path.endswith(".sst")), key=os.path.getsize)
-        with open(largest, "r+b") as f:
-            f.seek(100)
-            f.write(b"damaged!")
-        self.assertIn("checksum mismatch", self.backup()["message"])
+
+        def is_refused():
+            try:
+                with open(max(glob.glob(self.data + "/rocksdb/*.sst"), key=os.path.getsize), "r+b") as f:
+                    f.seek(100)
+                    f.write(b"damaged!")
+            except FileNotFoundError:
+                return False
+            job = self.backup()
+            if job["status"] != "completed":
+                self.assertIn("checksum mismatch", job["message"])
+                return True
+            for path in glob.glob(self.elsewhere + "/copy-*/rocksdb/*.sst"):
+                self.assertNotIn(b"damaged!", pathlib.Path(path).read_bytes())
+            return False
+
+        wait_for(is_refused)  # a compaction may have read the file already, and replaces it
 
     def test_a_second_restore_keeps_what_the_first_has_replaced(self):
         self.backup()
