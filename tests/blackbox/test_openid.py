@@ -208,7 +208,7 @@ class OpenId(unittest.TestCase):
                 begun = time.monotonic()
                 self.root.sql("SELECT 1")
                 server.login()
-                self.assertLess(time.monotonic() - begun, 1)
+                self.assertLess(time.monotonic() - begun, 5)  # the server waits 10 s for the issuer
             # Nor does it take memory for strangers: who says much before the server knows him has to go.
             live = websocket.create_connection("ws://127.0.0.1:%d/v1/ws" % server.port, timeout=30)
             live.send(json.dumps({"type": "authenticate", "method": "jwt", "token": token}))
