@@ -99,6 +99,7 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   }
   if (!context->files->TryTake()) return JobOutcome::AwaitFiles();
   for (const TableRange& range : tables) {
+    KDB_RETURN_IF_ERROR(context->stop.Check());
     KDB_ASSIGN_OR_RETURN(const bool done, remove_segments(range.first, range.last, *context));
     if (!done) return JobOutcome::AwaitFiles();
   }
