@@ -7,7 +7,6 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include <mutex>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -67,10 +66,6 @@ DuckDbMemory*& MemoryStorage() {
   static DuckDbMemory* memory = nullptr;
   return memory;
 }
-std::once_flag& CallbackOnce() {
-  static std::once_flag once;
-  return once;
-}
 
 // What a C++ runtime keeps for each thread (Itanium C++ ABI, 2.2.2).
 struct ExceptionGlobals {
@@ -81,6 +76,18 @@ struct ExceptionGlobals {
 ExceptionGlobals* (*&CallbackExceptions())() {
   static ExceptionGlobals* (*function)() = nullptr;
   return function;
+}
+
+// Connects the library with our callbacks and replacements, once per process. False: it lacks a
+// function that these need.
+bool Install(void* library, const DuckDbApi& api) {
+  if (!FindReplacedFunctions(library)) return false;
+  CallbackStorage() = api;
+  MemoryStorage() = DuckDbMemory::Install(library);
+  PlanningGuard::Install(library);
+  CallbackExceptions() =
+      reinterpret_cast<ExceptionGlobals* (*)()>(dlsym(library, "__cxa_get_globals"));
+  return true;
 }
 
 }  // namespace
@@ -136,18 +143,11 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
     return NotImplemented(fmt::format(
         "The analytical engine is not available: DuckDB {} instead of {}x", version, kVersionLine));
   }
-  static const bool replaced = FindReplacedFunctions(library);
-  if (!replaced) {
+  static const bool installed = Install(library, loaded->api_);
+  if (!installed) {
     return NotImplemented(
         "The analytical engine is not available: its library hides its functions");
   }
-  std::call_once(CallbackOnce(), [&] {
-    CallbackStorage() = loaded->api_;
-    MemoryStorage() = DuckDbMemory::Install(library);
-    PlanningGuard::Install(library);
-    CallbackExceptions() =
-        reinterpret_cast<ExceptionGlobals* (*)()>(dlsym(library, "__cxa_get_globals"));
-  });
   loaded->memory_ = MemoryStorage();
   return loaded;
 }
