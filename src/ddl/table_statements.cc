@@ -1,6 +1,8 @@
 // CREATE TABLE and DROP TABLE.
 #include <fmt/format.h>
 
+#include <set>
+
 #include "binder/binder.h"
 #include "ddl/column_change.h"
 #include "ddl/index_statements.h"
@@ -18,6 +20,7 @@
 #include "sql/names.h"
 
 #include <map>
+#include <set>
 
 namespace kalamdb::ddl {
 
@@ -170,13 +173,14 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   const std::string_view ns = NamespaceOf(name, scope);
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name.table, "drop"));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
+  const bool missing = found.code() == ErrorCode::kTableNotFound;
+  if (missing && if_exists && IsLoggedIn(scope.role)) return catalog::TablePtr();
   const auto may = [&](std::string_view account, Role role) {
     return IsAdmin(role) || (found.ok() && (*found)->owned() && (*found)->created_by == account);
   };
   if (!scope.BothMay(may)) return Unauthorized("Insufficient privileges to drop this table");
   if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
-  if (found.code() != ErrorCode::kTableNotFound) return found;
-  if (if_exists) return catalog::TablePtr();
+  if (!missing) return found;
   return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
                   Reason::kUndefinedTable);
 }
@@ -243,8 +247,10 @@ Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTa
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
     Report all;
     std::vector<sql::TableName> dropped;
+    std::set<std::pair<std::string_view, std::string_view>> named;
     for (const sql::TableName& name : s.names) {
       KDB_RETURN_IF_ERROR(stop.Check());
+      if (!named.emplace(NamespaceOf(name, scope), name.table).second) continue;
       const auto table = staged.sources.catalog->FindTable(NamespaceOf(name, scope), name.table);
       KDB_ASSIGN_OR_RETURN(const Report one,
                            DropOneTable(staged, scope, name, s.if_exists, tables));

@@ -106,6 +106,12 @@ ALTER TABLE seats OWNER TO CURRENT_USER
 statement error Insufficient privileges
 COMMENT ON TABLE seats IS 'mine'
 
+statement error Insufficient privileges
+DROP TABLE IF EXISTS never_made, seats
+
+statement ok
+DROP TABLE IF EXISTS never_made
+
 user root
 
 # The answer names every clause that has no effect.

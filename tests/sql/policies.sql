@@ -230,7 +230,7 @@ statement ok
 ALTER TABLE guests ALTER COLUMN floor TYPE BIGINT, ADD COLUMN body TEXT, DROP COLUMN note
 
 statement ok
-DROP TABLE messages, guests
+DROP TABLE messages, guests, messages
 
 # A condition is a boolean, wherever it stands.
 user root
