@@ -3,9 +3,10 @@ import glob
 import os
 import sys
 import tempfile
+import time
 import unittest
 
-from kalamdb import GENEROUS, ROOT, Server
+from kalamdb import GENEROUS, ROOT, Server, settable_clock
 from recipes import follow_recipe
 
 sys.path.insert(0, os.path.join(ROOT, "tests", "formats"))
@@ -27,7 +28,10 @@ class TestFormats(unittest.TestCase):
                 data, answers = directory + "/data/", archive.read_answers(name)
                 with open(data + "FORMAT") as f:
                     written = f.read()
-                with Server(extra=GENEROUS + archive.RETENTION, directory=directory) as server:
+                server = Server(extra=GENEROUS + archive.RETENTION, directory=directory)
+                # A day after the archive was made: its topic keeps messages for a week only.
+                settable_clock(server)(os.path.getmtime(data + "FORMAT") + 86400 - time.time())
+                with server:
                     self.take_over(server, answers)
                     with open(data + "FORMAT") as f:
                         if f.read() == written:
