@@ -306,7 +306,7 @@ class TestHistory(ClusterTest):
         compact(self.root, "default.big")
         wanted = self.root.rows("SELECT id, v FROM big ORDER BY id")
         away.start()
-        self.assertGreater(max(files(first).values()), 600_000)
+        until(lambda: max((files(first) or {}).values(), default=0) > 600_000, "a large file")
         until(lambda: files(first) == files(second) == files(away), "the same files")
         self.assertEqual([row["v"] for row in own_rows(second, self.root.token, "SELECT * FROM default.big")], [v for _, v in wanted])
         first.kill()

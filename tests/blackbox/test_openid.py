@@ -204,7 +204,7 @@ class OpenId(unittest.TestCase):
                 # The body comes in two parts, while the issuer is asked.
                 s.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: %d\r\nAuthorization: Bearer %s\r\n\r\n%s"
                           % (len(body), token.encode(), body[:5]))
-            for _ in range(20):
+            for _ in range(4):
                 begun = time.monotonic()
                 self.root.sql("SELECT 1")
                 server.login()

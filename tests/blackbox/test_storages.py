@@ -353,8 +353,7 @@ class Storages(unittest.TestCase):
             ended(root, job_of(root.sql("BACKUP DATABASE TO '%s/backup'" % server.directory)))
             for name in "abc":
                 root.sql("DROP TABLE default." + name)
-            wait_for(lambda: not [name for name in self.s3.objects() if "backed/default" in name] and not os.listdir(directory + "/default")
-                     if os.path.exists(directory + "/default") else True)
+            wait_for(lambda: not glob.glob(directory + "/default/*"))
             wait_for(lambda: not [name for name in self.s3.objects() if "backed/default" in name])
             job = job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory))
             self.assertEqual(ended(root, job)["status"], "completed")
