@@ -44,7 +44,7 @@ struct Catalog::Impl {
   std::vector<std::pair<TablePtr, TablePtr>> unreported;
   bool unreported_view = false;
 
-  PreparedTables prepared{kMaxTableRecordBytes};
+  PreparedTables prepared{4 * kMaxTableRecordBytes};
 
   ReadyMoments ready_moments;
 

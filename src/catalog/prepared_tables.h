@@ -15,15 +15,16 @@ namespace kalamdb::catalog {
 // Thread-safe. The oldest tables are forgotten first.
 class PreparedTables {
  public:
-  // `max_bytes`: of all records; the newest one is kept whatever its size.
+  // `max_bytes`: of all tables and their records; the newest one is kept whatever its size.
   explicit PreparedTables(size_t max_bytes) : max_bytes_(max_bytes) {}
 
   void Add(TablePtr table, std::string record) {
+    const size_t bytes = table->memory_bytes() + record.size();
     const std::lock_guard lock(mutex_);
-    bytes_ += record.size();
-    tables_.push_back({std::move(table), std::move(record)});
+    bytes_ += bytes;
+    tables_.push_back({std::move(table), std::move(record), bytes});
     while (tables_.size() > kMaxTables || (tables_.size() > 1 && bytes_ > max_bytes_)) {
-      bytes_ -= tables_.front().record.size();
+      bytes_ -= tables_.front().bytes;
       tables_.pop_front();
     }
   }
@@ -36,7 +37,7 @@ class PreparedTables {
     });
     if (found == tables_.end()) return nullptr;
     TablePtr table = std::move(found->table);
-    bytes_ -= record.size();
+    bytes_ -= found->bytes;
     tables_.erase(found);
     return table;
   }
@@ -45,6 +46,7 @@ class PreparedTables {
   struct Prepared {
     TablePtr table;
     std::string record;
+    size_t bytes;
   };
   static constexpr size_t kMaxTables = 64;
 

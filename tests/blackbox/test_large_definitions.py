@@ -49,6 +49,16 @@ class LargeDefinitions(unittest.TestCase):
                 for i in range(20):
                     live.subscribe("SELECT count(*) FROM default.t WHERE id <> %d AND (%s)" % (i, patterns))
 
+    def test_definitions_that_were_refused_are_not_kept(self):
+        patterns = " OR ".join(["v ~ '(?:(?:ab){40}){30}'"] * 50)
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT, n INT CHECK (t.n > 0)); CREATE INDEX ON t (id) WHERE " + patterns)
+            before = server.memory()[1]
+            for _ in range(64):
+                self.assertIn("does not allow that", root.error("ALTER TABLE t RENAME TO u").message)
+            self.assertLess(server.memory()[1], before + 50_000)
+
     def test_a_transaction_keeps_no_words_that_its_rows_have_lost(self):
         text = " ".join("w%03d" % i + "x" * 1990 for i in range(250))
         with Server() as server:
