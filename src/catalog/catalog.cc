@@ -37,6 +37,12 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
       current = impl_->Decode(id, *change.after);
     }
   }
+  if (old != nullptr && current != nullptr) {
+    for (const IndexInfo& index : old->indexes) {
+      if (std::ranges::count(current->indexes, index.number, &IndexInfo::number) == 0)
+        impl_->ready_moments.Forget(id, index.number);
+    }
+  }
   if (!change.before && current != nullptr && current->emptied_id != 0) {
     impl_->emptied = current->emptied_id;
     old = impl_->cache.Find(current->emptied_id);

@@ -22,6 +22,10 @@ class ReadyMoments {
     const std::lock_guard lock(mutex_);
     moments_.erase(moments_.lower_bound({dropped, 0}), moments_.upper_bound({dropped, UINT32_MAX}));
   }
+  void Forget(TableId table, uint32_t dropped) {
+    const std::lock_guard lock(mutex_);
+    moments_.erase({table, dropped});
+  }
   void CopyInto(TableInfo* table) const {
     const std::lock_guard lock(mutex_);
     for (IndexInfo& index : table->indexes) {
