@@ -145,7 +145,9 @@ void Broker::StartWorker() {
 
 void Broker::SetTimer(int64_t when) {
   if (when == kNoTime) return;
-  when = (when / kTimerStepMillis + 1) * kTimerStepMillis;
+  // A timer cannot be cancelled, so those that an earlier one replaces must not stay long.
+  constexpr int64_t kLongestTimerMillis = 60'000;
+  when = (std::min(when, Now() + kLongestTimerMillis) / kTimerStepMillis + 1) * kTimerStepMillis;
   if (when >= timer_) return;
   deps_.call_after(when - Now(), [this, when] { OnTimer(when); });
   timer_ = when;
