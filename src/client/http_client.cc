@@ -90,7 +90,9 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
   }
   HttpResponseParser parser(/*in_pieces=*/request.take_piece != nullptr);
   char buffer[16384];
-  bool sends = true;
+  bool sends = sent.ok();
+  // Otherwise the server would wait for the rest of the request, and this client for its answer.
+  if (!sends) socket_.EndSending();
   const auto read = [&](Deadline until) {
     for (;;) {
       const bool looks = sends && request.client_ended != nullptr && In(kLookAtClient) < until;
