@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/local_files.h"
+#include "cold/directory_store.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -31,6 +32,7 @@ void FileCache::Open() {
     if (file->path().extension() == kPart) {
       parts.push_back(file->path());
     } else {
+      EvictTo(UINT64_MAX);
       Insert(file->path().lexically_relative(directory_), file->file_size(unreadable), true);
     }
   }
@@ -51,7 +53,8 @@ void FileCache::Erase(Entries::iterator entry) {
 }
 
 void FileCache::EvictTo(uint64_t bytes) {
-  for (auto use = uses_.end(); bytes_ > bytes && use != uses_.begin();) {
+  const auto is_full = [&] { return bytes_ > bytes || entries_.size() >= kMostFiles; };
+  for (auto use = uses_.end(); is_full() && use != uses_.begin();) {
     const auto entry = entries_.find(*--use);
     if (!entry->second.complete || entry->second.readers != 0) continue;
     std::error_code error;
@@ -169,18 +172,15 @@ void FileCache::RemoveUnread() {
   EvictTo(0);
 }
 
-void FileCache::RemoveAll(const std::string& prefix) {
+void FileCache::RemoveAll(const std::string& directory) {
   std::lock_guard lock(mutex_);
   Open();
-  std::error_code error;
+  const std::string prefix = directory + "/";
   for (auto entry = entries_.begin(); entry != entries_.end();) {
-    const auto next = std::next(entry);
-    if (entry->first.starts_with(prefix)) {
-      fs::remove(PathOf(entry->first), error);
-      Erase(entry);
-    }
-    entry = next;
+    const auto at = entry++;
+    if (at->first.starts_with(prefix)) Erase(at);
   }
+  static_cast<void>(DirectoryStore(directory_).RemoveAll(directory, nullptr));
 }
 
 }  // namespace kalamdb::cold

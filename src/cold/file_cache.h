@@ -1,5 +1,5 @@
-// Local copies of files of object stores, up to a number of bytes. The least recently used is
-// deleted first.
+// Local copies of files of object stores, up to a number of bytes and of files. The least recently
+// used is deleted first.
 #pragma once
 
 #include <condition_variable>
@@ -23,6 +23,9 @@ using LocalFile = std::shared_ptr<const std::string>;
 // Thread-safe. Outlives the files that it gave out.
 class FileCache {
  public:
+  // Each takes some 250 bytes of memory. Files in use may be more.
+  static constexpr size_t kMostFiles = 8192;
+
   // Takes over what an earlier run left in `directory`, when it is first used.
   FileCache(std::string directory, uint64_t most_bytes)
       : directory_(std::move(directory)), most_bytes_(most_bytes) {}
@@ -39,8 +42,8 @@ class FileCache {
   }
   void Add(const std::string& name, uint64_t bytes);
   void Remove(const std::string& name);
-  // Removes all files whose names begin with `prefix`.
-  void RemoveAll(const std::string& prefix);
+  // Removes a directory, and those above it that become empty: their names tell of the owner.
+  void RemoveAll(const std::string& directory);
   // All files that nobody reads or fetches.
   void RemoveUnread();
 
@@ -59,7 +62,7 @@ class FileCache {
   void Erase(Entries::iterator entry);
   // False: files in use leave no room.
   bool MakeRoom(uint64_t bytes);
-  // Removes unread files, the longest unused first, until at most so many bytes are left.
+  // Removes unread files, the longest unused first, until at most so many bytes are left, and there is room for another file.
   void EvictTo(uint64_t bytes);
   LocalFile Hold(Entries::iterator entry);
   void Release(const std::string& name, uint64_t copy);

@@ -309,7 +309,7 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
-  if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory) + "/");
+  if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory));
   restored_.Remove(storage_id, directory);
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
@@ -372,7 +372,7 @@ void Storages::Release(const catalog::StorageInfo& storage, const StopToken* sto
 }
 
 void Storages::Forget(const catalog::StorageInfo& storage) {
-  cache_.RemoveAll(storage.id + "/");
+  cache_.RemoveAll(storage.id);
   std::lock_guard lock(mutex_);
   claimed_.erase(storage.id);
   opened_.erase(storage.id);

@@ -44,6 +44,23 @@ TEST_F(FileCacheTest, TheLongestUnusedFileGoesFirst) {
   EXPECT_FALSE(There("s/b"));
 }
 
+TEST_F(FileCacheTest, SmallFilesAreBoundedByTheirNumber) {
+  FileCache cache(path_, 1 << 30);
+  for (size_t i = 0; i <= FileCache::kMostFiles; ++i) {
+    ASSERT_TRUE(Get(&cache, std::to_string(i), 1).ok());
+  }
+  EXPECT_FALSE(There("0"));
+  EXPECT_TRUE(There("1"));
+}
+
+TEST_F(FileCacheTest, NoDirectoryKeepsTheNameOfAnOwner) {
+  FileCache cache(path_, 30);
+  for (const char* name : {"s/ann/1/a", "s/anna/1/a"}) ASSERT_TRUE(Get(&cache, name, 10).ok());
+  cache.RemoveAll("s/ann/1");
+  EXPECT_FALSE(There("s/ann"));
+  EXPECT_TRUE(There("s/anna/1/a"));
+}
+
 TEST_F(FileCacheTest, AFileStaysWhileItIsRead) {
   FileCache cache(path_, 30);
   Result<LocalFile> first = Get(&cache, "a", 20);
@@ -128,7 +145,7 @@ TEST_F(FileCacheTest, RemovedFilesAreFetchedAgain) {
   FileCache cache(path_, 30);
   for (const char* name : {"s/a", "s/b", "t/a"}) ASSERT_TRUE(Get(&cache, name, 10).ok());
   cache.Remove("t/a");
-  cache.RemoveAll("s/");
+  cache.RemoveAll("s");
   EXPECT_FALSE(There("s/a") || There("s/b") || There("t/a"));
   EXPECT_TRUE(Get(&cache, "u", 30).ok());
 }
