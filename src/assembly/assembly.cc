@@ -52,7 +52,7 @@ Status Assembly::Impl::Open(Succession* before) {
   KDB_RETURN_IF_ERROR(runtime.Open([this] { ShedCaches(); }));
   KDB_RETURN_IF_ERROR(data.Open(std::move(before->store), this));
   KDB_RETURN_IF_ERROR(services.Open());
-  sql.Open();
+  KDB_RETURN_IF_ERROR(sql.Open());
   services.users->set_on_rights_changed([this](std::string_view user) {
     sql.OnRightsChanged(user);
     if (HttpServer* const server = runtime.serving.load()) server->OnRightsChanged(user);

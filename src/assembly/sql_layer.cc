@@ -96,7 +96,7 @@ void SqlLayer::OpenLive() {
 #endif
 }
 
-void SqlLayer::OpenAnalytics() {
+Status SqlLayer::OpenAnalytics() {
 #if KDB_ANALYTICS
   analytics::AnalyticsOptions analytics_options;
   analytics_options.memory_limit_bytes = runtime_.config.datafusion.memory_limit;
@@ -126,7 +126,7 @@ void SqlLayer::OpenAnalytics() {
   flush_deps.clock = &runtime_.clock;
   flush_deps.shards = data_.executor->shards();
   flush_deps.storage_of_user = services_.StorageOfUser();
-  flush_deps.first_number = backup::FirstSegmentNumber(runtime_.data);
+  KDB_ASSIGN_OR_RETURN(flush_deps.first_number, backup::FirstSegmentNumber(runtime_.data));
   if (runtime_.node != nullptr) flush_deps.writer = cold::NewFileMark();
   auto segment_jobs =
       std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
@@ -140,9 +140,10 @@ void SqlLayer::OpenAnalytics() {
        data_.file_replicas.get(), data_.storages.get()});
   flush_jobs = std::move(segment_jobs);
 #endif
+  return {};
 }
 
-void SqlLayer::Open() {
+Status SqlLayer::Open() {
   sources.store = data_.store.get();
   sources.catalog = data_.catalog.get();
   sources.storages = data_.storages.get();
@@ -181,12 +182,13 @@ void SqlLayer::Open() {
   system_tables = std::make_unique<system::SystemTables>(MakeSystemSources());
   sources.virtual_tables = system_tables.get();
   system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
-  OpenAnalytics();
+  KDB_RETURN_IF_ERROR(OpenAnalytics());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
   services_.jobs->Register(admin::ErasureType(MakeEngineDeps()));
   services_.jobs->Register(ddl::IndexType(MakeEngineDeps()));
   services_.jobs->Register(ddl::ValidationType(MakeEngineDeps()));
+  return {};
 }
 
 void SqlLayer::OnRightsChanged(std::string_view user) {

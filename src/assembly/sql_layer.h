@@ -28,7 +28,7 @@ class SqlLayer {
   SqlLayer(Runtime* runtime, DataLayer* data, ServiceLayer* services)
       : running{&runtime->clock}, runtime_(*runtime), data_(*data), services_(*services) {}
 
-  void Open();
+  Status Open();
   // Ends the account's transactions and live queries. Runs on the commit thread.
   void OnRightsChanged(std::string_view user);
   // As ServiceLayer::OnDecided.
@@ -53,8 +53,8 @@ class SqlLayer {
   std::unique_ptr<engine::FileService> file_service;
 
  private:
-  void OpenLive();       // does nothing in a build without live queries
-  void OpenAnalytics();  // does nothing in a build without DuckDB
+  void OpenLive();         // does nothing in a build without live queries
+  Status OpenAnalytics();  // does nothing in a build without DuckDB
   engine::EngineDeps MakeEngineDeps();
   system::SystemSources MakeSystemSources();  // figures.cc
 

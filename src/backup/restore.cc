@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <charconv>
 #include <filesystem>
-#include <fstream>
 #include <vector>
 
 #include "backup/backup_format.h"
@@ -47,13 +47,6 @@ Status CheckNoMountPoint(const DataDirectory& data) {
     }
   }
   return {};
-}
-
-Status WriteSmallFile(const std::string& path, std::string_view text) {
-  std::ofstream file(path);
-  file << text;
-  file.close();
-  return file ? Status() : StorageError(fmt::format("cannot write {}", path));
 }
 
 Status MoveIfThere(const fs::path& from, const fs::path& to) {
@@ -187,9 +180,10 @@ Result<std::string> KeepData(const DataDirectory& data, const std::string& name)
   return kept;
 }
 
-uint64_t FirstSegmentNumber(const DataDirectory& data) {
+Result<uint64_t> FirstSegmentNumber(const DataDirectory& data) {
+  KDB_ASSIGN_OR_RETURN(const auto line, ReadFirstLine(data.Path(part::kFirstSegment)));
   uint64_t number = 0;
-  std::ifstream(data.Path(part::kFirstSegment)) >> number;
+  if (line) std::from_chars(line->data(), line->data() + line->size(), number);
   return number;
 }
 

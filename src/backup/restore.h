@@ -32,6 +32,6 @@ Status FinishRestore(const storage::DataDirectory& data);
 Result<std::string> KeepData(const storage::DataDirectory& data, const std::string& name);
 // The lowest file number that new segments may use, so that they do not reuse the names of files
 // written after the backup. 0: nothing was restored.
-uint64_t FirstSegmentNumber(const storage::DataDirectory& data);
+Result<uint64_t> FirstSegmentNumber(const storage::DataDirectory& data);
 
 }  // namespace kalamdb::backup

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <fstream>
 
 #include "base/durable_file.h"
 
@@ -44,6 +45,21 @@ Result<bool> FileExists(const std::filesystem::path& path) {
   const bool exists = std::filesystem::exists(path, error);
   if (error) return FileError("look for", path, error);
   return exists;
+}
+
+Result<std::optional<std::string>> ReadFirstLine(const std::filesystem::path& path) {
+  std::ifstream file(path);
+  if (!file.is_open() && errno == ENOENT) return std::optional<std::string>();
+  std::string line;
+  if (!file.is_open() || std::getline(file, line).bad()) return ErrnoError("read", path);
+  return std::optional(std::move(line));
+}
+
+Status WriteSmallFile(const std::filesystem::path& path, std::string_view text) {
+  std::ofstream file(path, std::ios::binary | std::ios::trunc);
+  file << text;
+  file.close();
+  return file ? Status() : StorageError(fmt::format("cannot write {}", path.string()));
 }
 
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path) {

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <system_error>
 #include <vector>
@@ -16,6 +18,11 @@ Status FileError(std::string_view doing, const std::filesystem::path& path,
                  const std::error_code& error);
 // An error of the disk is not taken for a missing file.
 Result<bool> FileExists(const std::filesystem::path& path);
+// Without its line feed; none: there is no such file. An error of the disk is not taken for a
+// missing or empty file.
+Result<std::optional<std::string>> ReadFirstLine(const std::filesystem::path& path);
+// Replaces the content of the file. Syncs nothing.
+Status WriteSmallFile(const std::filesystem::path& path, std::string_view text);
 // The paths of the entries, in no order. A directory that does not exist is an error.
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path);
 // Also creates missing parent directories, even if another thread removes empty ones meanwhile.

@@ -30,13 +30,7 @@ constexpr std::string_view kNoHistory = "left";  // the store has had writes tha
 
 // None: the server was never a member.
 Result<std::optional<std::string>> ReadMember(const storage::DataDirectory& data) {
-  const std::string path = data.Path(part::kMember);
-  KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(path));
-  if (!is_there) return std::optional<std::string>();
-  std::string history;
-  std::ifstream file(path);
-  if (!file.is_open() || std::getline(file, history).bad()) return ErrnoError("read", path);
-  return std::optional(std::move(history));
+  return ReadFirstLine(data.Path(part::kMember));
 }
 
 // Does nothing for a server that was never a member.

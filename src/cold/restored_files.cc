@@ -25,7 +25,7 @@ RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(direc
       fs::is_regular_file(directory_ + kReturnedOfEarlierVersions, error)) {
     fs::remove_all(directory_, error);
   }
-  present_ = fs::exists(directory_, error);
+  present_ = fs::exists(directory_, error) || error;
 }
 
 bool RestoredFiles::pending() const {
@@ -41,13 +41,19 @@ std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& stora
   return fs::exists(base + path, error) ? std::optional(std::move(base)) : std::nullopt;
 }
 
-void RestoredFiles::Remove(const std::string& storage_id, const std::string& path) const {
+Status RestoredFiles::Remove(const std::string& storage_id, const std::string& path) const {
+  if (!present_) return {};
+  const std::string file = fmt::format("{}/{}/{}", directory_, storage_id, path);
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(file));
   std::error_code error;
-  if (const auto base = DirectoryWith(storage_id, path)) fs::remove_all(*base + path, error);
+  if (exists) fs::remove_all(file, error);
+  return error ? FileError("delete", file, error) : Status();
 }
 
 Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) const {
   if (!pending()) return {};
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(directory_));
+  if (!exists) return {};
   KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
   for (const fs::path& base : storages) {
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));

@@ -25,7 +25,7 @@ class RestoredFiles {
   [[nodiscard]] std::optional<std::string> DirectoryWith(const std::string& storage_id,
                                                          const std::string& path) const;
   // Deletes a file or a directory, so that it does not return to its storage.
-  void Remove(const std::string& storage_id, const std::string& path) const;
+  Status Remove(const std::string& storage_id, const std::string& path) const;
 
   using OpenStorage = std::function<Result<std::shared_ptr<FileStore>>(const std::string& id)>;
   // Copies all files to their storages. A call that was interrupted can be repeated.
@@ -33,7 +33,7 @@ class RestoredFiles {
 
  private:
   const std::string directory_;
-  bool present_ = false;
+  bool present_ = false;  // also if the disk could not tell
 };
 
 }  // namespace kalamdb::cold

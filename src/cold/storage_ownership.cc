@@ -4,9 +4,10 @@
 
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 
+#include "base/local_files.h"
 #include "base/secret_file.h"
+#include "cold/storages.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -14,13 +15,6 @@ namespace {
 constexpr uint64_t kMarkBytes = 80;
 // How often a thread checks its stop token while it waits for its turn.
 constexpr std::chrono::milliseconds kTurnCheckPeriod(100);
-
-// Empty: the file cannot be read.
-std::string FirstLine(const std::string& path) {
-  std::string line;
-  std::getline(std::ifstream(path), line);
-  return line;
-}
 
 }  // namespace
 
@@ -53,50 +47,60 @@ class StorageOwnership::Turn {
   bool taken_ = false;
 };
 
-Result<bool> StorageOwnership::ReadMark(const std::string& storage_id, FileStore* files,
+Result<bool> StorageOwnership::ReadMark(const catalog::StorageInfo& storage, FileStore* files,
                                         const StopToken* stop) {
   std::unique_lock lock(mutex_);
   KDB_ASSIGN_OR_RETURN(const std::string mine, ReadOrCreateSecret(id_file_));
   lock.unlock();
-  const std::string scratch = id_file_ + "." + storage_id;
-  std::string theirs;
-  const Status read = files->Get(kOwnerMark, scratch, kMarkBytes, stop);
-  if (read.ok()) theirs = FirstLine(scratch);
+  const std::string scratch = id_file_ + "." + storage.id;
+  const Status got = files->Get(kOwnerMark, scratch, kMarkBytes, stop);
+  using Line = Result<std::optional<std::string>>;
+  const Line line = got.ok() ? ReadFirstLine(scratch) : Line(got);
   std::error_code ignored;
   std::filesystem::remove(scratch, ignored);
-  if (!read.ok() && read.code() != ErrorCode::kNotFound) return read;
-  if (theirs.empty() || theirs == mine) return !theirs.empty();
+  if (got.code() == ErrorCode::kNotFound) return false;
+  KDB_RETURN_IF_ERROR(line.status());
+  const std::string theirs = line->value_or("");
+  if (theirs == mine) return true;
+  if (theirs.empty()) {
+    // An operator's empty mark says that a directory is mounted. Nobody writes one to a bucket.
+    if (line->has_value() && InDirectory(storage)) return false;
+    return StorageError(
+        fmt::format("The storage '{}' answers with an empty {}", storage.id, kOwnerMark));
+  }
   return InvalidOperation(
       fmt::format("The storage '{}' belongs to another server, which this one must not disturb. "
                   "If that one is gone, delete {} there",
-                  storage_id, kOwnerMark));
+                  storage.id, kOwnerMark));
 }
 
-Result<bool> StorageOwnership::Owns(const std::string& storage_id, FileStore* files,
+Result<bool> StorageOwnership::Owns(const catalog::StorageInfo& storage, FileStore* files,
                                     const StopToken* stop) {
-  Turn turn(this, storage_id);
+  Turn turn(this, storage.id);
   KDB_RETURN_IF_ERROR(turn.Take(stop));
-  return ReadMark(storage_id, files, stop);
+  return ReadMark(storage, files, stop);
 }
 
-Status StorageOwnership::Claim(const std::string& storage_id, FileStore* files,
+Status StorageOwnership::Claim(const catalog::StorageInfo& storage, FileStore* files,
                                const StopToken* stop) {
-  Turn turn(this, storage_id);
+  Turn turn(this, storage.id);
   KDB_RETURN_IF_ERROR(turn.Take(stop));
-  KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage_id, files, stop));
+  KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage, files, stop));
   return marked ? Status() : files->Put(kOwnerMark, id_file_, stop);
 }
 
-void StorageOwnership::Release(const std::string& storage_id, FileStore* files,
+void StorageOwnership::Release(const catalog::StorageInfo& storage, FileStore* files,
                                const StopToken* stop) {
-  Turn turn(this, storage_id);
+  Turn turn(this, storage.id);
   if (!turn.Take(stop).ok()) return;
-  const Result<bool> owns = ReadMark(storage_id, files, stop);
+  const Result<bool> owns = ReadMark(storage, files, stop);
   if (owns.ok() && *owns) static_cast<void>(files->Remove(kOwnerMark, stop));
 }
 
 bool StorageOwnership::OwnsDirectory(const std::string& directory) const {
-  return FirstLine(directory + "/" + kOwnerMark) == FirstLine(id_file_);
+  const auto theirs = ReadFirstLine(directory + "/" + kOwnerMark);
+  const auto mine = ReadFirstLine(id_file_);
+  return theirs.ok() && mine.ok() && theirs->has_value() && *theirs == *mine;
 }
 
 }  // namespace kalamdb::cold

@@ -22,18 +22,19 @@ class StorageOwnership {
   explicit StorageOwnership(std::string id_file) : id_file_(std::move(id_file)) {}
 
   // False: the storage has no mark. kInvalidOperation: another server owns it.
-  Result<bool> Owns(const std::string& storage_id, FileStore* files, const StopToken* stop);
+  Result<bool> Owns(const catalog::StorageInfo& storage, FileStore* files, const StopToken* stop);
   // The same error, or else the storage has this server's mark afterwards.
-  Status Claim(const std::string& storage_id, FileStore* files, const StopToken* stop);
+  Status Claim(const catalog::StorageInfo& storage, FileStore* files, const StopToken* stop);
   // Deletes the mark if it is this server's. A mark that stays can be deleted by hand.
-  void Release(const std::string& storage_id, FileStore* files, const StopToken* stop);
-  // A cheap look, for a storage in a directory.
+  void Release(const catalog::StorageInfo& storage, FileStore* files, const StopToken* stop);
+  // A cheap look, for a storage in a directory. False also if the mark cannot be read.
   [[nodiscard]] bool OwnsDirectory(const std::string& directory) const;
 
  private:
   class Turn;
   // Needs the turn of the storage.
-  Result<bool> ReadMark(const std::string& storage_id, FileStore* files, const StopToken* stop);
+  Result<bool> ReadMark(const catalog::StorageInfo& storage, FileStore* files,
+                        const StopToken* stop);
 
   const std::string id_file_;
   std::mutex mutex_;

@@ -4,7 +4,6 @@
 
 #include <array>
 #include <filesystem>
-#include <fstream>
 #include <set>
 #include <utility>
 
@@ -222,12 +221,10 @@ void Storages::Discard(const Segment& segment) {
 Status Storages::WriteText(const std::string& storage_id, const std::string& path,
                            std::string_view text, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(storage_id));
+  KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, path));  // it must not return over this one
   KDB_ASSIGN_OR_RETURN(const std::string fresh, NewFile(storage, path + ".tmp"));
-  std::ofstream file(fresh, std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
+  KDB_RETURN_IF_ERROR(WriteSmallFile(fresh, text));
   std::error_code error;
-  if (!file) return StorageError(fmt::format("cannot write {}", fresh));
   if (InDirectory(storage)) {
     fs::rename(fresh, fresh.substr(0, fresh.size() - 4), error);
     if (error) return FileError("write", path, error);
@@ -298,7 +295,7 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path,
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (!InDirectory(storage)) cache_.Remove(CacheName(storage_id, path));
-  restored_.Remove(storage_id, path);
+  KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, path));
   if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
   return files->Remove(path, stop);
 }
@@ -310,7 +307,7 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory));
-  restored_.Remove(storage_id, directory);
+  KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, directory));
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
   return files->RemoveAll(directory, stop);
@@ -319,12 +316,12 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
 Status Storages::CheckOwner(const catalog::StorageInfo& storage, const StopToken* stop) {
   if (storage.id == catalog::kLocalStorage) return {};
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  return ownership_.Owns(storage.id, files.get(), stop).status();
+  return ownership_.Owns(storage, files.get(), stop).status();
 }
 
 Status Storages::Claim(const catalog::StorageInfo& storage, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, Open(storage));
-  return ownership_.Claim(storage.id, files.get(), stop);
+  return ownership_.Claim(storage, files.get(), stop);
 }
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
@@ -367,8 +364,7 @@ Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo&
 }
 
 void Storages::Release(const catalog::StorageInfo& storage, const StopToken* stop) {
-  if (const auto files = Open(storage); files.ok())
-    ownership_.Release(storage.id, files->get(), stop);
+  if (const auto files = Open(storage); files.ok()) ownership_.Release(storage, files->get(), stop);
 }
 
 void Storages::Forget(const catalog::StorageInfo& storage) {

@@ -17,6 +17,17 @@ TEST(ListDirectory, TellsAMissingDirectoryFromAnEmptyOne) {
   EXPECT_FALSE(ListDirectory(directory.path() + "/missing").ok());
 }
 
+TEST(ReadFirstLine, TellsMissingEmptyAndUnreadableFilesApart) {
+  const TempDir directory;
+  const std::string path = directory.path() + "/file";
+  EXPECT_EQ(*ReadFirstLine(path), std::nullopt);
+  ASSERT_TRUE(WriteSmallFile(path, "").ok());
+  EXPECT_EQ(*ReadFirstLine(path), "");
+  ASSERT_TRUE(WriteSmallFile(path, "one\ntwo\n").ok());
+  EXPECT_EQ(*ReadFirstLine(path), "one");
+  EXPECT_FALSE(ReadFirstLine(directory.path()).ok());
+}
+
 class CopyTreeTest : public ::testing::Test {
  protected:
   CopyTreeTest() {
