@@ -46,7 +46,8 @@ void PrintCluster(const boost::json::object& root) {
     }
   }
   const std::string_view status = StringMember(root, "status");
-  PrintLine(fmt::format("{} Cluster health: {}", status == "healthy" ? "✓" : "⚠", status));
+  PrintLine(fmt::format("{} Cluster health: {}", status == "healthy" && offline == 0 ? "✓" : "⚠",
+                        status));
   const std::string_view id = StringMember(root, "cluster_id");
   PrintLine(fmt::format("Cluster: {} | Nodes: {} total, {} active, {} offline",
                         id.empty() ? "standalone" : id, total, active, offline));
@@ -82,13 +83,16 @@ Status ShowHealth(Context* context) {
     return Status::Ok();
   }
   const Result<boost::json::value> document = client::ParseJson(cluster.body);
-  if (cluster.status == 200 && document.ok() && document->is_object()) {
-    PrintCluster(document->get_object());
-    return Status::Ok();
-  }
-  if (health.status != 200) {
+  const bool described = cluster.status == 200 && document.ok() && document->is_object();
+  if (described) PrintCluster(document->get_object());
+  if (health.status != 200 && !(described && health.status == kForbidden)) {
     return {ErrorCode::kUnavailable,
             fmt::format("Server error ({}): {}", health.status, client::ErrorText(health.body))};
+  }
+  if (described) {
+    const std::string_view status = StringMember(document->get_object(), "status");
+    if (status == "healthy") return Status::Ok();
+    return {ErrorCode::kUnavailable, fmt::format("The cluster is {}", status)};
   }
   PrintLine("✓ Server is healthy");
   return Status::Ok();

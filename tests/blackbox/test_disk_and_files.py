@@ -8,7 +8,7 @@ import tempfile
 import time
 import unittest
 
-from kalamdb import Server, SqlError
+from kalamdb import BINARIES, Server, SqlError
 from test_jobs import ended, job_of, wait_for
 from uploads import insert
 
@@ -117,6 +117,9 @@ class FullDisk(unittest.TestCase):
             status, body = health(server)
             self.assertEqual((status, body["status"]), (503, "unhealthy"))
             self.assertIn("cannot write", body["error"])
+            shell = subprocess.run([BINARIES + "/kalam", "-u", "http://127.0.0.1:%d" % server.port, "--token", root.token, "-c", "\\health"],
+                                   env={"HOME": server.directory}, capture_output=True, text=True)
+            self.assertEqual((shell.returncode, "cannot write" in shell.stderr), (1, True), shell)
             self.assertEqual(server.request("POST", "/v1/api/auth/logout/everywhere", headers={"Authorization": "Bearer " + root.token})[0], 503)
 
             set_limit(server, "fsize", "unlimited:unlimited")
