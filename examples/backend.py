@@ -29,11 +29,14 @@ class Database:
         with urllib.request.urlopen(request, timeout=30) as answer:
             return json.load(answer)
 
+    def log_in(self):
+        self.token = self.request("/v1/api/auth/login", self.account)["access_token"]
+
     def call(self, path, body):
         """A request with this account's token."""
         for attempt in (1, 2):
             if not self.token:
-                self.token = self.request("/v1/api/auth/login", self.account)["access_token"]
+                self.log_in()
             try:
                 return self.request(path, body, self.token)
             except urllib.error.HTTPError as error:
@@ -107,6 +110,10 @@ def connect(description):
     options = parser.parse_args()
     database = Database(options.server, options.user, options.password)
     database.port = options.port
+    try:
+        database.log_in()
+    except urllib.error.URLError as error:
+        sys.exit("Cannot log in at %s: %s. Check --server and --password; ./run keeps root's in data/root-password." % (options.server, error.reason))
     return database
 
 
