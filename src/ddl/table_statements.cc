@@ -1,6 +1,7 @@
 // CREATE TABLE and DROP TABLE.
 #include <fmt/format.h>
 
+#include <map>
 #include <set>
 
 #include "binder/binder.h"
@@ -18,9 +19,6 @@
 #include "jobs/cleanup.h"
 #include "scan/row_rules.h"
 #include "sql/names.h"
-
-#include <map>
-#include <set>
 
 namespace kalamdb::ddl {
 
