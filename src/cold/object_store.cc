@@ -54,6 +54,10 @@ struct ObjectStore::Request {
   bool has_etag = false;
   std::optional<uint64_t> range_begin;  // of the header Content-Range
 
+  // Only such a request can find its object missing; a PUT or a listing cannot.
+  [[nodiscard]] bool NeedsObject() const {
+    return download != nullptr || read != nullptr || std::string_view(method) == "DELETE";
+  }
   // A proxy may answer 200 for a store that it does not reach, so the status alone proves nothing.
   [[nodiscard]] bool IsConfirmedBy(long status) const {
     if (download != nullptr) return status == 200;
@@ -236,7 +240,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
   // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
   const bool missing = status == 404 && answer.ok() && answer->code == "NoSuchKey";
-  if (missing) return NotFound(message);
+  if (missing && request->NeedsObject()) return NotFound(message);
   const bool bad_name =
       status == 414 ||
       (status == 400 && answer.ok() &&
@@ -296,7 +300,16 @@ Status ObjectStore::Remove(const std::string& path, const StopToken* stop) {
 
 Status ObjectStore::RemoveAll(const std::string& directory, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string> paths, List(directory, stop));
+  if (paths.empty()) return {};
   for (const std::string& path : paths) KDB_RETURN_IF_ERROR(Remove(path, stop));
+  // An erasure relies on this, and a proxy can confirm a DELETE that never arrived.
+  KDB_ASSIGN_OR_RETURN(std::vector<std::string> left, List(directory, stop));
+  std::ranges::sort(left);
+  for (const std::string& path : paths) {
+    if (!std::ranges::binary_search(left, path)) continue;
+    return StorageError(fmt::format("{} still lists an object that it has confirmed to delete",
+                                    WithoutUserInfo(settings_.endpoint)));
+  }
   return {};
 }
 

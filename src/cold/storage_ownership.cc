@@ -65,8 +65,9 @@ Result<bool> StorageOwnership::ReadMark(const catalog::StorageInfo& storage, Fil
   if (theirs.empty()) {
     // An operator's empty mark says that a directory is mounted. Nobody writes one to a bucket.
     if (line->has_value() && InDirectory(storage)) return false;
-    return StorageError(
-        fmt::format("The storage '{}' answers with an empty {}", storage.id, kOwnerMark));
+    return StorageError(fmt::format(
+        "The storage '{}' answers with an empty {}. If that file is really empty, delete it",
+        storage.id, kOwnerMark));
   }
   return InvalidOperation(
       fmt::format("The storage '{}' belongs to another server, which this one must not disturb. "
@@ -85,8 +86,12 @@ Status StorageOwnership::Claim(const catalog::StorageInfo& storage, FileStore* f
                                const StopToken* stop) {
   Turn turn(this, storage.id);
   KDB_RETURN_IF_ERROR(turn.Take(stop));
-  KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage, files, stop));
-  return marked ? Status() : files->Put(kOwnerMark, id_file_, stop);
+  // One wrong answer of a store must not give this server the files of another.
+  for (int look = 0; look < 2; ++look) {
+    KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage, files, stop));
+    if (marked) return {};
+  }
+  return files->Put(kOwnerMark, id_file_, stop);
 }
 
 void StorageOwnership::Release(const catalog::StorageInfo& storage, FileStore* files,

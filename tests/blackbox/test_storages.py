@@ -199,13 +199,15 @@ class Storages(unittest.TestCase):
         endless = "<ListBucketResult><NextContinuationToken>more</NextContinuationToken></ListBucketResult>"
         answers = [(404, "<html>no route</html>"), (404, "<Error><Code>NoSuchBucket</Code></Error>"), (200, "\n<html>maintenance</html>"), (200, endless),
                    (200, "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>"),
-                   (200, "<ListBucketResult><Contents><Key>of this server/.kalamdb-owner</Key></Contents></ListBucketResult>")]
-        for n, answer in enumerate(answers):
+                   (200, "<ListBucketResult><Contents><Key>of this server/.kalamdb-owner</Key></Contents></ListBucketResult>"),
+                   (404, "<Error><Code>NoSuchKey</Code></Error>")]
+        # The last fault hits only the DELETE of the segment.
+        for n, (path, *answer) in enumerate([("/doomed", *answer) for answer in answers] + [(".parquet", 200, "")]):
             with self.subTest(answer):
                 name = "doomed%d" % n
                 self.table(name, "bucket")
                 flush(self.root, "app." + name)
-                with self.s3.fault("/%s/" % name, *answer):
+                with self.s3.fault(path, *answer):
                     job = job_of(self.root.sql("DROP TABLE app." + name))
                     status = "SELECT status FROM system.jobs WHERE job_id = '%s'" % job
                     wait_for(lambda: self.root.value(status) in ("retrying", "failed", "completed"))
