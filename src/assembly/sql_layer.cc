@@ -133,7 +133,8 @@ Status SqlLayer::OpenAnalytics() {
   segment_jobs->Register(services_.jobs.get(), data_.catalog.get());
   backup::RegisterBackupJobs(services_.jobs.get(),
                              {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data});
+                              &runtime_.clock, runtime_.data},
+                             segment_jobs.get());
   backup::RegisterExportJobs(
       services_.jobs.get(),
       {data_.store.get(), data_.catalog.get(), segment_files.get(), &runtime_.clock, runtime_.data,

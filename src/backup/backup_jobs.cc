@@ -28,7 +28,7 @@ Result<std::string> DirectoryOf(const jobs::JobContext& context) {
 jobs::JobRequest BackupTo(std::string_view directory) { return RequestFor(kBackup, directory); }
 jobs::JobRequest RestoreFrom(std::string_view directory) { return RequestFor(kRestore, directory); }
 
-void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
+void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::FlushJobs* flush_jobs) {
   jobs::JobType backup;
   backup.name = kBackup;
   backup.prefix = "BK";
@@ -66,7 +66,8 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source) {
   return_files.parameters = "{\"storages\":true}";
   return_files.run = [=](jobs::JobContext& context) -> Result<jobs::RecurringOutcome> {
     if (!context.files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
-    KDB_RETURN_IF_ERROR(source.storages->ReturnRestored(&context.stop));
+    const auto renew_manifests = [&] { return flush_jobs->RenewManifests(context.stop); };
+    KDB_RETURN_IF_ERROR(source.storages->ReturnRestored(renew_manifests, &context.stop));
     return jobs::RecurringOutcome();
   };
   jobs->Register(std::move(return_files));

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "backup/backup.h"
+#include "cold/flush_job.h"
 #include "jobs/job.h"
 #include "jobs/jobs.h"
 
@@ -12,6 +13,7 @@ namespace kalamdb::backup {
 jobs::JobRequest BackupTo(std::string_view directory);
 jobs::JobRequest RestoreFrom(std::string_view directory);
 
-void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source);
+// `flush_jobs` outlives the jobs, and writes the manifests after a restore.
+void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::FlushJobs* flush_jobs);
 
 }  // namespace kalamdb::backup

@@ -73,6 +73,8 @@ std::string SegmentKey(std::string_view scope, int64_t after) {
   return key;
 }
 
+std::string StaleManifestKey(std::string_view scope) { return Key('M', scope); }
+
 std::string BegunFileKey(std::string_view scope, std::string_view storage, std::string_view path) {
   std::string key = Key(kBegunFilePrefix[0], scope);
   AppendEscaped(storage, &key);

@@ -26,6 +26,7 @@
 //   'B' owner's part of a table | storage id, escaped | path
 //                                          -> varint number of a file in a directory that a flush
 //                                             has begun to write, until a segment names it
+//   'M' owner's part of a table            -> nothing: its manifest.json is stale
 //   'F' owner's part of a table | file id, 8 bytes big-endian
 //                                          -> an uploaded file (src/cold/upload_record.h)
 //   'f' likewise | _seq, 8 bytes big-endian
@@ -89,6 +90,7 @@ std::string OldFileKey(std::string_view storage, std::string_view path);
 inline constexpr std::string_view kBegunFilePrefix = "B";
 std::string BegunFileKey(std::string_view scope, std::string_view storage, std::string_view path);
 // `scope`: as above; empty: of all tables.
+std::string StaleManifestKey(std::string_view scope);
 std::string UploadPrefix(std::string_view scope);
 std::string UploadKey(std::string_view scope, int64_t file);
 std::string ReleasedFilePrefix(std::string_view scope);

@@ -7,6 +7,7 @@
 #include "base/fault_point.h"
 #include "catalog/meta_keys.h"
 #include "cold/manifest.h"
+#include "cold/manifest_writer.h"
 #include "storage/keys.h"
 
 namespace kalamdb::cold {

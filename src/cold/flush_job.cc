@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cold/manifest_writer.h"
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
 
@@ -83,6 +84,12 @@ void FlushJobs::Register(jobs::Jobs* jobs, catalog::Catalog* catalog) {
   recurring_ = jobs->Register(std::move(due));
 }
 
+Status FlushJobs::RenewManifests(const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(MarkAllManifestsStale(deps_, stop));
+  DueBy(deps_.clock->WallMillis());
+  return {};
+}
+
 Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobContext* context,
                                         const Work& work) {
   KDB_ASSIGN_OR_RETURN(const uint64_t id, jobs::NumberParameter(context->parameters, "id"));
@@ -94,8 +101,8 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
   }
   KDB_RETURN_IF_ERROR(table.status());
   Result<std::string> message = work(*table);
-  // It may have left files that no segment names.
-  if (!message.ok()) recurring_->DueBy(clock_->WallMillis() + kReaderPauseMillis);
+  // It may have left stale manifests, or files that no segment names.
+  if (!message.ok()) recurring_->DueBy(deps_.clock->WallMillis() + kReaderPauseMillis);
   // The table was altered meanwhile.
   if (message.code() == ErrorCode::kRetry) return jobs::JobOutcome::Again(kPauseMillis);
   KDB_RETURN_IF_ERROR(message.status());
@@ -106,13 +113,15 @@ Result<std::string> FlushJobs::Flush(const catalog::TablePtr& table, jobs::JobCo
   KDB_ASSIGN_OR_RETURN(const Flushed flushed, flusher_.Flush(table, {}, context->stop));
   KDB_RETURN_IF_ERROR(AfterFlush(table, flushed, context));
   KDB_RETURN_IF_ERROR(FailureOf(*table, flushed));
+  // An earlier attempt of this job may have left some.
+  KDB_RETURN_IF_ERROR(WriteStaleManifests(deps_, storage::TablePrefix(table->id), context->stop));
   return fmt::format("Flushed {}:{} successfully ({} rows, {} files)", table->ns, table->name,
                      flushed.rows, flushed.files);
 }
 
 Result<std::string> FlushJobs::Compact(const catalog::TablePtr& table, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const Compacted done, compactor_.Compact(table, 0, stop));
-  if (done.before != 0) recurring_->DueBy(clock_->WallMillis());
+  if (done.before != 0) recurring_->DueBy(deps_.clock->WallMillis());
   KDB_RETURN_IF_ERROR(done.first_failure);
   if (done.before == 0)
     return fmt::format("Compaction completed for {}:{} (nothing to merge)", table->ns, table->name);
@@ -125,18 +134,18 @@ Status FlushJobs::AfterFlush(const catalog::TablePtr& table, const Flushed& flus
                              jobs::JobContext* context) {
   if (flushed.files == 0) return {};
   KDB_RETURN_IF_ERROR(
-      jobs::ReclaimTableSpace(store_, {{table->id, flushed.moved_bytes}}, *context));
+      jobs::ReclaimTableSpace(deps_.store, {{table->id, flushed.moved_bytes}}, *context));
   if (max_segments_ == 0) return {};
   KDB_ASSIGN_OR_RETURN(const Compacted done,
                        compactor_.Compact(table, max_segments_, context->stop));
-  if (done.before != 0) recurring_->DueBy(clock_->WallMillis());
+  if (done.before != 0) recurring_->DueBy(deps_.clock->WallMillis());
   return done.first_failure;
 }
 
 Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* context, Flushed* all,
                            int64_t* next_due_millis) {
   const catalog::TableOptions& options = table->options;
-  const int64_t now = clock_->WallMillis();
+  const int64_t now = deps_.clock->WallMillis();
   const int64_t interval_millis = int64_t{options.flush_interval_seconds} * 1000;
   FlushRule rule;
   rule.rows = options.flush_rows != 0 ? options.flush_rows : UINT64_MAX;
@@ -178,7 +187,7 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
     const bool has_worked = all.files != 0 || !outcome.failed.ok();
     if (has_worked && context->files->wanted()) {
       outcome.next_due_millis =
-          std::min(outcome.next_due_millis, clock_->WallMillis() + 2 * kPauseMillis);
+          std::min(outcome.next_due_millis, deps_.clock->WallMillis() + 2 * kPauseMillis);
       break;
     }
     last_due_ = id;
@@ -191,20 +200,21 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
     // The other tables may have another storage, and this one may come back.
     if (outcome.failed.ok()) outcome.failed = std::move(failed);
     outcome.next_due_millis =
-        std::min(outcome.next_due_millis, clock_->WallMillis() + kStoragePauseMillis);
+        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kStoragePauseMillis);
   }
   if (all.files != 0) {
     outcome.message = fmt::format("Flushed {} rows into {} files", all.rows, all.files);
   }
   KDB_ASSIGN_OR_RETURN(const Collected old_files, collector_.Collect(context->stop));
-  if (!old_files.failed.ok()) {
-    if (outcome.failed.ok()) outcome.failed = old_files.failed;
+  for (const Status& failed : {old_files.failed, WriteStaleManifests(deps_, "", context->stop)}) {
+    if (failed.ok()) continue;
+    if (outcome.failed.ok()) outcome.failed = failed;
     outcome.next_due_millis =
-        std::min(outcome.next_due_millis, clock_->WallMillis() + kStoragePauseMillis);
+        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kStoragePauseMillis);
   }
   if (old_files.left != 0) {
     outcome.next_due_millis =
-        std::min(outcome.next_due_millis, clock_->WallMillis() + kReaderPauseMillis);
+        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kReaderPauseMillis);
   }
   return outcome;
 }

@@ -22,8 +22,7 @@ class FlushJobs {
   // Parts of a table with more segments than `max_segments` are compacted after a flush; 0: none
   // is.
   FlushJobs(const FlushDeps& deps, size_t max_segments)
-      : store_(deps.store),
-        clock_(deps.clock),
+      : deps_(deps),
         max_segments_(max_segments),
         flusher_(deps),
         compactor_(deps),
@@ -42,6 +41,9 @@ class FlushJobs {
   // Register.
   void DueBy(int64_t unix_millis) { recurring_->DueBy(unix_millis); }
 
+  // Has all manifests written again soon. The caller holds the lease on files.
+  Status RenewManifests(const StopToken& stop);
+
  private:
   using Work = std::function<Result<std::string>(const catalog::TablePtr& table)>;
   // Does `work` on the table that the job names.
@@ -57,8 +59,7 @@ class FlushJobs {
   Status AfterFlush(const catalog::TablePtr& table, const Flushed& flushed,
                     jobs::JobContext* context);
 
-  storage::HotStore* const store_;
-  const Clock* const clock_;
+  const FlushDeps deps_;
   const size_t max_segments_;
   // The jobs::FileLease guards these three.
   Flusher flusher_;

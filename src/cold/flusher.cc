@@ -10,6 +10,7 @@
 #include "base/fault_point.h"
 #include "base/snowflake.h"
 #include "base/work_meter.h"
+#include "cold/manifest_writer.h"
 #include "cold/segment_paths.h"
 #include "shard/command.h"
 #include "storage/keys.h"

@@ -30,7 +30,8 @@ RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(direc
 
 bool RestoredFiles::pending() const {
   std::error_code error;
-  return present_ && !fs::exists(directory_ + kReturned, error);
+  if (!present_ || fs::exists(directory_ + kReturned, error)) return false;
+  return fs::exists(directory_, error) || error;  // an operator may have deleted it
 }
 
 std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& storage_id,
@@ -43,17 +44,12 @@ std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& stora
 
 Status RestoredFiles::Remove(const std::string& storage_id, const std::string& path) const {
   if (!present_) return {};
-  const std::string file = fmt::format("{}/{}/{}", directory_, storage_id, path);
-  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(file));
-  std::error_code error;
-  if (exists) fs::remove_all(file, error);
-  return error ? FileError("delete", file, error) : Status();
+  return DirectoryStore(directory_ + "/" + storage_id).RemoveAll(path, nullptr);
 }
 
-Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) const {
+Status RestoredFiles::Return(const OpenStorage& open, const std::function<Status()>& last_step,
+                             const StopToken* stop) const {
   if (!pending()) return {};
-  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(directory_));
-  if (!exists) return {};
   KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
   for (const fs::path& base : storages) {
     KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
@@ -61,6 +57,7 @@ Status RestoredFiles::Return(const OpenStorage& open, const StopToken* stop) con
     for (const std::string& path : paths) KDB_RETURN_IF_ERROR(files->Put(path, base / path, stop));
     KDB_RETURN_IF_ERROR(files->Sync());
   }
+  KDB_RETURN_IF_ERROR(last_step());
   const std::ofstream returned(directory_ + kReturned);
   return returned ? Status() : StorageError(fmt::format("cannot write to {}", directory_));
 }

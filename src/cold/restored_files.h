@@ -28,8 +28,10 @@ class RestoredFiles {
   Status Remove(const std::string& storage_id, const std::string& path) const;
 
   using OpenStorage = std::function<Result<std::shared_ptr<FileStore>>(const std::string& id)>;
-  // Copies all files to their storages. A call that was interrupted can be repeated.
-  Status Return(const OpenStorage& open, const StopToken* stop) const;
+  // Copies all files to their storages, and then calls `last_step`. A call that was interrupted can
+  // be repeated. Does nothing unless files are pending.
+  Status Return(const OpenStorage& open, const std::function<Status()>& last_step,
+                const StopToken* stop) const;
 
  private:
   const std::string directory_;

@@ -7,7 +7,6 @@
 #include "base/local_files.h"
 #include "catalog/meta_keys.h"
 #include "cold/checksum.h"
-#include "cold/manifest.h"
 #include "cold/segment_paths.h"
 #include "storage/prefix_walk.h"
 
@@ -99,6 +98,7 @@ Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segme
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch) {
   batch->Put(storage::Family::kMeta, catalog::SegmentKey(scope, segment.after),
              EncodeSegment(segment));
+  batch->Put(storage::Family::kMeta, catalog::StaleManifestKey(scope), {});
   batch->Delete(storage::Family::kMeta,
                 catalog::BegunFileKey(scope, segment.storage_id, segment.path));
   if (segment.storage_id == catalog::kLocalStorage) return;
@@ -127,35 +127,6 @@ Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snap
   for (; it.Valid(); it.Next()) next = std::max(next, ByteReader(it.value()).Varint() + 1);
   KDB_RETURN_IF_ERROR(it.status());
   return next;
-}
-
-Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
-                       std::string_view scope, std::string_view owner, const StopToken& stop) {
-  std::vector<Segment> segments;
-  KDB_RETURN_IF_ERROR(ForEachSegment(*deps.store, nullptr, scope,
-                                     [&](std::string_view, const Segment& segment) -> Result<bool> {
-                                       segments.push_back(segment);
-                                       return true;
-                                     }));
-  if (segments.empty()) return {};
-  const Segment last = segments.back();
-  // A manifest can name only files that lie beside it.
-  std::erase_if(segments, [&](const Segment& s) {
-    return s.storage_id != last.storage_id || s.directory() != last.directory();
-  });
-  const std::string path = last.directory() + "/" + kManifestName;
-  // The part may have returned to a directory whose manifest waits to be deleted.
-  const std::string retired = catalog::OldFileKey(last.storage_id, path);
-  std::string nothing;
-  KDB_ASSIGN_OR_RETURN(const bool waits,
-                       deps.store->Get(storage::Family::kMeta, retired, nullptr, &nothing));
-  if (waits) {
-    catalog::MetaChange change;
-    change.batch.Delete(storage::Family::kMeta, retired);
-    KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
-  }
-  return deps.storages->WriteText(last.storage_id, path, ManifestJson(table, owner, segments),
-                                  &stop);
 }
 
 }  // namespace kalamdb::cold

@@ -50,14 +50,11 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
 // and those before it are saved.
 Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
                     const StopToken& stop, size_t* refused = nullptr);
-// Adds the record that makes a saved segment part of `scope`.
+// Adds the record that makes a saved segment part of `scope`, and marks its manifest as stale.
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch);
 // The number of the next file of a part.
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,
                             std::string_view scope);
-// Puts manifest.json beside the segments of a part. Readers outside use it, the server does not.
-Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
-                       std::string_view scope, std::string_view owner, const StopToken& stop);
 
 // Whether the failure of one part also ends the work on all other parts of the table.
 inline bool EndsWork(const Status& failure, const StopToken& stop) {

@@ -221,7 +221,6 @@ void Storages::Discard(const Segment& segment) {
 Status Storages::WriteText(const std::string& storage_id, const std::string& path,
                            std::string_view text, const StopToken* stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(storage_id));
-  KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, path));  // it must not return over this one
   KDB_ASSIGN_OR_RETURN(const std::string fresh, NewFile(storage, path + ".tmp"));
   KDB_RETURN_IF_ERROR(WriteSmallFile(fresh, text));
   std::error_code error;
@@ -377,12 +376,12 @@ void Storages::Forget(const catalog::StorageInfo& storage) {
   fs::remove(options_.data.Path(part::kMounts, storage.id), error);
 }
 
-Status Storages::ReturnRestored(const StopToken* stop) {
+Status Storages::ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop) {
   const auto open = [this, stop](const std::string& id) -> Result<std::shared_ptr<FileStore>> {
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(id));
     return OpenOwn(storage, stop);
   };
-  return restored_.Return(open, stop);
+  return restored_.Return(open, last_step, stop);
 }
 
 }  // namespace kalamdb::cold

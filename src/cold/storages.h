@@ -111,7 +111,7 @@ class Storages {
   void Forget(const catalog::StorageInfo& storage);
 
   // Puts the files that came with a backup back into their storages (restored_files.h).
-  Status ReturnRestored(const StopToken* stop);
+  Status ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop);
 
  private:
   struct Opened {

@@ -42,3 +42,7 @@ class S3Server(npm.Service):
         bucket = os.path.join(self.directory, "history")
         found = [os.path.relpath(os.path.join(folder, name), bucket) for folder, _, names in os.walk(bucket) for name in names]
         return sorted(name[:-len("._S3rver_object")] for name in found if name.endswith("._S3rver_object"))
+
+    def read(self, name):
+        with open(os.path.join(self.directory, "history", name + "._S3rver_object"), "rb") as f:
+            return f.read()

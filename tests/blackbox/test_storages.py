@@ -370,6 +370,52 @@ class Storages(unittest.TestCase):
                 wait_for(lambda: not os.path.exists(server.directory + "/data/restored") or os.path.exists(server.directory + "/data/restored/.returned"))
             self.assertFalse(os.path.exists(server.directory + "/data/restored"))
 
+    def listed(self, part):
+        """The files that the bucket's manifest names, of the one part whose path holds this text."""
+        manifest, = [name for name in self.s3.objects() if part in name and name.endswith("/manifest.json")]
+        return re.findall(r'"path":"([^"]*)"', self.s3.read(manifest).decode())  # no JSON while the store writes it
+
+    def test_a_manifest_that_the_store_has_refused_is_written_later(self):
+        with Server() as server:
+            root = server.login()
+            self.bucket(root, "away", "history/listed")
+            root.sql("CREATE USER TABLE t (id INT PRIMARY KEY) WITH (STORAGE_ID = 'away'); INSERT INTO t VALUES (1)")
+            flush(root, "default.t")
+            root.sql("INSERT INTO t VALUES (2)")
+            with self.s3.fault("manifest.json", 500):
+                self.assertEqual(ended(root, job_of(root.sql("STORAGE FLUSH TABLE default.t")))["status"], "failed")
+                server.stop()
+            self.assertEqual(len(self.listed("listed/")), 1)
+            server.start()
+            wait_for(lambda: len(self.listed("listed/")) == 2)
+
+    def test_a_restore_brings_back_the_manifests_of_its_segments(self):
+        with Server() as server:
+            root = server.login()
+            self.bucket(root, "away", "history/rewound")
+            for storage in ("away", "local"):
+                root.sql("CREATE TABLE in_%s (id INT PRIMARY KEY) WITH (STORAGE_ID = '%s'); INSERT INTO in_%s VALUES (1)" % ((storage,) * 3))
+                flush(root, "default.in_" + storage)
+            before = self.listed("rewound/")
+            ended(root, job_of(root.sql("BACKUP DATABASE TO '%s/backup'" % server.directory)))
+            root.sql("INSERT INTO in_away VALUES (2)")
+            flush(root, "default.in_away")
+            self.assertNotEqual(self.listed("rewound/"), before)
+            self.assertEqual(ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory)))["status"], "completed")
+            server.stop()
+            server.start()
+            wait_for(lambda: self.listed("rewound/") == before)
+            wait_for(lambda: glob.glob(server.directory + "/data/storage/default/in_local/*/manifest.json"))
+
+    def test_a_mark_that_arrives_empty_gives_nobody_the_bucket(self):
+        self.bucket(self.root, "taken", "history/taken")
+        mark = self.s3.read("taken/.kalamdb-owner")
+        with Server() as other, self.s3.fault("taken/.kalamdb-owner", 200):
+            statement = "CREATE STORAGE theirs TYPE s3 BUCKET 'history/taken' CONFIG '%s'" % self.s3.config()
+            self.assertIn("answers with an empty .kalamdb-owner", other.login().error(statement).message)
+        self.assertEqual(self.s3.read("taken/.kalamdb-owner"), mark)
+        self.root.sql("DROP STORAGE taken")
+
     def test_what_is_no_storage_is_refused(self):
         s3 = self.s3.config()
         user = "nobody"
