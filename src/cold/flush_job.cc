@@ -21,6 +21,9 @@ constexpr int64_t kPauseMillis = 100;
 constexpr int64_t kReaderPauseMillis = 1000;
 // The pause before the next attempt to flush rows whose storage has failed.
 constexpr int64_t kStoragePauseMillis = 60'000;
+// For manifests that pause doubles up to this: while a store hangs, each attempt holds up all work
+// on files.
+constexpr int64_t kLongestManifestPauseMillis = 3'600'000;
 // An owner's part with fewer rows is not flushed by time. Otherwise ten thousand users who write
 // now and then would produce a hundred thousand tiny files.
 constexpr uint64_t kLeastRowsOfOwner = 100;
@@ -114,7 +117,8 @@ Result<std::string> FlushJobs::Flush(const catalog::TablePtr& table, jobs::JobCo
   KDB_RETURN_IF_ERROR(AfterFlush(table, flushed, context));
   KDB_RETURN_IF_ERROR(FailureOf(*table, flushed));
   // An earlier attempt of this job may have left some.
-  KDB_RETURN_IF_ERROR(WriteStaleManifests(deps_, storage::TablePrefix(table->id), context->stop));
+  KDB_RETURN_IF_ERROR(
+      WriteStaleManifests(deps_, storage::TablePrefix(table->id), context->stop).status());
   return fmt::format("Flushed {}:{} successfully ({} rows, {} files)", table->ns, table->name,
                      flushed.rows, flushed.files);
 }
@@ -168,6 +172,27 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
   return FailureOf(*table, *flushed);
 }
 
+void FlushJobs::WriteDueManifests(jobs::JobContext* context, jobs::RecurringOutcome* outcome) {
+  const auto due_in = [&](int64_t millis) {
+    outcome->next_due_millis =
+        std::min(outcome->next_due_millis, deps_.clock->WallMillis() + millis);
+  };
+  const int64_t left = manifests_paused_until_ - deps_.clock->MonotonicMicros() / 1000;
+  if (left > 0) return due_in(left);
+  const Result<bool> done =
+      WriteStaleManifests(deps_, "", context->stop, [context] { return context->files->wanted(); });
+  if (done.ok()) {
+    manifest_pause_millis_ = 0;
+    if (!*done) due_in(2 * kPauseMillis);
+    return;
+  }
+  if (outcome->failed.ok()) outcome->failed = done.status();
+  manifest_pause_millis_ =
+      std::clamp(2 * manifest_pause_millis_, kStoragePauseMillis, kLongestManifestPauseMillis);
+  manifests_paused_until_ = deps_.clock->MonotonicMicros() / 1000 + manifest_pause_millis_;
+  due_in(manifest_pause_millis_);
+}
+
 Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
                                                  jobs::JobContext* context) {
   if (!context->files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
@@ -206,12 +231,12 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
     outcome.message = fmt::format("Flushed {} rows into {} files", all.rows, all.files);
   }
   KDB_ASSIGN_OR_RETURN(const Collected old_files, collector_.Collect(context->stop));
-  for (const Status& failed : {old_files.failed, WriteStaleManifests(deps_, "", context->stop)}) {
-    if (failed.ok()) continue;
-    if (outcome.failed.ok()) outcome.failed = failed;
+  if (!old_files.failed.ok()) {
+    if (outcome.failed.ok()) outcome.failed = old_files.failed;
     outcome.next_due_millis =
         std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kStoragePauseMillis);
   }
+  WriteDueManifests(context, &outcome);
   if (old_files.left != 0) {
     outcome.next_due_millis =
         std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kReaderPauseMillis);

@@ -52,6 +52,8 @@ class FlushJobs {
   Result<std::string> Flush(const catalog::TablePtr& table, jobs::JobContext* context);
   Result<std::string> Compact(const catalog::TablePtr& table, const StopToken& stop);
   Result<jobs::RecurringOutcome> RunDue(catalog::Catalog* catalog, jobs::JobContext* context);
+  // Writes the stale manifests of all tables, unless that has failed a while ago.
+  void WriteDueManifests(jobs::JobContext* context, jobs::RecurringOutcome* outcome);
   Status FlushDue(const catalog::TablePtr& table, jobs::JobContext* context, Flushed* all,
                   int64_t* next_due_millis);
   // Reclaims the space that the flushed rows took in the store, and merges segments where there are
@@ -66,6 +68,8 @@ class FlushJobs {
   Compactor compactor_;
   FileCollector collector_;
   TableId last_due_ = 0;  // where the recurring work resumes after it has yielded
+  int64_t manifest_pause_millis_ = 0;
+  int64_t manifests_paused_until_ = 0;  // monotonic, in milliseconds
   jobs::RecurringWork* recurring_ = nullptr;
 };
 

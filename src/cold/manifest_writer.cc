@@ -70,7 +70,8 @@ Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
   return ClearStaleMark(deps, scope);
 }
 
-Status WriteStaleManifests(const FlushDeps& deps, std::string_view prefix, const StopToken& stop) {
+Result<bool> WriteStaleManifests(const FlushDeps& deps, std::string_view prefix,
+                                 const StopToken& stop, const std::function<bool()>& gives_way) {
   const size_t kind_bytes = catalog::StaleManifestKey("").size();
   std::set<std::string> unreachable;
   Status first_failure;
@@ -79,10 +80,13 @@ Status WriteStaleManifests(const FlushDeps& deps, std::string_view prefix, const
   for (; it.Valid(); it.Next()) {
     KDB_RETURN_IF_ERROR(stop.Check());
     Status written = WriteStaleManifest(deps, it.key().substr(kind_bytes), &unreachable, stop);
+    // Not after a failure, or the next call would never get behind that part.
+    if (written.ok() && first_failure.ok() && gives_way && gives_way()) return false;
     if (first_failure.ok()) first_failure = std::move(written);
   }
   KDB_RETURN_IF_ERROR(it.status());
-  return first_failure;
+  KDB_RETURN_IF_ERROR(first_failure);
+  return true;
 }
 
 Status MarkAllManifestsStale(const FlushDeps& deps, const StopToken& stop) {

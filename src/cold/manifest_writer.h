@@ -5,6 +5,7 @@
 // The caller of each function holds the lease on files.
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 #include "cold/segment_writer.h"
@@ -15,8 +16,11 @@ namespace kalamdb::cold {
 Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
                        std::string_view scope, std::string_view owner, const StopToken& stop);
 // Writes the stale manifests of a table (storage::TablePrefix), or of all tables if `prefix` is
-// empty. Returns the first failure.
-Status WriteStaleManifests(const FlushDeps& deps, std::string_view prefix, const StopToken& stop);
+// empty. Returns the first failure. False: it has ended early, because `gives_way`, which may be
+// null, asked for that after a manifest.
+Result<bool> WriteStaleManifests(const FlushDeps& deps, std::string_view prefix,
+                                 const StopToken& stop,
+                                 const std::function<bool()>& gives_way = nullptr);
 // For a restore: the storages have the manifests of a later time, or none.
 Status MarkAllManifestsStale(const FlushDeps& deps, const StopToken& stop);
 
