@@ -172,25 +172,30 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
   return FailureOf(*table, *flushed);
 }
 
+void FlushJobs::DueIn(int64_t millis, jobs::RecurringOutcome* outcome) const {
+  outcome->next_due_millis = std::min(outcome->next_due_millis, deps_.clock->WallMillis() + millis);
+}
+
+void FlushJobs::RetryIn(int64_t millis, const Status& failure,
+                        jobs::RecurringOutcome* outcome) const {
+  if (outcome->failed.ok()) outcome->failed = failure;
+  DueIn(millis, outcome);
+}
+
 void FlushJobs::WriteDueManifests(jobs::JobContext* context, jobs::RecurringOutcome* outcome) {
-  const auto due_in = [&](int64_t millis) {
-    outcome->next_due_millis =
-        std::min(outcome->next_due_millis, deps_.clock->WallMillis() + millis);
-  };
   const int64_t left = manifests_paused_until_ - deps_.clock->MonotonicMicros() / 1000;
-  if (left > 0) return due_in(left);
+  if (left > 0) return DueIn(left, outcome);
   const Result<bool> done =
       WriteStaleManifests(deps_, "", context->stop, [context] { return context->files->wanted(); });
   if (done.ok()) {
     manifest_pause_millis_ = 0;
-    if (!*done) due_in(2 * kPauseMillis);
+    if (!*done) DueIn(2 * kPauseMillis, outcome);
     return;
   }
-  if (outcome->failed.ok()) outcome->failed = done.status();
   manifest_pause_millis_ =
       std::clamp(2 * manifest_pause_millis_, kStoragePauseMillis, kLongestManifestPauseMillis);
   manifests_paused_until_ = deps_.clock->MonotonicMicros() / 1000 + manifest_pause_millis_;
-  due_in(manifest_pause_millis_);
+  RetryIn(manifest_pause_millis_, done.status(), outcome);
 }
 
 Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
@@ -211,36 +216,26 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
     // Yield between two tables when an explicit flush, an export or a backup is waiting.
     const bool has_worked = all.files != 0 || !outcome.failed.ok();
     if (has_worked && context->files->wanted()) {
-      outcome.next_due_millis =
-          std::min(outcome.next_due_millis, deps_.clock->WallMillis() + 2 * kPauseMillis);
+      DueIn(2 * kPauseMillis, &outcome);
       break;
     }
     last_due_ = id;
     const auto table = catalog->FindTableById(id);
     if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
     KDB_RETURN_IF_ERROR(table.status());
-    Status failed = FlushDue(*table, context, &all, &outcome.next_due_millis);
+    const Status failed = FlushDue(*table, context, &all, &outcome.next_due_millis);
     if (failed.ok()) continue;
     KDB_RETURN_IF_ERROR(context->stop.Check());
     // The other tables may have another storage, and this one may come back.
-    if (outcome.failed.ok()) outcome.failed = std::move(failed);
-    outcome.next_due_millis =
-        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kStoragePauseMillis);
+    RetryIn(kStoragePauseMillis, failed, &outcome);
   }
   if (all.files != 0) {
     outcome.message = fmt::format("Flushed {} rows into {} files", all.rows, all.files);
   }
   KDB_ASSIGN_OR_RETURN(const Collected old_files, collector_.Collect(context->stop));
-  if (!old_files.failed.ok()) {
-    if (outcome.failed.ok()) outcome.failed = old_files.failed;
-    outcome.next_due_millis =
-        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kStoragePauseMillis);
-  }
+  if (!old_files.failed.ok()) RetryIn(kStoragePauseMillis, old_files.failed, &outcome);
   WriteDueManifests(context, &outcome);
-  if (old_files.left != 0) {
-    outcome.next_due_millis =
-        std::min(outcome.next_due_millis, deps_.clock->WallMillis() + kReaderPauseMillis);
-  }
+  if (old_files.left != 0) DueIn(kReaderPauseMillis, &outcome);
   return outcome;
 }
 

@@ -52,6 +52,10 @@ class FlushJobs {
   Result<std::string> Flush(const catalog::TablePtr& table, jobs::JobContext* context);
   Result<std::string> Compact(const catalog::TablePtr& table, const StopToken& stop);
   Result<jobs::RecurringOutcome> RunDue(catalog::Catalog* catalog, jobs::JobContext* context);
+  // The next run comes after this time at the latest.
+  void DueIn(int64_t millis, jobs::RecurringOutcome* outcome) const;
+  // The same, and the run reports `failure` unless it has had an earlier one.
+  void RetryIn(int64_t millis, const Status& failure, jobs::RecurringOutcome* outcome) const;
   // Writes the stale manifests of all tables, unless that has failed a while ago.
   void WriteDueManifests(jobs::JobContext* context, jobs::RecurringOutcome* outcome);
   Status FlushDue(const catalog::TablePtr& table, jobs::JobContext* context, Flushed* all,
