@@ -62,7 +62,8 @@ class FileCache {
   void Erase(Entries::iterator entry);
   // False: files in use leave no room.
   bool MakeRoom(uint64_t bytes);
-  // Removes unread files, the longest unused first, until at most so many bytes are left, and there is room for another file.
+  // Removes unread files, the longest unused first, until at most so many bytes are left, and there
+  // is room for another file.
   void EvictTo(uint64_t bytes);
   LocalFile Hold(Entries::iterator entry);
   void Release(const std::string& name, uint64_t copy);

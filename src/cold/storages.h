@@ -110,7 +110,8 @@ class Storages {
   // Removes what this machine keeps of it, and does not wait for the storage.
   void Forget(const catalog::StorageInfo& storage);
 
-  // Puts the files that came with a backup back into their storages (restored_files.h).
+  // Puts the files that came with a backup back into their storages, and then calls `last_step`
+  // (restored_files.h).
   Status ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop);
 
  private:
