@@ -40,7 +40,9 @@ Status DirectoryStore::Get(const std::string& path, const std::string& local_fil
   std::error_code error;
   KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
   if (!exists) return NotFound(from.string() + " does not exist");
-  if (fs::file_size(from, error) > most_bytes) return StorageError(from.string() + " is too large");
+  const uint64_t bytes = fs::file_size(from, error);
+  if (error) return FileError("read", from, error);
+  if (bytes > most_bytes) return StorageError(from.string() + " is too large");
   fs::copy_file(from, local_file, fs::copy_options::overwrite_existing, error);
   return error ? FileError("read", from, error) : Status();
 }

@@ -27,6 +27,12 @@ class FileStore {
   // Copies a local file to `path`, atomically replacing any file there.
   virtual Status Put(const std::string& path, const std::string& local_file,
                      const StopToken* stop) = 0;
+  // Like Put, for a path that should be free. A store that can test this in the same step leaves a
+  // file that is there alone (kAlreadyExists); the others replace it.
+  virtual Status PutNew(const std::string& path, const std::string& local_file,
+                        const StopToken* stop) {
+    return Put(path, local_file, stop);
+  }
   // Copies the file at `path` to `local_file`. kNotFound: there is none; kStorage: it has more than
   // `most_bytes`.
   virtual Status Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,

@@ -40,6 +40,7 @@ struct ObjectStore::Request {
   FILE* upload = nullptr;
   uint64_t upload_bytes = 0;
   std::string upload_hash = "UNSIGNED-PAYLOAD";  // the store refuses bytes with another SHA-256
+  bool only_if_absent = false;
   FILE* download = nullptr;        // where the body of a good answer goes; null: to `answer`
   const FileRead* read = nullptr;  // instead of `download`
   uint64_t most_bytes = 0;         // of either
@@ -50,8 +51,10 @@ struct ObjectStore::Request {
   CURL* handle = nullptr;
   const StopToken* stop = nullptr;
   Status stopped;
+  long status = 0;  // of the answer, once it has ended
   uint64_t received = 0;
   bool has_etag = false;
+  std::optional<uint64_t> content_length;
   std::optional<uint64_t> range_begin;  // of the header Content-Range
 
   // Only such a request can find its object missing; a PUT or a listing cannot.
@@ -59,11 +62,20 @@ struct ObjectStore::Request {
     return download != nullptr || read != nullptr || std::string_view(method) == "DELETE";
   }
   // A proxy may answer 200 for a store that it does not reach, so the status alone proves nothing.
-  [[nodiscard]] bool IsConfirmedBy(long status) const {
-    if (download != nullptr) return status == 200;
+  // A store sends an ETag with each object that it takes or gives.
+  [[nodiscard]] bool IsConfirmed() const {
+    if (download != nullptr || read != nullptr) return AnswersWithObject(status);
     if (status / 100 != 2) return false;
     if (upload != nullptr) return has_etag;
     return std::string_view(method) != "DELETE" || answer.empty();
+  }
+  // Whether the body has the bytes that were asked for, as far as the head tells.
+  [[nodiscard]] bool AnswersWithObject(long code) const {
+    if (read == nullptr) return code == 200 && has_etag;
+    if (code == 206) return range_begin == read->offset;
+    // A store may answer a range with the whole file, which is fine if that was asked for.
+    return code == 200 && has_etag && read->offset == 0 &&
+           content_length.value_or(read->length) == read->length;
   }
 
   // libcurl's callbacks: the value that they return continues the transfer or aborts it.
@@ -71,14 +83,11 @@ struct ObjectStore::Request {
     auto* r = static_cast<Request*>(self);
     long status = 0;
     r->curl->easy_getinfo(r->handle, CURLINFO_RESPONSE_CODE, &status);
-    if (r->download != nullptr && status == 200) {
+    if (r->download != nullptr && r->AnswersWithObject(status)) {
       r->received += size;
       return r->received > r->most_bytes ? 0 : std::fwrite(data, 1, size, r->download);
     }
-    // A store may answer a range with the whole file, which is fine when the whole file was asked
-    // for.
-    if (r->read != nullptr && (status == 206 ? r->range_begin == r->read->offset
-                                             : status == 200 && r->read->offset == 0)) {
+    if (r->read != nullptr && r->AnswersWithObject(status)) {
       r->received += size;
       if (r->received > r->most_bytes) return 0;
       try {
@@ -101,6 +110,9 @@ struct ObjectStore::Request {
     const std::string_view line(data, size);
     const std::string_view name = line.substr(0, line.find(':'));
     if (EqualsIgnoreCase(name, "etag")) r->has_etag = true;
+    if (EqualsIgnoreCase(name, "content-length")) {
+      r->content_length = ParseWhole<uint64_t>(Trim(line.substr(line.find(':') + 1)));
+    }
     if (EqualsIgnoreCase(name, "content-range")) {  // bytes 5-9/100
       const std::string_view range = line.substr(line.rfind(' ') + 1);
       r->range_begin = ParseWhole<uint64_t>(range.substr(0, range.find('-')));
@@ -178,6 +190,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     headers =
         curl_->slist_append(headers, ("x-amz-security-token: " + settings_.session_token).c_str());
   }
+  if (request->only_if_absent) headers = curl_->slist_append(headers, "If-None-Match: *");
   const std::string signer = fmt::format("aws:amz:{}:s3", settings_.region);
   char reason[CURL_ERROR_SIZE] = "";
   set(CURLOPT_URL, request->url.c_str());
@@ -215,8 +228,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
                                            bytes / kSlowestBytesPerSecond));
   }
   const CURLcode done = curl_->easy_perform(handle);
-  long status = 0;
-  curl_->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &status);
+  curl_->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &request->status);
+  const long status = request->status;
   curl_->slist_free_all(headers);
   KDB_RETURN_IF_ERROR(request->stopped);
   const std::string endpoint = WithoutUserInfo(settings_.endpoint);
@@ -231,7 +244,7 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
         fmt::format("{}: {}", endpoint, reason[0] != '\0' ? reason : curl_->easy_strerror(done)),
         sent_bytes == 0 ? Reason::kNothingStored : Reason::kNone};
   }
-  if (request->IsConfirmedBy(status)) return {};
+  if (request->IsConfirmed()) return {};
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()
@@ -249,20 +262,36 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   return {ErrorCode::kStorage, message, status / 100 == 4 ? Reason::kNothingStored : Reason::kNone};
 }
 
-Status ObjectStore::Put(const std::string& path, const std::string& local_file,
-                        const StopToken* stop) {
+Status ObjectStore::Upload(Request* request, const std::string& path, const std::string& local_file,
+                           const StopToken* stop) {
   const File file(std::fopen(local_file.c_str(), "rbe"));
   std::error_code error(errno, std::generic_category());
   if (file == nullptr) return FileError("read", local_file, error);
-  Request request;
-  request.method = "PUT";
-  request.url = UrlOf(path);
-  request.upload = file.get();
-  request.upload_bytes = std::filesystem::file_size(local_file, error);
+  request->method = "PUT";
+  request->url = UrlOf(path);
+  request->upload = file.get();
+  request->upload_bytes = std::filesystem::file_size(local_file, error);
   if (error) return FileError("read", local_file, error);
   KDB_ASSIGN_OR_RETURN(const Digest hash, Sha256OfFile(local_file));
-  request.upload_hash = HexEncode(AsBytes(hash));
-  return Perform(&request, stop);
+  request->upload_hash = HexEncode(AsBytes(hash));
+  return Perform(request, stop);
+}
+
+Status ObjectStore::Put(const std::string& path, const std::string& local_file,
+                        const StopToken* stop) {
+  Request request;
+  return Upload(&request, path, local_file, stop);
+}
+
+Status ObjectStore::PutNew(const std::string& path, const std::string& local_file,
+                           const StopToken* stop) {
+  Request request;
+  request.only_if_absent = true;
+  const Status put = Upload(&request, path, local_file, stop);
+  if (request.status == 412) return AlreadyExists(std::string(put.message()));
+  // Stores without conditional writes ignore the header, or refuse it in one of these ways.
+  const bool unsupported = request.status == 501 || request.status == 400;
+  return unsupported ? Put(path, local_file, stop) : put;
 }
 
 Status ObjectStore::Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,

@@ -32,6 +32,8 @@ class ObjectStore final : public FileStore {
 
   Status Put(const std::string& path, const std::string& local_file,
              const StopToken* stop) override;
+  Status PutNew(const std::string& path, const std::string& local_file,
+                const StopToken* stop) override;
   Status Get(const std::string& path, const std::string& local_file, uint64_t most_bytes,
              const StopToken* stop) override;
   Status Read(const std::string& path, const FileRead& read, const StopToken* stop) override;
@@ -47,6 +49,9 @@ class ObjectStore final : public FileStore {
 
   // OK if the answer confirms the request; kNotFound if the store says that it has no such object.
   Status Perform(Request* request, const StopToken* stop);
+  // Performs `request` as a PUT of the file.
+  Status Upload(Request* request, const std::string& path, const std::string& local_file,
+                const StopToken* stop);
   [[nodiscard]] std::string UrlOf(std::string_view path) const;
 
   const std::shared_ptr<const CurlLibrary> curl_;

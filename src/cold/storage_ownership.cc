@@ -86,12 +86,17 @@ Status StorageOwnership::Claim(const catalog::StorageInfo& storage, FileStore* f
                                const StopToken* stop) {
   Turn turn(this, storage.id);
   KDB_RETURN_IF_ERROR(turn.Take(stop));
-  // One wrong answer of a store must not give this server the files of another.
+  // A wrong answer must not give this server the files of another, also where PutNew tests nothing.
   for (int look = 0; look < 2; ++look) {
     KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage, files, stop));
     if (marked) return {};
   }
-  return files->Put(kOwnerMark, id_file_, stop);
+  const Status put = files->PutNew(kOwnerMark, id_file_, stop);
+  if (put.code() != ErrorCode::kAlreadyExists) return put;
+  KDB_ASSIGN_OR_RETURN(const bool marked, ReadMark(storage, files, stop));
+  if (marked) return {};
+  return StorageError(
+      fmt::format("The storage '{}' has a {}, but does not deliver it", storage.id, kOwnerMark));
 }
 
 void StorageOwnership::Release(const catalog::StorageInfo& storage, FileStore* files,

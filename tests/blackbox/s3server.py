@@ -26,12 +26,12 @@ class S3Server(npm.Service):
         return json.dumps({"endpoint": "http://127.0.0.1:%d" % self.port, "allow_http": True, "access_key_id": "S3RVER", "secret_access_key": "S3RVER", **more})
 
     @contextlib.contextmanager
-    def fault(self, prefix, status=None, body=""):
-        """Requests whose address holds the prefix get this answer meanwhile, or none."""
+    def fault(self, prefix, status=None, body="", **only):
+        """Requests whose address holds the prefix get this answer meanwhile, or none. `only`: those with this `method` or `header`."""
         def tell(**fault):
             urllib.request.urlopen("http://127.0.0.1:%d/fault" % self.port, json.dumps(fault).encode(), timeout=30).close()
 
-        tell(prefix=prefix, status=status, body=body)
+        tell(prefix=prefix, status=status, body=body, **only)
         try:
             yield
         finally:

@@ -485,6 +485,8 @@ class Restarts(FilesCase):
                 self.assertTrue(download(self.ann, t, ref)[2] == LARGE, t)
                 self.assertEqual(download(self.ann, t, ref, Range="bytes=70000-70009")[2], LARGE[70000:70010])
         readable()
+        with s3.fault("/in_bucket/", 200, "<html>down</html>"):  # a proxy's page is not the start of the file
+            self.assertGreaterEqual(download(self.ann, tables[2], refs[2], Range="bytes=0-16")[0], 500)
         self.assertEqual(everywhere(), [1, 1, 1])
         for _ in range(2):
             done = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s/backup'" % self.server.directory)))

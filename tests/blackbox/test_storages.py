@@ -407,14 +407,22 @@ class Storages(unittest.TestCase):
             wait_for(lambda: self.listed("rewound/") == before)
             wait_for(lambda: glob.glob(server.directory + "/data/storage/default/in_local/*/manifest.json"))
 
-    def test_a_mark_that_arrives_empty_gives_nobody_the_bucket(self):
+    def test_no_wrong_answer_for_the_mark_gives_another_server_the_bucket(self):
         self.bucket(self.root, "taken", "history/taken")
         mark = self.s3.read("taken/.kalamdb-owner")
-        with Server() as other, self.s3.fault("taken/.kalamdb-owner", 200):
-            statement = "CREATE STORAGE theirs TYPE s3 BUCKET 'history/taken' CONFIG '%s'" % self.s3.config()
-            self.assertIn("answers with an empty .kalamdb-owner", other.login().error(statement).message)
+        statement = "CREATE STORAGE theirs TYPE s3 BUCKET 'history/taken' CONFIG '%s'" % self.s3.config()
+        with Server() as other:
+            for answer, words in (((200, ""), "answered 200"), ((404, "<Error><Code>NoSuchKey</Code></Error>"), "does not deliver it")):
+                with self.s3.fault("taken/.kalamdb-owner", *answer, method="GET"):
+                    self.assertIn(words, other.login().error(statement).message)
         self.assertEqual(self.s3.read("taken/.kalamdb-owner"), mark)
         self.root.sql("DROP STORAGE taken")
+
+    def test_a_store_without_conditional_writes_gets_a_mark(self):
+        with self.s3.fault("plain/.kalamdb-owner", 501, header="if-none-match"):
+            self.bucket(self.root, "plain", "history/plain")
+        self.assertIn("plain/.kalamdb-owner", self.s3.objects())
+        self.root.sql("DROP STORAGE plain")
 
     def test_what_is_no_storage_is_refused(self):
         s3 = self.s3.config()

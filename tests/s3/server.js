@@ -1,8 +1,9 @@
 // An S3 server with one bucket, which refuses requests that are not signed with its key.
 //   node server.js PORT DIRECTORY     prints "ready" when it answers
 // A test may POST to /fault a JSON object that says how to answer from then on: {} as usual, else {prefix, status, body} for all
-// requests whose address holds the prefix. Without a status they get no answer.
+// requests whose address holds the prefix. Without a status they get no answer. `method` and `header` narrow the choice of requests.
 const crypto = require('crypto');
+const fs = require('fs');
 const http = require('http');
 const { Readable } = require('stream');
 const aws4 = require('aws4');
@@ -32,11 +33,17 @@ store.configureBuckets().then(() => {
       fault = JSON.parse(body);
       return end(200);
     }
-    if (fault.prefix && decodeURIComponent(request.url).includes(fault.prefix)) return fault.status && end(fault.status, fault.body);
+    const path = decodeURIComponent(request.url);
+    const chosen = (!fault.method || fault.method === request.method) && (!fault.header || fault.header in request.headers);
+    if (fault.prefix && path.includes(fault.prefix) && chosen) return fault.status && end(fault.status, fault.body);
     if (!isSigned(request)) return end(403, '<Error><Code>SignatureDoesNotMatch</Code><Message>The signature is wrong</Message></Error>');
     // S3 also takes a PUT without this hash, and then cannot notice damage.
     if (request.method === 'PUT' && request.headers['x-amz-content-sha256'] !== crypto.createHash('sha256').update(body).digest('hex')) {
       return end(400, '<Error><Code>XAmzContentSHA256Mismatch</Code></Error>');
+    }
+    // s3rver has no conditional writes.
+    if (request.method === 'PUT' && request.headers['if-none-match'] === '*' && fs.existsSync(`${directory}${path}._S3rver_object`)) {
+      return end(412, '<Error><Code>PreconditionFailed</Code></Error>');
     }
     const { method, url, headers, socket } = request;
     answer(Object.assign(Readable.from([body], { objectMode: false }), { method, url, headers, socket }), response);
