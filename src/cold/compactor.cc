@@ -126,7 +126,10 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
     merged = true;
   }
   // An explicit compaction also restores a lost manifest.json.
-  return merged || asked_for ? WriteManifestOf(deps_, *table, scope, part.owner, stop) : Status();
+  if (!merged && !asked_for) return {};
+  ManifestWriter manifest(deps_);
+  KDB_RETURN_IF_ERROR(manifest.Write(*table, scope, part.owner, stop));
+  return manifest.Finish();
 }
 
 Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope,

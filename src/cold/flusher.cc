@@ -158,12 +158,13 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     if (status.code() != ErrorCode::kOutcomeUnknown) Discard(std::span(written).subspan(named));
     KDB_RETURN_IF_ERROR(status);
     FaultPoint("flush-moved");
+    ManifestWriter manifests(deps_);
     for (size_t i = 0; i < written.size(); ++i) {
       if (i + 1 < written.size() && written[i + 1].scope == written[i].scope) continue;
-      const Status manifest =
-          WriteManifestOf(deps_, *table, written[i].scope, written[i].owner, stop);
+      const Status manifest = manifests.Write(*table, written[i].scope, written[i].owner, stop);
       if (!manifest.ok()) Skip(written[i].owner, manifest, &flushed);
     }
+    KDB_RETURN_IF_ERROR(manifests.Finish());
   }
   return flushed;
 }

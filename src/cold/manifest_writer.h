@@ -12,9 +12,25 @@
 
 namespace kalamdb::cold {
 
-// Writes the manifest of a part, beside its last segment.
-Status WriteManifestOf(const FlushDeps& deps, const catalog::TableInfo& table,
-                       std::string_view scope, std::string_view owner, const StopToken& stop);
+// Writes manifests, and deletes their marks in few commits. No segment of a part may be named
+// between its Write and the end of the writer, or that new mark would be deleted too.
+class ManifestWriter {
+ public:
+  // `deps` outlives it.
+  explicit ManifestWriter(const FlushDeps& deps) : deps_(deps) {}
+  // Writes the manifest of a part, beside its last segment.
+  Status Write(const catalog::TableInfo& table, std::string_view scope, std::string_view owner,
+               const StopToken& stop);
+  // For a part that needs no manifest any more.
+  Status ClearMark(std::string_view scope);
+  // Commits the remaining deletions. Without it those manifests are written once more later.
+  Status Finish();
+
+ private:
+  const FlushDeps& deps_;
+  catalog::MetaChange cleared_;
+};
+
 // Writes the stale manifests of a table (storage::TablePrefix), or of all tables if `prefix` is
 // empty. Returns the first failure. False: it has ended early, because `gives_way`, which may be
 // null, asked for that after a manifest.
