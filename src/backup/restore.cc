@@ -4,12 +4,12 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include <charconv>
 #include <filesystem>
 #include <vector>
 
 #include "backup/backup_format.h"
 #include "base/local_files.h"
+#include "base/whole_number.h"
 #include "catalog/catalog.h"
 
 namespace kalamdb::backup {
@@ -182,9 +182,10 @@ Result<std::string> KeepData(const DataDirectory& data, const std::string& name)
 
 Result<uint64_t> FirstSegmentNumber(const DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const auto line, ReadFirstLine(data.Path(part::kFirstSegment)));
-  uint64_t number = 0;
-  if (line) std::from_chars(line->data(), line->data() + line->size(), number);
-  return number;
+  if (!line) return uint64_t{0};
+  if (const std::optional<uint64_t> number = ParseWhole<uint64_t>(*line)) return *number;
+  return Corruption(fmt::format("{} is damaged. Write the output of `date +%s` into it",
+                                data.Path(part::kFirstSegment)));
 }
 
 }  // namespace kalamdb::backup
