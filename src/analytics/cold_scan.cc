@@ -29,7 +29,7 @@ bool Widens(const DataType& from, const DataType& to) {
     return from.scale == to.scale && from.precision <= to.precision;
   }
   if (DuckDbTypeName(from) == DuckDbTypeName(to)) return true;
-  return IsInteger(from.kind) && IsInteger(to.kind) && from.kind < to.kind;
+  return IsInteger(from.kind) && IsInteger(to.kind) && IsWidening(from, to);
 }
 
 // Nothing where there is no short way to write it.
