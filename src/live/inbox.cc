@@ -17,10 +17,7 @@ bool Inbox::Push(Item item) {
   if (const auto* set = std::get_if<shard::ChangeSetPtr>(&item)) {
     const size_t bytes = BytesOf(**set);
     if (bytes_ + bytes > max_bytes_ && bytes_ > 0) {
-      FeedKey feed{(*set)->table->id, (*set)->owner};
-      // A pending mark also covers this set, because the subscribers will read storage later.
-      if (!lost_.insert(feed).second) return false;
-      item = Lost{std::move(feed)};
+      item = Lost{FeedKey{(*set)->table->id, (*set)->owner}};
     } else {
       bytes_ += bytes;
     }
@@ -33,6 +30,9 @@ bool Inbox::Push(Item item) {
       bytes_ += bytes;
     }
   }
+  // A pending mark also covers this loss, because the subscribers will read storage later.
+  const auto* const lost = std::get_if<Lost>(&item);
+  if (lost != nullptr && !lost_.insert(lost->feed).second) return false;
   if (std::holds_alternative<RightsChange>(item)) {
     items_.push_front(std::move(item));
   } else {

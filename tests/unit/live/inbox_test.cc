@@ -50,6 +50,13 @@ TEST_F(InboxTest, ChangedRightsOvertakeWhatWaits) {
   EXPECT_EQ(Drain(), "a b ");
 }
 
+TEST_F(InboxTest, KeepsOneMarkOfAFeedHoweverOftenItIsLost) {
+  for (const char* owner : {"a", "b", "a"}) std::ignore = inbox_.Push(Inbox::Lost{{7, owner}});
+  EXPECT_EQ(Drain(), "lost a lost b ");
+  std::ignore = inbox_.Push(Inbox::Lost{{7, "a"}});
+  EXPECT_EQ(Drain(), "lost a ");
+}
+
 TEST_F(InboxTest, DropsBeyondItsBoundAndMarksThePlaceOnce) {
   std::ignore = inbox_.Push(Set("a", 10 * kMiB));
   std::ignore = inbox_.Push(Set("b", 10 * kMiB));
