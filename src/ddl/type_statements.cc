@@ -188,8 +188,9 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
   }
   KDB_RETURN_IF_ERROR(type.status());
   KDB_RETURN_IF_ERROR(deps.committer->RelyOn(catalog::TypeKey(ns, name.table)));
-  KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition));
+  KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition, scope.dialect));
   column->type = known.column.type;
+  column->max_length = known.column.max_length;
   column->not_null = column->not_null || known.column.not_null;
   if (column->default_value.kind == ColumnDefault::Kind::kNone) {
     column->default_value = std::move(known.column.default_value);

@@ -86,10 +86,10 @@ Result<NamedType> ParseEnum(TokenCursor* cursor) {
 
 }  // namespace
 
-Result<NamedType> ParseNamedType(std::string_view definition) {
+Result<NamedType> ParseNamedType(std::string_view definition, Dialect dialect) {
   std::vector<Token> tokens;
   if (Status bad = Lex(definition, &tokens); !bad.ok()) return bad;
-  TokenCursor cursor(definition, tokens);
+  TokenCursor cursor(definition, tokens, dialect);
   if (cursor.Is("ENUM") && cursor.IsSymbol('(', 1)) {
     cursor.Skip();
     return ParseEnum(&cursor);

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "sql/dialect.h"
 #include "sql/statement.h"
 
 namespace kalamdb::sql {
@@ -17,7 +18,8 @@ struct NamedType {
   std::vector<std::string> labels;  // of an ENUM
   std::string condition;            // over VALUE; empty: every value will do
 };
-Result<NamedType> ParseNamedType(std::string_view definition);
+// The dialect decides what FLOAT or VARCHAR(n) means. The default one reads every stored definition.
+Result<NamedType> ParseNamedType(std::string_view definition, Dialect dialect = Dialect::kKalam);
 
 std::string EnumDefinition(const std::vector<std::string>& labels);
 

@@ -18,8 +18,9 @@ Result<StatementVariant> ParseCreateType(TokenCursor cursor, bool domain) {
       return NotImplemented("Types are of the kind ENUM; CREATE DOMAIN makes others");
   }
   create.definition = cursor.StoredRest(/*begins_with_type=*/true);
-  if (Result<NamedType> type = ParseNamedType(create.definition); !type.ok()) {
-    return Status(type.status()).Shifted(cursor.Peek().offset);
+  for (const Dialect dialect : {cursor.dialect(), Dialect::kKalam}) {
+    const Result<NamedType> type = ParseNamedType(create.definition, dialect);
+    if (!type.ok()) return Status(type.status()).Shifted(cursor.Peek().offset);
   }
   return StatementVariant(std::move(create));
 }

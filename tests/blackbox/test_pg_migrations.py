@@ -316,6 +316,13 @@ class TestTransactionalDdl(PgTest):
         self.assertEqual(self.state("COMMIT"), "22001")
         self.assertIn("character varying(4)", self.server.psql("-c", "\\d m.t"))
 
+    def test_a_column_of_a_domain_has_the_base_type_as_postgresql_reads_it(self):
+        self.db.execute("CREATE DOMAIN code AS varchar(3); CREATE DOMAIN ratio AS float")
+        self.db.execute("CREATE TABLE d (id int PRIMARY KEY, c code, r ratio); ALTER TABLE d ADD later code")
+        for column in ("c", "later"):
+            self.assertEqual(self.state("INSERT INTO d (id, %s) VALUES (1, 'four')" % column), "22001")
+        self.assertEqual(self.value("INSERT INTO d VALUES (1, 'one', 0.1234567890123) RETURNING r"), 0.1234567890123)
+
     def test_show_create_table_makes_sequences_and_comments_again(self):
         self.db.execute("CREATE TABLE a (id serial PRIMARY KEY, n int GENERATED ALWAYS AS IDENTITY (START 7)); COMMENT ON COLUMN a.n IS 'it''s'")
         text = self.root.rows("SHOW CREATE TABLE m.a")[0][-1]
