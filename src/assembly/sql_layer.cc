@@ -144,6 +144,21 @@ Status SqlLayer::OpenAnalytics() {
   return {};
 }
 
+catalog::DefinitionShare SqlLayer::MakeDefinitionShare() {
+  catalog::DefinitionShare share;
+  share.bytes = runtime_.config.memory.definitions_of_account_bytes;
+  share.is_exempt = [this](const std::string& account) {
+    if (account.empty()) return true;  // the server's own tables
+    const Result<auth::UserPtr> user = services_.users->Find(account);
+    return user.ok() && *user != nullptr && IsTrusted((*user)->role);
+  };
+  share.drop_cached = [this](const std::string& account) {
+    engine->cache().DropPlansOverTablesOf(account);
+    data_.catalog->TrimCache();
+  };
+  return share;
+}
+
 Status SqlLayer::Open() {
   sources.store = data_.store.get();
   sources.catalog = data_.catalog.get();
@@ -185,6 +200,7 @@ Status SqlLayer::Open() {
   system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
   KDB_RETURN_IF_ERROR(OpenAnalytics());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
+  data_.catalog->set_definition_share(MakeDefinitionShare());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());
   services_.jobs->Register(admin::ErasureType(MakeEngineDeps()));
   services_.jobs->Register(ddl::IndexType(MakeEngineDeps()));

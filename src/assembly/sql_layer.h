@@ -53,6 +53,7 @@ class SqlLayer {
   std::unique_ptr<engine::FileService> file_service;
 
  private:
+  catalog::DefinitionShare MakeDefinitionShare();
   void OpenLive();         // does nothing in a build without live queries
   Status OpenAnalytics();  // does nothing in a build without DuckDB
   engine::EngineDeps MakeEngineDeps();

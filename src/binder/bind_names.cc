@@ -149,6 +149,7 @@ Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
     Result<catalog::TablePtr> stored = sources.catalog->FindTable(ns, table);
     if (stored.ok()) {
       found.table = stored.Take();
+      KDB_RETURN_IF_ERROR(found.table->charge.CheckShare());
       return found;
     }
     if (stored.code() != ErrorCode::kTableNotFound) return stored.status();

@@ -14,6 +14,10 @@ using storage::Family;
 
 Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
     : impl_(std::make_unique<Impl>(store, cache_bytes)) {}
+Catalog::Catalog(storage::HotStore* store, const Catalog& below) : Catalog(store) {
+  impl_->definitions = below.impl_->definitions;
+  impl_->stages = true;
+}
 Catalog::~Catalog() = default;
 
 bool Catalog::Keeps(std::string_view key) const { return IsTableKey(key) || IsViewKey(key); }
@@ -161,7 +165,12 @@ Status Catalog::Complete(TableInfo* table) const { return impl_->Complete(table)
 
 Status Catalog::CompleteStored(TableInfo* table) const { return impl_->CompleteStored(table); }
 
+void Catalog::set_definition_share(DefinitionShare share) {
+  impl_->definitions->set_share(std::move(share));
+}
+
 void Catalog::TrimCache() {
+  impl_->prepared.Trim();
   impl_->cache.Trim();
   impl_->interner.Trim();
 }

@@ -197,11 +197,17 @@ class Catalog : public MetaListener {
   // The same, but an expression that cannot be bound is no error (StoredExpr::failure).
   Status CompleteStored(TableInfo* table) const;
 
+  // Bounds the definitions of each account that are in use. Set it once, before the server runs.
+  void set_definition_share(DefinitionShare share);
   // Drops what is cached and not in use; the quiet step.
   void TrimCache();
   // Tables kept in memory for the next use; at most kMaxCachedTables.
   [[nodiscard]] size_t cached_tables() const;
   [[nodiscard]] size_t memory_bytes() const;
+
+ protected:
+  // For a StagedCatalog: its tables count with those of `below`.
+  Catalog(storage::HotStore* store, const Catalog& below);
 
  private:
   // Virtual, because a StagedCatalog knows more than the store.

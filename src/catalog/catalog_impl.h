@@ -48,9 +48,18 @@ struct Catalog::Impl {
 
   ReadyMoments ready_moments;
 
+  std::shared_ptr<DefinitionMemory> definitions = std::make_shared<DefinitionMemory>();
+  bool stages = false;  // a StagedCatalog, which keeps each table that it changes
+
   // Sets what a record does not hold.
   Status Complete(TableInfo* table) const {
     ready_moments.CopyInto(table);
+    const Status bound = BindTerms(table);
+    if (table->owned()) table->charge.Start(definitions, table->created_by, table->full_bytes());
+    return bound;
+  }
+
+  Status BindTerms(TableInfo* table) const {
     const bool has_terms = !std::ranges::all_of(table->indexes, &IndexInfo::plain) ||
                            std::ranges::any_of(table->routes, [](const RouteInfo& r) {
                              return !r.filter.text.empty();
@@ -69,6 +78,7 @@ struct Catalog::Impl {
   Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
                   bool bounded = false) {
     KDB_RETURN_IF_ERROR(Complete(table.get()));
+    if (stages) KDB_RETURN_IF_ERROR(table->charge.CheckShare());
     std::string record = EncodeTable(*table);
     if (bounded && record.size() > kMaxTableRecordBytes) {
       return InvalidOperation(fmt::format("Table {} has had {} versions, which is all it may have",

@@ -30,6 +30,11 @@ Status StaleTable(const TableInfo& table) {
   return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
 }
 
+// Those who hold `old` go on with `wanted`. A change that does not enlarge the table always passes.
+Status CheckGrowth(const TableInfo& old, const TableInfo& wanted) {
+  return wanted.full_bytes() > old.full_bytes() ? wanted.charge.CheckShare() : Status();
+}
+
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
   if (a.version() != b.version()) return false;
   std::string x, y;
@@ -157,6 +162,7 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   }
   MetaChange change;
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch, table->schema != old->schema));
+  KDB_RETURN_IF_ERROR(CheckGrowth(*old, *table));
   for (const Column& column : old->schema->columns()) {
     if (column.type.kind != TypeKind::kFile || table->schema->FindById(column.id)) continue;
     change.batch.Put(storage::Family::kMeta, DroppedFileColumnKey(old->id, column.id), {});
@@ -188,6 +194,7 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   }
   KDB_RETURN_IF_ERROR(ChangeReferrers({&gone}, 0, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(CheckGrowth(*old, *table));
   for (const IndexInfo& index : old->indexes) {
     if (table->FindIndex(index.name) != nullptr) continue;
     const std::string entries = storage::IndexPrefix(old->id, index.number);
@@ -214,6 +221,7 @@ Result<MetaChange> Catalog::PrepareRenameTable(const TablePtr& old, const std::s
 
 Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
   if (table->stale.load(std::memory_order_acquire)) return StaleTable(*table);
+  if (impl_->stages) KDB_RETURN_IF_ERROR(table->charge.CheckShare());
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);

@@ -42,6 +42,14 @@ class PreparedTables {
     return table;
   }
 
+  // Forgets the tables that no statement holds.
+  void Trim() {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(tables_, [](const Prepared& p) { return p.table.use_count() == 1; });
+    bytes_ = 0;
+    for (const Prepared& p : tables_) bytes_ += p.bytes;
+  }
+
  private:
   struct Prepared {
     TablePtr table;

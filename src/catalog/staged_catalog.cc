@@ -36,7 +36,7 @@ void DateReplacedColumns(uint32_t committed, int64_t millis, TableInfo* table) {
 
 StagedCatalog::StagedCatalog(Catalog* below, storage::HotStore* store,
                              std::function<Result<TableId>()> take_id)
-    : Catalog(store), below_(below), take_id_(std::move(take_id)) {
+    : Catalog(store, *below), below_(below), take_id_(std::move(take_id)) {
   set_term_binder([below](TableInfo* table) { return below->Complete(table); });
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/ids.h"
 #include "base/status.h"
+#include "catalog/definition_memory.h"
 #include "catalog/sequence.h"
 #include "expr/expr.h"
 #include "storage/keys.h"
@@ -246,6 +247,8 @@ struct TableInfo {
   // TableInfo of a table.
   mutable StaleFlag stale;
   mutable WriteWatch watch;
+  // Only USER and STREAM tables have one: ordinary accounts can make no others.
+  mutable DefinitionCharge charge;
 
   [[nodiscard]] std::string qualified() const { return ns + "." + name; }
   [[nodiscard]] const Schema* version(uint32_t v) const {
@@ -259,6 +262,7 @@ struct TableInfo {
   [[nodiscard]] size_t memory_bytes() const;
   // An estimate of what `row_rules` takes in addition, once it is compiled.
   [[nodiscard]] size_t compiled_rule_bytes() const;
+  [[nodiscard]] size_t full_bytes() const { return memory_bytes() + compiled_rule_bytes(); }
   // Checks the expressions of all indexes and routes.
   [[nodiscard]] Status CheckBound() const;
   // Null: there is none of that name.

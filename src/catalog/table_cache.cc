@@ -76,7 +76,7 @@ TableCache::Entry* TableCache::Register(const TablePtr& table) {
 }
 
 void TableCache::Cache(Entry* entry, const TablePtr& table) {
-  entry->bytes = table->memory_bytes() + table->compiled_rule_bytes();
+  entry->bytes = table->full_bytes();
   while (!ring_.empty() && (ring_.size() >= max_cached_ || bytes_ + entry->bytes > max_bytes_)) {
     Entry* const victim = Victim();
     Uncache(victim);

@@ -50,13 +50,14 @@ struct MemorySection {
   // --- these have no keys of their own; a budget lowers them
   // By storage::Family: the catalog, rows, their orders, full-text indexes.
   uint64_t write_buffer_bytes[4] = {1 << 20, 4 << 20, 4 << 20, 4 << 20};
-  uint64_t write_queue_bytes = 64 << 20;       // of rows that wait for the writer
-  uint64_t live_inbox_bytes = 16 << 20;        // of changes that wait for one I/O thread
-  uint64_t account_cache_bytes = 24 << 20;     // enough for 100 000 accounts with UUIDs as ids
-  uint64_t live_filter_bytes = 1 << 30;        // of the large filters of all live queries
-  uint64_t table_cache_bytes = 8 << 20;        // of table definitions
-  unsigned most_workers = 64;                  // for statements that are not short
-  uint64_t beside_analytics_bytes = 16 << 20;  // what datafusion.memory_limit does not count
+  uint64_t write_queue_bytes = 64 << 20;    // of rows that wait for the writer
+  uint64_t live_inbox_bytes = 16 << 20;     // of changes that wait for one I/O thread
+  uint64_t account_cache_bytes = 24 << 20;  // enough for 100 000 accounts with UUIDs as ids
+  uint64_t live_filter_bytes = 1 << 30;     // of the large filters of all live queries
+  uint64_t table_cache_bytes = 8 << 20;     // of table definitions
+  uint64_t definitions_of_account_bytes = 32 << 20;  // of an ordinary account's tables in use
+  unsigned most_workers = 64;                        // for statements that are not short
+  uint64_t beside_analytics_bytes = 16 << 20;        // what datafusion.memory_limit does not count
 };
 
 struct FlushSection {

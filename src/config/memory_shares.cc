@@ -65,6 +65,7 @@ Status ShareOutMemory(RawConfig* raw) {
   c.memory.live_inbox_bytes = std::min(c.memory.live_inbox_bytes, rest / 16);
   c.memory.live_filter_bytes = std::min(c.memory.live_filter_bytes, rest / 8);
   c.memory.table_cache_bytes = std::min(c.memory.table_cache_bytes, rest / 16);
+  c.memory.definitions_of_account_bytes = std::min(c.memory.definitions_of_account_bytes, rest / 8);
   c.memory.account_cache_bytes = std::min(c.memory.account_cache_bytes, rest / 32);
   c.memory.beside_analytics_bytes = std::min(c.memory.beside_analytics_bytes, rest / 8);
   return {};

@@ -286,6 +286,7 @@ Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const TableInfo& tab
     const auto other = deps.sources.catalog->FindTableById(referrer.table);
     if (other.code() == ErrorCode::kTableNotFound) continue;  // it went with its namespace
     KDB_RETURN_IF_ERROR(other.status());
+    KDB_RETURN_IF_ERROR((*other)->charge.CheckShare());
     all.push_back({*other, referrer});
   }
   return all;

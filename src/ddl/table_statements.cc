@@ -240,7 +240,9 @@ Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTa
     for (const sql::TableName& name : s.names) {
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                            FindToDrop(staged, scope, name, s.if_exists));
-      if (table != nullptr) tables.emplace(table->id, table);
+      if (table == nullptr) continue;
+      KDB_RETURN_IF_ERROR(table->charge.CheckShare());
+      tables.emplace(table->id, table);
     }
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
     Report all;

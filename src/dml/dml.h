@@ -66,6 +66,8 @@ class DmlPlan {
   // needs them.
   virtual Result<PreparedDml> Prepare(const RunContext& context) const = 0;
   [[nodiscard]] virtual const catalog::TablePtr& table() const = 0;
+  // Finds the rows that the statement reads; may be null.
+  [[nodiscard]] virtual const SelectPlan* source() const = 0;
   // Columns of RETURNING; empty: none.
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns() const = 0;
   // Whether Prepare reads rows: context.view must then be a snapshot.

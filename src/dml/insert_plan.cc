@@ -34,6 +34,7 @@ class InsertPlan final : public DmlPlan {
     return source_ != nullptr || table_->row_security ||
            (conflict_ != nullptr && !conflict_->indexes.empty());
   }
+  [[nodiscard]] const SelectPlan* source() const override { return source_.get(); }
   [[nodiscard]] bool stale() const override {
     return table_->stale.load(std::memory_order_acquire) ||
            (source_ != nullptr && source_->stale());

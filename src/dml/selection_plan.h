@@ -27,6 +27,7 @@ class RowSelectionPlan final : public DmlPlan {
     return returning_ == nullptr ? no_columns_ : returning_->columns();
   }
   [[nodiscard]] bool needs_snapshot() const override { return !keyed_ || table_->row_security; }
+  [[nodiscard]] const SelectPlan* source() const override { return selection_.get(); }
   [[nodiscard]] bool stale() const override {
     return table_->stale.load(std::memory_order_acquire) ||
            (selection_ != nullptr && selection_->stale());

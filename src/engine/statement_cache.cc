@@ -47,6 +47,19 @@ void StatementCache::Trim(int64_t now_micros, bool all) {
   }
 }
 
+void StatementCache::DropPlansOverTablesOf(std::string_view account) {
+  std::lock_guard lock(mutex_);
+  for (auto next = entries_.begin(); next != entries_.end();) {
+    const auto entry = next++;
+    const CachedStatement& statement = *entry->statement;
+    bool holds = statement.dml && statement.dml->table()->created_by == account;
+    if (const auto* select = statement.dml ? statement.dml->source() : statement.select.get()) {
+      select->ForEachTable([&](const catalog::TableInfo& t) { holds |= t.created_by == account; });
+    }
+    if (holds) Remove(entry);
+  }
+}
+
 size_t StatementCache::entries() const {
   std::lock_guard lock(mutex_);
   return entries_.size();

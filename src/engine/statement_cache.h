@@ -55,6 +55,8 @@ class StatementCache {
   void Insert(std::string key, CachedStatementPtr statement, int64_t now_micros);
   // Drops what was not used within the time to live; everything when `all`.
   void Trim(int64_t now_micros, bool all);
+  // Drops the plans that hold a table which the account has made.
+  void DropPlansOverTablesOf(std::string_view account);
   [[nodiscard]] size_t entries() const;
   [[nodiscard]] size_t bytes() const;
 

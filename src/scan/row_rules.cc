@@ -210,6 +210,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
     });
   };
   if (kept != nullptr && !kept->stale() && is_for_all(*kept)) return kept;
+  KDB_RETURN_IF_ERROR(table.charge.CheckShare());
   Result<std::shared_ptr<const RowRules>> compiled = Compile(sources, table, nullptr);
   if (compiled.code() == ErrorCode::kInvalidSql) {
     return InvalidSql(
@@ -217,6 +218,9 @@ Result<std::shared_ptr<const RowRules>> RowRules::Of(const Sources& sources,
                     table.qualified(), compiled.status().message()));
   }
   KDB_ASSIGN_OR_RETURN(kept, std::move(compiled));
+  size_t bytes = table.memory_bytes();  // patterns can take far more than the estimate
+  for (const Condition& check : kept->checks_) bytes += expr::BytesOf(check.expr);
+  table.charge.RaiseTo(bytes);
   if (is_for_all(*kept)) table.row_rules.store(kept);
   return kept;
 }

@@ -2,7 +2,7 @@
 import unittest
 
 from clusters import until
-from kalamdb import Live, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
 
 
 class LargeDefinitions(unittest.TestCase):
@@ -84,6 +84,77 @@ class LargeDefinitions(unittest.TestCase):
                 status, answer = root.post({"sql": "BEGIN; SAVEPOINT p; UPDATE t SET v = '' WHERE id = 1; ROLLBACK TO p", "transaction": "begin"})
                 self.assertEqual(status, 200, answer)
             until(lambda: server.memory()[1] < before + 64_000, "the memory is given back")
+
+
+class TablesInUse(unittest.TestCase):
+    """Each table takes more than 1 MiB once it is compiled. Caches have bounds, but those who use a table keep it in memory."""
+    TABLES = 90
+    LARGE = " OR ".join(["v ~ '(?:(?:ab){40}){30}'"] * 100 + ["id > 0"])
+    REFUSAL = "take more than 32768 KiB for their definitions"
+
+    def setUp(self):
+        self.server = Server(extra=GENEROUS).start()
+        self.addCleanup(self.server.__exit__)
+        self.root = self.server.login()
+        self.root.sql("CREATE USER 'ann' WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        self.ann = self.server.login("ann")
+
+    def create(self, client, check=LARGE):
+        for i in range(self.TABLES):
+            client.sql("CREATE USER TABLE t%d (id INT PRIMARY KEY, v TEXT, CHECK (%s))" % (i, check))
+
+    def connect(self):
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        return live
+
+    def subscribe_and_insert(self, live):
+        for i in range(self.TABLES):
+            live.subscribe("SELECT * FROM default.t%d" % i)
+            self.ann.sql("INSERT INTO t%d VALUES (1, 'a')" % i)
+
+    def in_transaction(self, statement):
+        transaction = self.ann.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+        for i in range(self.TABLES):
+            status, answer = self.ann.post({"sql": statement % i, "transaction": transaction})
+            if status != 200:
+                self.ann.post({"sql": "ROLLBACK", "transaction": transaction})
+                return answer["error"]["message"]
+        return "nothing was refused"
+
+    def test_subscriptions_keep_a_share_and_give_it_back(self):
+        self.create(self.ann)
+        self.root.sql("CREATE USER TABLE others (id INT PRIMARY KEY)")
+        live = self.connect()
+        with self.assertRaisesRegex(SqlError, self.REFUSAL):
+            self.subscribe_and_insert(live)
+        self.assertLess(self.server.memory()[1], 70_000)
+        self.ann.sql("INSERT INTO others VALUES (1); DROP TABLE t%d" % (self.TABLES - 1))
+        live.close()
+        until(lambda: self.ann.post({"sql": "INSERT INTO t%d VALUES (1, 'a')" % (self.TABLES - 2)})[0] == 200, "the share is free")
+
+    def test_tables_do_not_grow_under_their_subscriptions(self):
+        self.create(self.ann, check="id > 0")
+        self.subscribe_and_insert(self.connect())
+        with self.assertRaisesRegex(SqlError, self.REFUSAL):
+            for i in range(self.TABLES):
+                self.ann.sql("CREATE INDEX ON t%d (id) WHERE %s" % (i, self.LARGE))
+        self.ann.sql("ALTER TABLE t0 DROP CONSTRAINT t0_id_check")
+
+    def test_transactions_keep_a_share(self):
+        self.create(self.ann, check=" OR ".join("id=%d" % i for i in range(2000)))
+        for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT"):
+            self.assertIn(self.REFUSAL, self.in_transaction(statement), statement)
+
+    def test_what_only_caches_hold_does_not_count(self):
+        self.create(self.ann)
+        for i in range(self.TABLES):
+            self.ann.sql("INSERT INTO t%d VALUES (1, 'a')" % i)
+        self.assertLess(self.server.memory()[1], 70_000)
+
+    def test_the_tables_of_administrators_have_no_share(self):
+        self.create(self.root)
+        self.subscribe_and_insert(self.connect())
 
 
 if __name__ == "__main__":
