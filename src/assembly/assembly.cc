@@ -189,6 +189,7 @@ void Assembly::BecomeQuiet() {
   if (impl_->runtime.node != nullptr) impl_->runtime.node->ReleaseMemory();
   impl_->ShedCaches();
   impl_->data.vector_files->ReleaseMemory();
+  impl_->data.store->MergeSmallFiles();
   impl_->data.store->ReleaseMemory();
   impl_->data.executor->ReleaseMemory();
   ReleaseThreadMemory();

@@ -172,6 +172,8 @@ class HotStore {
   Status FlushMemtables();
   // Whether a flush would give back more memory than it costs.
   [[nodiscard]] bool IsWorthFlushing() const;
+  // Keeps such early flushes from piling up files (small_files.h). Blocks.
+  void MergeSmallFiles();
   void ClearKeyCache();
   // Drops the cached blocks that are not in use, and the heap memory that the thread that writes
   // files keeps; for the quiet step. Blocks.

@@ -3,6 +3,7 @@
 
 #include "base/process_memory.h"
 #include "storage/hot_store_impl.h"
+#include "storage/small_files.h"
 
 namespace kalamdb::storage {
 namespace {
@@ -124,10 +125,17 @@ Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
     for (const KeyRange& range : request.ranges) {
       KDB_RETURN_IF_ERROR(impl_->Compact(range, request.stopped));
     }
+    MergeSmallFiles();
   }
   if (request.thorough) KDB_RETURN_IF_ERROR(impl_->flusher->AwaitDeletions(kDeletionPatience));
   const uint64_t after = impl_->FileBytes(request.ranges);
   return Reclaimed{false, before > after ? before - after : 0};
+}
+
+void HotStore::MergeSmallFiles() {
+  for (rocksdb::ColumnFamilyHandle* const family : impl_->families.All()) {
+    MergeSmallFilesOf(impl_->db.get(), family);
+  }
 }
 
 bool HotStore::IsWorthFlushing() const { return MemtableBytes() > kFlushWorthBytes; }

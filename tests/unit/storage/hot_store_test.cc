@@ -256,6 +256,25 @@ TEST_F(HotStoreTest, AThoroughReclaimLeavesNothingInAnyFile) {
   EXPECT_EQ(Keys("a", "z"), "a");
 }
 
+TEST_F(HotStoreTest, EarlyFlushesOfAscendingKeysDoNotPileUpFiles) {
+  std::string keys;
+  for (int i = 100; i < 160; ++i) {
+    const std::string key = "k" + std::to_string(i);
+    keys += key;
+    Put(Family::kRows, key, "value", false);
+    ReclaimRequest request;
+    request.ranges = {{Family::kRows, key, key + "!"}};
+    request.thorough = true;
+    ASSERT_TRUE(store_->Reclaim(request).ok());
+  }
+  Open();
+  const std::filesystem::directory_iterator files(dir_.path() + "/rocksdb");
+  EXPECT_LT(std::count_if(begin(files), end(files),
+                          [](const auto& file) { return file.path().extension() == ".sst"; }),
+            24);
+  EXPECT_EQ(Keys("a", "z"), keys);
+}
+
 class BlockTest : public HotStoreTest, public testing::WithParamInterface<Family> {
  protected:
   void Amend(const std::string& key, uint16_t number, std::string_view value) {
