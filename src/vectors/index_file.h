@@ -31,7 +31,7 @@
 namespace kalamdb::vectors {
 
 struct FileHeader {
-  static constexpr uint64_t kMagic = 0x3130'4345'5642'444B;  // KDBVEC01
+  static constexpr uint64_t kMagic = 0x3230'4345'5642'444B;  // KDBVEC02
 
   uint64_t magic = kMagic;
   int64_t after = 0, until = 0;  // it has the entries with after < _seq <= until
@@ -41,8 +41,9 @@ struct FileHeader {
   float mean_length = 0;         // of the vectors
   uint16_t dimension = 0;
   uint16_t prefix_bytes = 0;
-  uint64_t metric = 0;  // VectorMetric
-  uint64_t check = 0;   // Fnv1a64 of the header before this
+  uint64_t metric = 0;      // VectorMetric
+  uint64_t body_check = 0;  // BodyCheckOf
+  uint64_t check = 0;       // Fnv1a64 of the header before this
 
   [[nodiscard]] uint64_t ComputeCheck() const;
 };
@@ -58,6 +59,9 @@ struct FileLayout {
 // The length used for a vector in centroids and sketches, clamped so that products of floats do not
 // overflow.
 float ClampedLength(VectorMetric metric, double length);
+
+// The CRC-32 of all that follows the header. It reads the file, and so keeps no page mapped.
+Result<uint64_t> BodyCheckOf(const std::string& path, WorkMeter* work);
 
 // Thread-safe.
 class IndexFile {

@@ -220,7 +220,6 @@ Status IndexFileWriter::Finish() {
                                                    kMostComponents / FileLayout(header_).width));
   }
   header_.mean_length = static_cast<float>(lengths_ / header_.count);
-  header_.check = header_.ComputeCheck();
   const size_t bytes = FileLayout(header_).end;
   // Allocate now, so that a full disk is an error. During a write to the mapping it would raise a
   // signal.
@@ -232,6 +231,8 @@ Status IndexFileWriter::Finish() {
     const std::unique_ptr<void, decltype(unmap)> mapping(data, unmap);
     KDB_RETURN_IF_ERROR(ListMaker(static_cast<char*>(data), header_, work_).Run());
   }
+  KDB_ASSIGN_OR_RETURN(header_.body_check, BodyCheckOf(new_path_, work_));
+  header_.check = header_.ComputeCheck();
   if (::pwrite(fd_, &header_, sizeof header_, 0) != sizeof header_ || ::fsync(fd_) != 0 ||
       ::rename(new_path_.c_str(), path_.c_str()) != 0) {
     return Failure(errno);

@@ -216,7 +216,8 @@ Status IndexFiles::Run(const Build& build) {
   return {};
 }
 
-// Removes every file that is in no chain, and the chains of which the store has no entry.
+// Removes every file that is in no chain, and the chains of which the store has no entry. The first
+// sweep also ends each chain before a damaged file.
 Status IndexFiles::Sweep() {
   std::vector<std::string> paths;
   std::error_code error;
@@ -225,6 +226,7 @@ Status IndexFiles::Sweep() {
     paths.push_back(it->path());
   }
   std::set<std::string> needed;
+  WorkMeter work(deps_.stop);
   for (const std::string& path : paths) {
     KDB_RETURN_IF_ERROR(deps_.stop->Check());
     if (!path.ends_with("-0")) continue;
@@ -238,8 +240,20 @@ Status IndexFiles::Sweep() {
     KDB_RETURN_IF_ERROR(it.status());
     if (!it.Valid()) continue;
     KDB_ASSIGN_OR_RETURN(const Chain chain, ReadChain(part));
-    for (const IndexFilePtr& file : chain) needed.insert(PathOf(part.prefix, file->header().after));
+    for (const IndexFilePtr& file : chain) {
+      std::string link = PathOf(part.prefix, file->header().after);
+      if (!bodies_checked_) {
+        const Result<uint64_t> check = BodyCheckOf(link, &work);
+        KDB_RETURN_IF_ERROR(deps_.stop->Check());
+        if (!check.ok() || *check != file->header().body_check) {
+          deps_.log->Warn("vectors", "{} is damaged; a search will have it made again", link);
+          break;
+        }
+      }
+      needed.insert(std::move(link));
+    }
   }
+  bodies_checked_ = true;
   if (needed.size() == paths.size()) return {};
   for (const std::string& path : paths) {
     if (!needed.contains(path)) fs::remove(path, error);

@@ -94,6 +94,7 @@ class IndexFiles {
   std::map<std::string, Chain, std::less<>> chains_;  // by prefix; none is empty
   std::deque<Build> builds_;                          // the first one may run
   bool sweep_ = false;
+  bool bodies_checked_ = false;  // by the first sweep; only the worker uses it
   bool working_ = false;
   int64_t pause_until_micros_ = 0;  // set after a failed build
   uint64_t built_ = 0;

@@ -216,11 +216,18 @@ class Files(VectorCase):
     def test_they_outlive_a_crash_and_damaged_ones_are_made_again(self):
         t = self.table()
         self.built(t, self.root)
-        for damage, builds in ((None, 0), (lambda path: os.truncate(path, 5000), 1)):
+
+        def overwrite(path):
+            with open(path, "r+b") as file:
+                file.seek(4096)
+                file.write(bytes(4096))
+        for damage, builds in ((None, 0), (lambda path: os.truncate(path, 5000), 1), (overwrite, 1)):
             self.server.kill()
             if damage:
                 damage(files(self.server)[0])
             self.server.start()
+            if damage:
+                until(lambda: not files(self.server), "the damaged file is deleted")
             self.same(t)
             settle(self.root)
             self.assertEqual(stat(self.root, "vector_files_built"), builds)
