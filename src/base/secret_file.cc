@@ -26,7 +26,9 @@ Result<std::string> ReadOrCreateSecret(const std::string& path) {
   if (fd < 0) return ErrnoError("read", path);
   std::string text(kDigits + 1, '\0');
   const ssize_t size = ::read(fd, text.data(), text.size());
+  const Status read = size < 0 ? ErrnoError("read", path) : Status();
   ::close(fd);
+  KDB_RETURN_IF_ERROR(read);
   if (size != static_cast<ssize_t>(text.size()) || text.back() != '\n') {
     return StorageError(fmt::format("{} is damaged: it must have {} hex digits", path, kDigits));
   }
