@@ -37,6 +37,13 @@ void AddDroppedIndexes(const catalog::TableInfo& table, std::vector<storage::Key
   }
 }
 
+Status AddDroppedIndexes(catalog::Catalog* catalog, std::vector<storage::KeyRange>* ranges) {
+  return catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+    if (table.owned()) AddDroppedIndexes(table, ranges);
+    return true;
+  });
+}
+
 }  // namespace
 
 Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
@@ -73,10 +80,7 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
     KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
     ranges.insert(ranges.end(), indexes.begin(), indexes.end());
   }
-  KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {
-    if (table.owned()) AddDroppedIndexes(table, &ranges);
-    return true;
-  }));
+  KDB_RETURN_IF_ERROR(AddDroppedIndexes(catalog_, &ranges));
   KDB_RETURN_IF_ERROR(AddDroppedTables(&ranges));
   ranges.push_back({Family::kSeqs, PurgeQueueBegin(), PurgeQueueEnd(INT64_MAX)});
   // The account and its horizons: all of a small family.
@@ -172,9 +176,24 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
   }
 }
 
-// Horizons, and the queue of what is to be purged.
+// A transaction deletes the entries of an index that it drops in a second commit, which a crash can
+// prevent.
+Status OwnerEraser::DeleteLeftEntries(storage::WriteBatch* batch) const {
+  std::vector<storage::KeyRange> dropped;
+  KDB_RETURN_IF_ERROR(AddDroppedIndexes(catalog_, &dropped));
+  for (const storage::KeyRange& range : dropped) {
+    storage::Iterator it = store_->NewIterator(range.family, range.begin, range.end, nullptr);
+    it.SeekToFirst();
+    KDB_RETURN_IF_ERROR(it.status());
+    if (it.Valid()) batch->DeleteRange(range.family, range.begin, range.end);
+  }
+  return {};
+}
+
+// Index entries, horizons, and the queue of what is to be purged.
 Status OwnerEraser::EraseTraces(const std::vector<TableId>& tables, const StopToken& stop) {
   catalog::MetaChange change;
+  KDB_RETURN_IF_ERROR(DeleteLeftEntries(&change.batch));
   for (const TableId id : tables) {
     const std::string scope = storage::OwnerPrefix(id, owner_);
     KDB_ASSIGN_OR_RETURN(const int64_t horizon, Horizon(*store_, nullptr, scope));

@@ -35,6 +35,7 @@ class OwnerEraser {
   Status AddDroppedTables(std::vector<storage::KeyRange>* ranges) const;
   [[nodiscard]] Result<std::vector<storage::KeyRange>> IndexRanges(TableId id) const;
   Result<size_t> EraseRows(TableId id, const StopToken& stop);
+  Status DeleteLeftEntries(storage::WriteBatch* batch) const;
   Status EraseTraces(const std::vector<TableId>& tables, const StopToken& stop);
 
   storage::HotStore* const store_;

@@ -333,6 +333,19 @@ TEST_F(PipelineTest, AnErasureWaitsForTheLargeCommandsOfItsOwner) {
   EXPECT_EQ(*erased, 2U);
 }
 
+TEST_F(PipelineTest, AnErasureDeletesEntriesThatADroppedIndexHasLeft) {
+  catalog::TableInfo wanted = *table_;
+  ++wanted.last_index;
+  catalog::TablePtr changed;
+  catalog::MetaChange change = catalog_->PrepareChangeRules(table_, wanted, &changed).Take();
+  const std::string entry = storage::IndexPrefix(table_->id, wanted.last_index, "u") + "secret";
+  change.batch.Put(storage::Family::kSeqs, entry, {});
+  ASSERT_TRUE(executor_->Execute(std::move(change)).ok());
+  ASSERT_TRUE(OwnerEraser(store_.get(), catalog_.get(), executor_.get(), "u").Erase({}).ok());
+  std::string value;
+  EXPECT_FALSE(*store_->Get(storage::Family::kSeqs, entry, nullptr, &value));
+}
+
 TEST_F(PipelineTest, AnOwnerTakesNoWritesWhileItIsErased) {
   {
     OwnerEraser eraser(store_.get(), catalog_.get(), executor_.get(), "u");
