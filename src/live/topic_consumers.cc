@@ -107,6 +107,7 @@ void TopicConsumers::OnFetched(const ConsumerPtr& consumer, Result<std::string> 
   if (message->empty()) return FetchNext(consumer);
   if (deps_->on_activity) deps_->on_activity();
   frames_->Text(message.Take());
+  ++consumer->fetch.batch;
   consumer->awaits_drain = true;
   frames_->outbox()->NotifyWhenDrained();
 }

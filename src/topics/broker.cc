@@ -291,6 +291,7 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
     request.expires = request.now + (fetch.visibility_millis != 0 ? fetch.visibility_millis
                                                                   : deps_.visibility_millis);
     request.ordered = fetch.ordered;
+    request.batch = fetch.batch;
     request.max_deliveries = topic->state.info.max_deliveries;
     const bool may_wait =
         poll != nullptr && !stopped_ && fetch.limit != 0 && request.now < poll->front().deadline;
@@ -406,7 +407,7 @@ Status Broker::MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& f
 void Broker::Release(const Fetch& fetch) {
   const std::lock_guard lock(mutex_);
   if (Topic* const topic = Find(fetch.topic)) {
-    topic->state.Release(fetch.group, fetch.consumer);
+    topic->state.Release(fetch);
     Wake(topic);
   }
 }

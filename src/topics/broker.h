@@ -58,7 +58,8 @@ class Broker final : public catalog::MetaListener {
   void Consume(Fetch fetch, std::function<bool()> wanted, std::function<void(Result<Batch>)> done);
   // Reads on this thread, and waits for no message.
   Result<Batch> ConsumeNow(const Fetch& fetch);
-  // The consumer is gone: others get its claims at once.
+  // The consumer is gone: others get its claims at once. What it has claimed with this very
+  // Fetch::batch was not sent, and does not count towards max_deliveries.
   void Release(const Fetch& fetch);
 
   // Fetches see the acknowledgement at once. `done` is called, here or on the commit thread, when

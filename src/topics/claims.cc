@@ -48,9 +48,9 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
   claim.end = std::min(claim.end, claim.begin + limit);
 
   SplitAt(claim.end);
-  ranges_[claim.begin] = {claim.end,       claim.dead ? 0 : request.consumer,
-                          request.expires, claim.delivery,
-                          request.ordered, claim.end == claim.begin + 1};
+  ranges_[claim.begin] = {
+      claim.end,       claim.dead ? 0 : request.consumer, request.expires, claim.delivery,
+      request.ordered, claim.end == claim.begin + 1,      request.batch};
   ranges_.erase(ranges_.upper_bound(claim.begin), ranges_.lower_bound(claim.end));
   cursor_ = std::max(cursor_, claim.end);
   return claim;
@@ -61,15 +61,17 @@ void Claims::GiveBack(const Request& request, int64_t from) {
   if (at == ranges_.end() || at->second.expires != request.expires) return;
   SplitAt(from);
   Range& rest = ranges_.at(from);
-  rest = {rest.end, 0, 0, rest.deliveries - 1, rest.ordered};
+  rest = rest.Undelivered();
 }
 
 void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   acknowledged_ = std::max(acknowledged_, upto + 1);
   SplitAt(upto + 1);
   const auto named = Find(upto);
-  if (upto >= cursor_ || (named != ranges_.end() && named->second.ordered)) return SkipTo(upto + 1);
-  if (named != ranges_.end()) {
+  const bool found = named != ranges_.end();
+  const bool never_given = upto >= cursor_ || (found && named->second.deliveries == 0);
+  if (never_given || (found && named->second.ordered)) return SkipTo(upto + 1);
+  if (found) {
     // Only one consumer can acknowledge a message that was delivered once, even if its token has
     // changed.
     if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
@@ -95,15 +97,19 @@ void Claims::SkipTo(int64_t offset) {
   cursor_ = std::max(cursor_, offset);
 }
 
-void Claims::Release(ConsumerId consumer) {
+void Claims::Release(ConsumerId consumer, uint32_t unsent_batch) {
   for (auto& [begin, range] : ranges_) {
-    if (range.consumer == consumer) range.expires = 0;
+    if (range.consumer != consumer) continue;
+    if (range.batch == unsent_batch) range = range.Undelivered();
+    range.expires = 0;
   }
 }
 
 int64_t Claims::pending() const {
   int64_t messages = 0;
-  for (const auto& [begin, range] : ranges_) messages += range.end - begin;
+  for (const auto& [begin, range] : ranges_) {
+    if (range.deliveries != 0) messages += range.end - begin;
+  }
   return messages;
 }
 

@@ -29,6 +29,7 @@ class Claims {
     int64_t now = 0, expires = 0;
     bool ordered = false;         // nothing while somebody holds a claim
     uint32_t max_deliveries = 0;  // 0: no limit
+    uint32_t batch = 0;           // Fetch::batch
   };
   struct Claim {
     int64_t begin = 0, end = 0;
@@ -50,8 +51,9 @@ class Claims {
   void Remove(int64_t offset);
   // Everything before `offset` is acknowledged, or deleted.
   void SkipTo(int64_t offset);
-  // The claims of a consumer expire now.
-  void Release(ConsumerId consumer);
+  // The claims of a consumer expire now. One that was made for `unsent_batch` has not reached it, and
+  // does not count as delivered.
+  void Release(ConsumerId consumer, uint32_t unsent_batch);
 
   // Where the group may go on after a restart; 0: it has acknowledged nothing.
   [[nodiscard]] int64_t progress() const { return std::min(floor(), acknowledged_); }
@@ -74,6 +76,9 @@ class Claims {
     uint32_t deliveries;
     bool ordered;        // whoever got it had all open messages before it
     bool alone = false;  // its last delivery was this one message
+    uint32_t batch = 0;  // of the request
+
+    [[nodiscard]] Range Undelivered() const { return {end, 0, 0, deliveries - 1, ordered}; }
   };
   using Ranges = std::map<int64_t, Range>;  // by first offset
 

@@ -41,6 +41,8 @@ struct Fetch {
   bool ordered = false;
   // Only while this consumer holds no claim in any partition.
   bool one_at_a_time = false;
+  // How many batches the consumer has been sent, if it counts them for Broker::Release.
+  uint32_t batch = 0;
   int64_t wait_millis = 0;        // for a message; kNoTime: without end
   int64_t visibility_millis = 0;  // 0: as the server is configured
 };

@@ -143,8 +143,9 @@ void TopicState::Alter(catalog::TopicInfo now) {
   spans_.clear();
 }
 
-void TopicState::Release(const std::string& group, ConsumerId consumer) {
-  ForEachCursor(group, [consumer](Cursor& cursor) { cursor.claims.Release(consumer); });
+void TopicState::Release(const Fetch& fetch) {
+  ForEachCursor(fetch.group,
+                [&](Cursor& cursor) { cursor.claims.Release(fetch.consumer, fetch.batch); });
 }
 
 void TopicState::NoteUse(const std::string& group, int64_t now) {

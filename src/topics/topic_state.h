@@ -59,7 +59,7 @@ class TopicState {
   bool Apply(const shard::TopicEvent& event);
   // The topic's record has changed, perhaps with a CLEAR TOPIC.
   void Alter(catalog::TopicInfo now);
-  void Release(const std::string& group, ConsumerId consumer);
+  void Release(const Fetch& fetch);
   void NoteUse(const std::string& group, int64_t now);
   // Forgets cursors that can be read from the store again, and those that nobody used since
   // `before`.

@@ -5,6 +5,8 @@ import threading
 import time
 import unittest
 
+import websocket
+
 from consumers import Consumer, TopicError, payload
 from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
 from pgwire import PgServer, psycopg
@@ -524,6 +526,23 @@ class Pushing(TopicCase):
         self.assertEqual(self.offsets(inbox), [2, 3])
         self.bot.sql("BEGIN; ACK %s GROUP g FROM OFFSET 2 UPTO OFFSET 3; COMMIT" % self.topic)
         self.assertEqual(self.offsets(inbox), [4, 5])
+
+    def test_a_batch_that_was_never_sent_is_no_delivery(self):
+        self.make()
+        self.insert(1)
+        live = Live(self.server, self.bot.token)
+        self.addCleanup(live.close)
+        consume = {"type": "consume", "subscription_id": "c", "topic_id": self.topic, "group_id": "g", "start": "Earliest"}
+        frames = b"".join(websocket.ABNF.create_frame(json.dumps(message), websocket.ABNF.OPCODE_TEXT).format()
+                          for message in (consume, {"type": "unsubscribe", "subscription_id": "c"}))
+        for _ in range(10):
+            live.ws.sock.sendall(frames)  # in one packet
+            self.bot.sql("SELECT 1")
+        live.send({**consume, "subscription_id": "last"})
+        while (message := live.queue_of("last").get(timeout=30))["type"] != "topic_batch":
+            pass
+        sent = [m for m in live.queue_of("c").queue if m["type"] == "topic_batch"]
+        self.assertEqual(message["delivery"], 1 + len(sent))
 
     def test_what_a_consumer_holds_goes_to_the_next_when_it_leaves(self):
         self.make()

@@ -94,6 +94,25 @@ TEST_F(ClaimsTest, WhatWasGivenBackIsNeitherCountedNorAcknowledgedWithALaterBatc
   EXPECT_EQ(last_.delivery, 1U);
 }
 
+TEST_F(ClaimsTest, WhatWasGivenBackWasNeverGiven) {
+  Take(kAnn, 10);
+  claims_.GiveBack(Ask(kAnn, 10), 4);
+  EXPECT_EQ(claims_.pending(), 4);
+  claims_.Acknowledge(9, kAnn);
+  EXPECT_EQ(claims_.progress(), 10);
+}
+
+TEST_F(ClaimsTest, OnlyABatchThatWasSentCountsWhenItsConsumerLeaves) {
+  Take(kAnn, 10);
+  claims_.Release(kAnn, /*unsent_batch=*/0);
+  claims_.Release(kAnn, /*unsent_batch=*/0);
+  Take(kBob, 10);
+  EXPECT_EQ(last_.delivery, 1U);
+  claims_.Release(kBob, /*unsent_batch=*/1);
+  EXPECT_EQ(Take(kAnn, 10), Offsets(0, 10));
+  EXPECT_EQ(last_.delivery, 2U);
+}
+
 TEST_F(ClaimsTest, AGroupThatNeverAcknowledgesStopsGettingNewMessages) {
   end_ = 1'000'000;
   for (size_t i = 0; i < Claims::kMaxRanges; ++i) ASSERT_NE(Take(kAnn, 1), Offsets());
