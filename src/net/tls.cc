@@ -54,6 +54,12 @@ int ChooseProtocol(SSL*, const unsigned char** out, unsigned char* out_size,
              : SSL_TLSEXT_ERR_NOACK;
 }
 
+bool IsValidNow(const SSL_CTX* context) {
+  const X509* const certificate = SSL_CTX_get0_certificate(context);
+  return X509_cmp_current_time(X509_get0_notAfter(certificate)) >= 0 &&
+         X509_cmp_current_time(X509_get0_notBefore(certificate)) <= 0;
+}
+
 }  // namespace
 
 TlsSession::TlsSession(SSL* ssl, int fd) : ssl_(ssl), fd_(fd) {
@@ -229,9 +235,10 @@ Result<SSL_CTX*> TlsEndpoint::Load() const {
   SSL_CTX_set1_groups_list(c, "X25519:P-256:P-384");
   SSL_CTX_set_alpn_select_cb(c, ChooseProtocol, nullptr);
   KDB_RETURN_IF_ERROR(UseCertificate(c, cert_, key_));
-  X509* const certificate = SSL_CTX_get0_certificate(c);
-  if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0 ||
-      X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
+  if (!IsValidNow(c)) {
+    if (context_ != nullptr && IsValidNow(context_)) {
+      return InvalidOperation(cert_ + " is not valid at this time");
+    }
     log_->Warn("server", "clients will refuse {}: it is not valid at this time", cert_);
   }
   return context.release();

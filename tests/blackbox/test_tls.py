@@ -212,6 +212,17 @@ class TestTls(unittest.TestCase):
             while self.subject(server) != "second":
                 self.assertLess(time.monotonic(), deadline)
 
+    def test_an_expired_certificate_does_not_replace_a_valid_one(self):
+        files = [shutil.copy(source, os.path.join(self.directory, "kept" + source[-4:])) for source in self.first]
+        with Server(tls=(*files, self.authority.file)) as server:
+            for source, target in zip(self.authority.issue("expired", "DNS:localhost,IP:127.0.0.1", days="-1"), files):
+                shutil.copy(source, target)
+            deadline = time.monotonic() + 20
+            while "is not valid at this time" not in self.log(server):
+                self.assertLess(time.monotonic(), deadline)
+                self.assertEqual(self.subject(server), "first")
+            self.assertEqual(self.subject(server), "first")
+
     def test_silent_connections_are_small(self):
         raise_file_limit(CONNECTIONS + 1000)
         server = Server(GENEROUS, tls=(*self.first, self.authority.file))
