@@ -15,6 +15,8 @@
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "sql/named_type.h"
+#include "sql/parser.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -77,6 +79,30 @@ Status CheckAuthor(const Deps& deps, const Scope& scope, const catalog::TableInf
   for (const auto& [table, user_column] : rules->looked_up()) {
     if (query::MayRead(*table, scope.role) && !query::PoliciesApply(*table, scope.role)) continue;
     return PermissionDenied("A policy looks only into tables that its author may read whole");
+  }
+  return {};
+}
+
+// A stored look-up finds a name without a namespace in the namespace of the policy's table. Its
+// author may mean another table.
+Status CheckNamesAreClear(const Deps& deps, const Scope& scope, const catalog::TableInfo& table,
+                          const std::string& condition) {
+  struct BareNames final : sql::TreeWalk {
+    void LeaveTable(sql::TableRef* from) override {
+      if (from->schema.empty()) names.push_back(from->table);
+    }
+    std::vector<std::string> names;
+  } bare;
+  if (condition.empty() || scope.ns == table.ns) return {};
+  KDB_ASSIGN_OR_RETURN(sql::ExprPtr tree, sql::ParseExpression(condition));
+  bare.Walk(&tree);
+  for (const std::string& name : bare.names) {
+    const Status free = deps.sources.catalog->CheckFree(scope.ns, name);
+    if (free.code() != ErrorCode::kAlreadyExists) KDB_RETURN_IF_ERROR(free);
+    if (free.ok()) continue;
+    return InvalidSql(
+        fmt::format("In a policy of {0}, '{1}' is ambiguous: write {2}.{1} or {3}.{1}",
+                    table.qualified(), name, table.ns, scope.ns));
   }
   return {};
 }
@@ -153,6 +179,8 @@ Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::Cre
   KDB_RETURN_IF_ERROR(CheckText(s.check_text));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
+  KDB_RETURN_IF_ERROR(CheckNamesAreClear(deps, scope, *table, s.using_text));
+  KDB_RETURN_IF_ERROR(CheckNamesAreClear(deps, scope, *table, s.check_text));
   catalog::TableInfo wanted = *table;
   if (FindRule(wanted.policies, s.name) != wanted.policies.end()) {
     return AlreadyExists(
@@ -185,6 +213,8 @@ Result<Report> AlterPolicy(const Deps& deps, const Scope& scope, const sql::Alte
   KDB_RETURN_IF_ERROR(CheckText(s.check_text));
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindForPolicy(deps, scope, s.table));
+  KDB_RETURN_IF_ERROR(CheckNamesAreClear(deps, scope, *table, s.using_text));
+  KDB_RETURN_IF_ERROR(CheckNamesAreClear(deps, scope, *table, s.check_text));
   catalog::TableInfo wanted = *table;
   const auto policy = FindRule(wanted.policies, s.name);
   if (policy == wanted.policies.end()) {

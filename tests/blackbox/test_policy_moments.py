@@ -22,6 +22,13 @@ class TestPolicyMoments(unittest.TestCase):
             status, body = self.root.post({"sql": sql, "transaction": transaction})
             self.assertEqual(status, 200, body)
 
+    def test_a_look_up_whose_name_could_mean_two_tables_is_refused(self):
+        self.root.sql("CREATE NAMESPACE other")
+        policy = "CREATE POLICY %s ON default.docs USING (id IN (SELECT id FROM bans))"
+        self.root.sql(policy % "clear", ns="other")
+        self.root.sql("CREATE TABLE other.bans (id INT PRIMARY KEY)")
+        self.assertIn("write default.bans or other.bans", self.root.error(policy % "unclear", ns="other").message)
+
     def test_a_transaction_does_not_take_a_refilled_table_for_empty(self):
         for sql in ("SELECT id FROM docs", "UPDATE docs SET room = 5 WHERE id = 2"):
             transaction = self.ann.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
