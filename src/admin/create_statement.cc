@@ -151,14 +151,17 @@ bool NeedsNamespace(catalog::ViewInfo view) {
 
 }  // namespace
 
-std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
-                            const FindTable& find) {
+Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_policies,
+                                    const FindTable& find) {
   std::vector<std::string> lines;
   for (const Column& column : table.schema->columns()) {
     if (!column.is_system()) lines.push_back(ColumnText(table, column));
   }
   for (const catalog::ReferenceInfo& r : table.references) {
-    const auto other = r.table == 0 ? nullptr : find(r.table);
+    catalog::TablePtr other;
+    if (r.table != 0) {
+      KDB_ASSIGN_OR_RETURN(other, find(r.table));
+    }
     const catalog::TableInfo* const referred = r.table == 0 ? &table : other.get();
     if (referred == nullptr) continue;
     lines.push_back(fmt::format(
@@ -195,8 +198,9 @@ std::string CreateStatement(const catalog::TableInfo& table, bool with_policies,
                                 condition.empty() ? "" : " WHERE " + condition));
   }
   for (const catalog::CheckInfo& check : table.checks) {
-    lines.push_back(fmt::format("  CONSTRAINT {} CHECK ({})", QuoteIfNeeded(check.name),
-                                query::CheckText(check)));
+    KDB_ASSIGN_OR_RETURN(const std::string condition, query::CheckText(check));
+    lines.push_back(
+        fmt::format("  CONSTRAINT {} CHECK ({})", QuoteIfNeeded(check.name), condition));
   }
   for (const catalog::PolicyInfo& policy : table.policies) {
     if (with_policies) later.push_back(PolicyText(table, policy));

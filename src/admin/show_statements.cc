@@ -306,11 +306,13 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
     if (found.table == nullptr) {
       return InvalidOperation("System tables are not made by a statement");
     }
-    // Policies name tables that are not for everybody.
-    text = CreateStatement(*found.table, IsTrusted(scope.role), [&](TableId id) {
+    const auto find = [&](TableId id) -> Result<catalog::TablePtr> {
       const auto other = deps.sources.catalog->FindTableById(id);
+      if (IsTransient(other.code())) return other;
       return other.ok() && query::MayRead(**other, scope.role) ? *other : nullptr;
-    });
+    };
+    // Policies name tables that are not for everybody.
+    KDB_ASSIGN_OR_RETURN(text, CreateStatement(*found.table, IsTrusted(scope.role), find));
   }
   static constexpr HandmadeColumn kColumns[] = {{"table_name", TypeKind::kText},
                                                 {"create_statement", TypeKind::kText}};

@@ -64,6 +64,13 @@ constexpr bool IsOurFault(ErrorCode code) {
   return code >= ErrorCode::kStorage && code <= ErrorCode::kInternal;
 }
 
+// Whether the same work may succeed later. Such an error says nothing about the input, so a caller
+// must not take it for "no" or "not there".
+constexpr bool IsTransient(ErrorCode code) {
+  return code == ErrorCode::kUnavailable || code == ErrorCode::kRetry ||
+         code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown;
+}
+
 // Which constraint a row has violated, for programs that must not read messages. Empty: not known.
 struct Violation {
   std::string ns = {}, table = {}, constraint = {};

@@ -11,8 +11,9 @@
 namespace kalamdb::query {
 
 // The condition. That of a named type has its column in the place of VALUE.
-inline std::string CheckText(const catalog::CheckInfo& check) {
-  return check.column.empty() ? check.text : sql::ConditionOn(check.text, check.column);
+inline Result<std::string> CheckText(const catalog::CheckInfo& check) {
+  if (check.column.empty()) return check.text;
+  return sql::ConditionOn(check.text, check.column);
 }
 
 // a, "order"

@@ -30,6 +30,7 @@ Status Bind(const std::string& owner, const BindScope& scope, catalog::StoredExp
   if (bound.code() == ErrorCode::kNeedsAnalytics) {
     return InvalidSql(fmt::format("{} takes expressions over the row alone", owner));
   }
+  if (IsTransient(bound.code())) return bound.status();
   if (!bound.ok()) {
     return InvalidSql(
         fmt::format("{} is over ({}): {}", owner, term->text, bound.status().message()),
@@ -87,9 +88,13 @@ Status BindIndexTerms(catalog::TableInfo* table) {
   Status first;
   const auto attempt = [&first](const std::string& owner, catalog::StoredExpr* term,
                                 const auto& bind) {
-    if (!term->failure.empty()) return;
+    if (!term->failure.empty() || IsTransient(first.code())) return;
     const Status status = bind();
     if (status.ok()) return;
+    if (IsTransient(status.code())) {
+      first = status;  // the table is not used, and the next load tries again
+      return;
+    }
     term->expr = nullptr;
     term->failure = status.message().starts_with(owner)
                         ? std::string(status.message())

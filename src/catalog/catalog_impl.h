@@ -71,7 +71,7 @@ struct Catalog::Impl {
   // A table that is stored can be read and dropped, even if one of its expressions cannot be bound.
   Status CompleteStored(TableInfo* table) const {
     const Status status = Complete(table);
-    return table->CheckBound().ok() ? status : Status();
+    return table->CheckBound().ok() || IsTransient(status.code()) ? status : Status();
   }
 
   // `bounded`: the record has grown. A change that does not enlarge it is never refused.

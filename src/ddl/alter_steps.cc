@@ -90,14 +90,16 @@ bool RetypesUnderCheck(const catalog::TableInfo& table, const sql::AlterTable& s
   const std::optional<size_t> ordinal = table.schema->Find(s.column.name);
   if (!ordinal || table.schema->column(*ordinal).type == s.column.type) return false;
   return std::ranges::any_of(table.checks, [&s](const catalog::CheckInfo& check) {
-    return check.column.empty() && sql::ReadsColumn(check.text, s.column.name);
+    if (!check.column.empty()) return false;
+    const Result<bool> reads = sql::ReadsColumn(check.text, s.column.name);
+    return !reads.ok() || *reads;  // testing the rows is never wrong
   });
 }
 
 bool MayBreakRule(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
   if (s.column.max_length != 0) return true;
   const Result<catalog::TablePtr> table = FindToAlter(deps, scope, s.name);
-  return table.ok() && RetypesUnderCheck(**table, s);
+  return !table.ok() || RetypesUnderCheck(**table, s);  // the statement meets the error again
 }
 
 // Changes the type, and tests the existing rows if the new one can break a CHECK, or is VARCHAR(n)

@@ -60,7 +60,8 @@ class Alteration {
       if (s.op != Op::kRenameColumn) break;
       if (check.column == s.column.name) check.column = s.new_name;
       if (check.column.empty() && RulesOf(scope_.dialect).rename_rewrites_checks) {
-        check.text = sql::WithColumnRenamed(check.text, s.column.name, s.new_name);
+        KDB_ASSIGN_OR_RETURN(check.text,
+                             sql::WithColumnRenamed(check.text, s.column.name, s.new_name));
       }
     }
     KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));

@@ -287,24 +287,24 @@ class Change {
 
   // Under another type a rule might judge the same rows differently.
   [[nodiscard]] Status CheckNoRuleReads(const Column& column) const {
-    const auto refuse = [&](std::string_view kind, const std::string& name) {
+    const auto check_rule = [&](std::string_view kind, const std::string& name,
+                                const std::string& text) -> Status {
+      KDB_ASSIGN_OR_RETURN(const bool reads, sql::ReadsColumn(text, column.name));
+      if (!reads) return {};
       return Refuse(fmt::format(
           "Cannot modify column '{}': {} '{}' reads it; drop that, and add it afterwards",
           column.name, kind, name));
     };
     for (const catalog::CheckInfo& check : table_.checks) {
-      if (check.column.empty() && sql::ReadsColumn(check.text, column.name))
-        return refuse("constraint", check.name);
+      if (check.column.empty())
+        KDB_RETURN_IF_ERROR(check_rule("constraint", check.name, check.text));
     }
     for (const catalog::PolicyInfo& policy : table_.policies) {
-      if (sql::ReadsColumn(policy.using_text, column.name) ||
-          sql::ReadsColumn(policy.check_text, column.name)) {
-        return refuse("policy", policy.name);
-      }
+      KDB_RETURN_IF_ERROR(check_rule("policy", policy.name, policy.using_text));
+      KDB_RETURN_IF_ERROR(check_rule("policy", policy.name, policy.check_text));
     }
     for (const catalog::RouteInfo& route : table_.routes) {
-      if (sql::ReadsColumn(route.filter.text, column.name))
-        return refuse("the source of topic", route.topic);
+      KDB_RETURN_IF_ERROR(check_rule("the source of topic", route.topic, route.filter.text));
     }
     return {};
   }

@@ -14,7 +14,7 @@ namespace kalamdb::ddl {
 inline constexpr int kRetriesOfScans = 2000;
 
 // Whether such a job has failed because of a row's values. Only then is its rule or index dropped.
-inline bool IsFaultOfRows(ErrorCode code) { return !jobs::IsTransient(code) && !IsOurFault(code); }
+inline bool IsFaultOfRows(ErrorCode code) { return !IsTransient(code) && !IsOurFault(code); }
 
 // The rows that a new rule of the table must be checked against. In a transaction these are the
 // rows that it sees, and COMMIT checks the rules again on the newest rows.

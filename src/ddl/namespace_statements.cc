@@ -28,6 +28,10 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
     if (table.ns == ns) return true;
     for (const catalog::ReferenceInfo& r : table.references) {
       const auto other = deps.sources.catalog->FindTableById(r.table);
+      if (IsTransient(other.code())) {
+        refusal = other.status();
+        return false;
+      }
       if (other.ok() && (*other)->ns == ns) return refuse(table, "refers to");
     }
     for (const catalog::ColumnSequence& its : table.sequences) {
@@ -45,7 +49,9 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
                                              table.qualified(), check.type));
       return false;
     }
-    return !LooksInto(deps, table, is_wanted) || refuse(table, "has a policy that looks into");
+    const Result<bool> looks = LooksInto(deps, table, is_wanted);
+    refusal = looks.status();
+    return looks.ok() && (!*looks || refuse(table, "has a policy that looks into"));
   }));
   return refusal;
 }

@@ -267,10 +267,11 @@ Result<Report> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropP
                   last ? ". No policy is left: users and services see nothing of the table" : "")};
 }
 
-bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
-               const std::function<bool(const catalog::TableInfo&)>& is_wanted) {
+Result<bool> LooksInto(const Deps& deps, const catalog::TableInfo& table,
+                       const std::function<bool(const catalog::TableInfo&)>& is_wanted) {
   if (table.policies.empty()) return false;
   const auto rules = query::RowRules::Of(deps.sources, table);
+  if (IsTransient(rules.code())) return rules.status();
   // Policies that cannot be compiled protect nothing that a change could break.
   if (!rules.ok()) return false;
   const auto& all = (*rules)->looked_up();
@@ -292,10 +293,11 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
   }
   Status refusal;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& other) {
-    if (other.id == table.id || (is_gone && is_gone(other.id)) ||
-        !LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; })) {
-      return true;
-    }
+    if (other.id == table.id || (is_gone && is_gone(other.id))) return true;
+    const Result<bool> looks =
+        LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; });
+    refusal = looks.status();
+    if (!looks.ok() || !*looks) return looks.ok();
     std::string how;
     if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
       const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);

@@ -19,8 +19,8 @@ Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::Tabl
                        const std::string& name);
 
 // Whether the policies of `table` read a table for which `is_wanted` is true.
-bool LooksInto(const Deps& deps, const catalog::TableInfo& table,
-               const std::function<bool(const catalog::TableInfo&)>& is_wanted);
+Result<bool> LooksInto(const Deps& deps, const catalog::TableInfo& table,
+                       const std::function<bool(const catalog::TableInfo&)>& is_wanted);
 // Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped
 // (null). `is_gone`, which may be empty, tells the tables whose policies do not count.
 Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,

@@ -36,13 +36,8 @@ struct JobContext {
   FileLease* files = nullptr;
 };
 
-// A job that ends with such an error is tried again, with growing pauses.
-inline bool IsTransient(ErrorCode code) {
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kRetry ||
-         code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown;
-}
-
-// The result of a run. An error instead fails the job, unless it is transient.
+// The result of a run. An error instead fails the job; after a transient one it is tried again,
+// with growing pauses.
 struct JobOutcome {
   enum class Kind : uint8_t { kCompleted, kSkipped, kAgain } kind = Kind::kCompleted;
   std::string message;

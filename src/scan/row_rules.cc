@@ -79,7 +79,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
   scope.work = &work;
   scope.SetTable(table);
   for (const catalog::CheckInfo& check : table.checks) {
-    const std::string text = CheckText(check);
+    KDB_ASSIGN_OR_RETURN(const std::string text, CheckText(check));
     KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindCondition("CHECK", check.name, text, scope, nullptr));
     rules->checks_.push_back({check.name, std::move(bound)});
   }

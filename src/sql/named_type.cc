@@ -31,11 +31,13 @@ class ColumnReferences final : public TreeWalk {
 
 // The tokens that name the column, in order. Only the grammar can tell them from a keyword, a
 // function or a type of the same name.
-std::vector<Token> MentionsOf(std::string_view condition, std::string_view column) {
-  if (condition.empty()) return {};
+Result<std::vector<Token>> MentionsOf(std::string_view condition, std::string_view column) {
   std::vector<Token> tokens, mentions;
+  if (condition.empty()) return mentions;
   Result<ExprPtr> tree = ParseExpression(condition);
-  if (!tree.ok() || !Lex(condition, &tokens).ok()) return {};
+  if (IsTransient(tree.code())) return tree.status();
+  // A rule that this version cannot parse must not keep its table from being shown and changed.
+  if (!tree.ok() || !Lex(condition, &tokens).ok()) return mentions;
   ColumnReferences references;
   references.Walk(&*tree);
   const auto& found = references.of_column[std::string(column)];
@@ -117,20 +119,22 @@ std::string EnumDefinition(const std::vector<std::string>& labels) {
   return fmt::format("ENUM ({})", QuotedLabels(labels));
 }
 
-std::string ConditionOn(std::string_view condition, std::string_view column) {
+Result<std::string> ConditionOn(std::string_view condition, std::string_view column) {
   return WithColumnRenamed(condition, "value", column);
 }
 
-std::string WithColumnRenamed(std::string_view condition, std::string_view from,
-                              std::string_view to) {
+Result<std::string> WithColumnRenamed(std::string_view condition, std::string_view from,
+                                      std::string_view to) {
   std::string text;
   size_t copied = 0;
-  for (const Token& token : MentionsOf(condition, from)) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Token> mentions, MentionsOf(condition, from));
+  for (const Token& token : mentions) {
     text += condition.substr(copied, token.offset - copied);
     text += fmt::format("\"{}\"", to);
     copied = token.end();
   }
-  return text.append(condition.substr(copied));
+  text += condition.substr(copied);
+  return text;
 }
 
 std::string OnlyColumnOf(std::string_view condition) {
@@ -140,8 +144,9 @@ std::string OnlyColumnOf(std::string_view condition) {
   return references.of_column.size() == 1 ? references.of_column.begin()->first : std::string();
 }
 
-bool ReadsColumn(std::string_view condition, std::string_view column) {
-  return !MentionsOf(condition, column).empty();
+Result<bool> ReadsColumn(std::string_view condition, std::string_view column) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Token> mentions, MentionsOf(condition, column));
+  return !mentions.empty();
 }
 
 }  // namespace kalamdb::sql

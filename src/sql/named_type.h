@@ -23,13 +23,14 @@ Result<NamedType> ParseNamedType(std::string_view definition, Dialect dialect = 
 
 std::string EnumDefinition(const std::vector<std::string>& labels);
 
-// The condition with a column in the place of VALUE.
-std::string ConditionOn(std::string_view condition, std::string_view column);
+// The condition with a column in the place of VALUE. This and the next two have only transient
+// errors.
+Result<std::string> ConditionOn(std::string_view condition, std::string_view column);
 
 // The condition with another name for a column.
-std::string WithColumnRenamed(std::string_view condition, std::string_view from,
-                              std::string_view to);
-bool ReadsColumn(std::string_view condition, std::string_view column);
+Result<std::string> WithColumnRenamed(std::string_view condition, std::string_view from,
+                                      std::string_view to);
+Result<bool> ReadsColumn(std::string_view condition, std::string_view column);
 // Empty if the condition reads several columns, or none.
 std::string OnlyColumnOf(std::string_view condition);
 

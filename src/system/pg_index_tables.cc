@@ -192,7 +192,8 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
     c.referred_columns.empty() ? rows.Null() : rows.Owned(PgArray(c.referred_columns));
     return rows.Text(c.definition).Bool(true).Bool(true).Rest().Emit();
   };
-  return ForEachPgRelation(context, [&](const PgRelation& r) {
+  Status failed;  // a dump must not lose a constraint
+  const Status walked = ForEachPgRelation(context, [&](const PgRelation& r) {
     if (r.table == nullptr) return true;
     int64_t number = 0;
     for (const PgIndex& index : PgIndexes(*r.table)) {
@@ -214,13 +215,20 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
       c.name = check.name;
       c.type = "c";
       c.columns = std::move(checked[check.name]);
-      c.definition = fmt::format("CHECK (({}))", query::CheckText(check));
+      const Result<std::string> condition = query::CheckText(check);
+      failed = condition.status();
+      if (!failed.ok()) return false;
+      c.definition = fmt::format("CHECK (({}))", *condition);
       if (!emit(r, c)) return false;
     }
     for (const catalog::ReferenceInfo& reference : r.table->references) {
       catalog::TablePtr other;
       if (reference.table != 0) {
         const auto found = context.catalog->FindTableById(reference.table);
+        if (IsTransient(found.code())) {
+          failed = found.status();
+          return false;
+        }
         if (!found.ok() || *found == nullptr || !query::MayRead(**found, context.role)) continue;
         other = *found;
       }
@@ -231,6 +239,7 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
     }
     return true;
   });
+  return failed.ok() ? walked : failed;
 }
 
 constexpr TableSpec kPgIndexTables[] = {
