@@ -145,8 +145,10 @@ Status SqlLayer::OpenAnalytics() {
 }
 
 catalog::DefinitionShare SqlLayer::MakeDefinitionShare() {
+  constexpr size_t kLargestDefinitionBytes = 8 << 20;
   catalog::DefinitionShare share;
   share.bytes = runtime_.config.memory.definitions_of_account_bytes;
+  share.bytes_of_table = std::min(share.bytes, kLargestDefinitionBytes);
   share.is_exempt = [this](const std::string& account) {
     if (account.empty()) return true;  // the server's own tables
     const Result<auth::UserPtr> user = services_.users->Find(account);

@@ -149,7 +149,6 @@ Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
     Result<catalog::TablePtr> stored = sources.catalog->FindTable(ns, table);
     if (stored.ok()) {
       found.table = stored.Take();
-      KDB_RETURN_IF_ERROR(found.table->charge.CheckShare());
       return found;
     }
     if (stored.code() != ErrorCode::kTableNotFound) return stored.status();
@@ -204,6 +203,7 @@ Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema
                                  std::string_view table, std::string_view default_ns, Role reader) {
   KDB_ASSIGN_OR_RETURN(TableLookup found, FindSource(sources, schema, table, default_ns));
   KDB_RETURN_IF_ERROR(CheckRead(found, reader));
+  if (found.table != nullptr) KDB_RETURN_IF_ERROR(found.table->charge.CheckShare(reader));
   return found;
 }
 

@@ -77,7 +77,8 @@ struct TableLookup {
 Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
                                std::string_view table, std::string_view default_ns);
 bool MayRead(const catalog::TableInfo& table, Role role);
-// FindSource followed by CheckRead, for callers that reveal the table's columns.
+// FindSource followed by CheckRead, for callers that reveal the table's columns. kLimit: see
+// catalog::DefinitionCharge::CheckShare.
 Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema,
                                  std::string_view table, std::string_view default_ns, Role reader);
 // Read access of a role. kPermissionDenied: "Access denied: Role 'User' cannot access table 'ns.t'.

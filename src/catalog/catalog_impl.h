@@ -49,7 +49,6 @@ struct Catalog::Impl {
   ReadyMoments ready_moments;
 
   std::shared_ptr<DefinitionMemory> definitions = std::make_shared<DefinitionMemory>();
-  bool stages = false;  // a StagedCatalog, which keeps each table that it changes
 
   // Sets what a record does not hold.
   Status Complete(TableInfo* table) const {
@@ -78,7 +77,6 @@ struct Catalog::Impl {
   Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
                   bool bounded = false) {
     KDB_RETURN_IF_ERROR(Complete(table.get()));
-    if (stages) KDB_RETURN_IF_ERROR(table->charge.CheckShare());
     std::string record = EncodeTable(*table);
     if (bounded && record.size() > kMaxTableRecordBytes) {
       return InvalidOperation(fmt::format("Table {} has had {} versions, which is all it may have",

@@ -19,6 +19,22 @@ void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* ta
   }
 }
 
+// Tells `referred` that the table `former`, which has `reference`, now has the id `id`; 0: none.
+void SetReferrer(const ReferenceInfo& reference, TableId former, TableId id, TableInfo* referred) {
+  const auto is_this = [&](const ReferrerInfo& r) {
+    return r.table == former && r.name == reference.name;
+  };
+  const auto known = std::ranges::find_if(referred->referrers, is_this);
+  if (id == 0) {
+    std::erase_if(referred->referrers, is_this);
+  } else if (known != referred->referrers.end()) {
+    known->table = id;
+  } else {
+    referred->referrers.push_back({reference.name, id, reference.entries,
+                                   referred->KeyColumns(reference.key), reference.on_delete});
+  }
+}
+
 TableInfo WithoutReferencesOf(TableInfo table, const TableInfo& other) {
   for (const ReferenceInfo& known : other.references) {
     std::erase_if(table.references, [&](const ReferenceInfo& r) { return r.name == known.name; });
@@ -30,9 +46,9 @@ Status StaleTable(const TableInfo& table) {
   return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
 }
 
-// Those who hold `old` go on with `wanted`. A change that does not enlarge the table always passes.
+// A change that does not enlarge the table always passes.
 Status CheckGrowth(const TableInfo& old, const TableInfo& wanted) {
-  return wanted.full_bytes() > old.full_bytes() ? wanted.charge.CheckShare() : Status();
+  return wanted.full_bytes() > old.full_bytes() ? wanted.charge.CheckSize() : Status();
 }
 
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
@@ -50,44 +66,21 @@ Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
 Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
                                 storage::WriteBatch* batch) {
   // A table that is referred to twice still gets only one record.
-  std::map<TableId, std::shared_ptr<TableInfo>> changed;
-  std::vector<std::pair<const TableInfo*, const ReferenceInfo*>> references;
+  std::map<TableId, std::vector<std::pair<TableId, const ReferenceInfo*>>> by_referred;
   for (const TableInfo* const table : tables) {
     for (const ReferenceInfo& r : table->references) {
-      if (r.table != 0) references.emplace_back(table, &r);
+      if (r.table != 0) by_referred[r.table].emplace_back(table->id, &r);
     }
   }
-  for (const auto& [table, of] : references) {
-    const ReferenceInfo& reference = *of;
-    std::shared_ptr<TableInfo>& other = changed[reference.table];
-    if (other == nullptr) {
-      const Result<TablePtr> found = FindTableById(reference.table);
-      if (found.code() == ErrorCode::kTableNotFound) continue;  // its namespace was dropped
-      KDB_RETURN_IF_ERROR(found.status());
-      other = std::make_shared<TableInfo>(**found);
-    }
-    const TableId former = table->id;
-    const auto is_this = [&](const ReferrerInfo& r) {
-      return r.table == former && r.name == reference.name;
-    };
-    if (id == 0) {
-      std::erase_if(other->referrers, is_this);
-      continue;
-    }
-    const auto known = std::find_if(other->referrers.begin(), other->referrers.end(), is_this);
-    if (known != other->referrers.end()) {
-      known->table = id;
-      continue;
-    }
-    ReferrerInfo& referrer = other->referrers.emplace_back();
-    referrer.name = reference.name;
-    referrer.table = id;
-    referrer.entries = reference.entries;
-    referrer.columns = other->KeyColumns(reference.key);
-    referrer.on_delete = reference.on_delete;
-  }
-  for (const auto& [other_id, other] : changed) {
-    if (other != nullptr) KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));
+  // One after the other, because each may be large.
+  for (const auto& [referred, references] : by_referred) {
+    const Result<TablePtr> found = FindTableById(referred);
+    if (found.code() == ErrorCode::kTableNotFound) continue;  // its namespace was dropped
+    KDB_RETURN_IF_ERROR(found.status());
+    const auto other = std::make_shared<TableInfo>(**found);
+    for (const auto& [former, reference] : references)
+      SetReferrer(*reference, former, id, other.get());
+    KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));
   }
   return {};
 }
@@ -126,6 +119,7 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   AddOwnReferrers(table->references, table.get());
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, table->id, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(table->charge.CheckSize());
   *created = table;
   return change;
 }
@@ -221,7 +215,6 @@ Result<MetaChange> Catalog::PrepareRenameTable(const TablePtr& old, const std::s
 
 Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
   if (table->stale.load(std::memory_order_acquire)) return StaleTable(*table);
-  if (impl_->stages) KDB_RETURN_IF_ERROR(table->charge.CheckShare());
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);

@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 namespace kalamdb::catalog {
@@ -31,10 +32,11 @@ void DefinitionCharge::RaiseTo(size_t bytes) {
 
 bool DefinitionCharge::FitsShare() const {
   // A transaction that changes a table holds so many versions of it. They are free, so that a table
-  // which alone is above the share can be used and changed.
+  // of the largest size can be changed. One that is larger still can be used.
   constexpr size_t kFreeCopies = 4;
   const std::lock_guard lock(memory_->mutex_);
-  const size_t free = kFreeCopies * bytes_;
+  const size_t free =
+      std::max(bytes_, kFreeCopies * std::min(bytes_, memory_->share_.bytes_of_table));
   return account_->second <= free || account_->second - free <= memory_->share_.bytes;
 }
 
@@ -45,10 +47,20 @@ Status DefinitionCharge::CheckShare() const {
   if (share.is_exempt(account)) return {};
   share.drop_cached(account);
   if (FitsShare()) return {};
+  return LimitExceeded(fmt::format(
+      "the tables of this table's owner that are in use take more than {} KiB for "
+      "their definitions: end subscriptions or transactions on them, or use fewer in one statement",
+      share.bytes >> 10));
+}
+
+Status DefinitionCharge::CheckSize() const {
+  if (memory_ == nullptr) return {};
+  const DefinitionShare& share = memory_->share_;
+  if (bytes_ <= share.bytes_of_table || share.is_exempt(account_->first)) return {};
   return LimitExceeded(
-      fmt::format("the tables of this table's owner that are in use take more than {} KiB for "
-                  "their definitions: end some of their subscriptions or transactions",
-                  share.bytes >> 10));
+      fmt::format("the definition of the table, with its rules and the earlier versions of its "
+                  "columns, would take more than {} KiB of memory",
+                  share.bytes_of_table >> 10));
 }
 
 }  // namespace kalamdb::catalog

@@ -13,13 +13,15 @@
 #include <mutex>
 #include <string>
 
+#include "base/ids.h"
 #include "base/status.h"
 
 namespace kalamdb::catalog {
 
-// The callbacks run on the thread of a statement, and only when a share is exceeded.
+// The callbacks run on the thread of a statement, and only when a bound is exceeded.
 struct DefinitionShare {
-  size_t bytes = SIZE_MAX;  // for each account
+  size_t bytes = SIZE_MAX;           // for each account
+  size_t bytes_of_table = SIZE_MAX;  // that one table may grow to
   std::function<bool(const std::string& account)> is_exempt;
   // Drops the account's tables from caches, so that only those in use count.
   std::function<void(const std::string& account)> drop_cached;
@@ -54,6 +56,12 @@ class DefinitionCharge {
   void RaiseTo(size_t bytes);
   // Any thread. kLimit: the other definitions of the account exceed its share. OK without a charge.
   [[nodiscard]] Status CheckShare() const;
+  // The same for what a caller has named itself. Services and administrators are never refused.
+  [[nodiscard]] Status CheckShare(Role caller) const {
+    return IsTrusted(caller) ? Status() : CheckShare();
+  }
+  // kLimit: this one definition is too large. Only before other threads see the table.
+  [[nodiscard]] Status CheckSize() const;
 
  private:
   void Release();

@@ -61,6 +61,7 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
   }
   KDB_RETURN_IF_ERROR(found.status());
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, **found));
+  KDB_RETURN_IF_ERROR((*found)->charge.CheckShare(scope.role));
   return found;
 }
 

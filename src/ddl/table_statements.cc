@@ -41,6 +41,11 @@ Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& 
   return CheckTableLimit(deps, ns, tables);
 }
 
+// A transaction keeps the tables that it creates or drops in memory.
+Status CheckMayStage(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
+  return deps.committer->stages() ? table.charge.CheckShare(scope.role) : Status();
+}
+
 // Existing clients know this text, also from a single server.
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
   return fmt::format("CREATE TABLE via Raft consensus: {} table {}.{} created successfully",
@@ -152,6 +157,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
+  KDB_RETURN_IF_ERROR(CheckMayStage(deps, scope, *created));
   KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, *created, nullptr).status());
   sequences.AddTo(&change);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,
@@ -178,6 +184,7 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   };
   if (!scope.BothMay(may)) return Unauthorized("Insufficient privileges to drop this table");
   if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
+  if (found.ok()) KDB_RETURN_IF_ERROR(CheckMayStage(deps, scope, **found));
   if (!missing) return found;
   return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
                   Reason::kUndefinedTable);
@@ -240,9 +247,7 @@ Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTa
     for (const sql::TableName& name : s.names) {
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                            FindToDrop(staged, scope, name, s.if_exists));
-      if (table == nullptr) continue;
-      KDB_RETURN_IF_ERROR(table->charge.CheckShare());
-      tables.emplace(table->id, table);
+      if (table != nullptr) tables.emplace(table->id, table);
     }
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
     Report all;

@@ -30,6 +30,7 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, DmlKind kind, std::
   if (Status closed = CheckRead(found, options.reader); !closed.ok()) {
     return kind == DmlKind::kInsert ? CheckWrite(*found.table, options.reader) : closed;
   }
+  KDB_RETURN_IF_ERROR(found.table->charge.CheckShare(options.reader));
   return std::move(found.table);
 }
 

@@ -370,7 +370,7 @@ Binding BindSubscription(const query::Sources& sources, std::string_view sql, co
   }
   auto table = sources.catalog->FindTable(ns, name);
   if (table.code() == ErrorCode::kTableNotFound) return Refusal::NoTable(ns + "." + name);
-  const Status usable = table.ok() ? (*table)->charge.CheckShare() : table.status();
+  const Status usable = table.ok() ? (*table)->charge.CheckShare(who.role) : table.status();
   if (!usable.ok()) return Refusal::Failed(usable.message());
   return BindTo(sources, *table, select, std::move(views), who, now_micros);
 }

@@ -139,11 +139,22 @@ class TablesInUse(unittest.TestCase):
         with self.assertRaisesRegex(SqlError, self.REFUSAL):
             for i in range(self.TABLES):
                 self.ann.sql("CREATE INDEX ON t%d (id) WHERE %s" % (i, self.LARGE))
-        self.ann.sql("ALTER TABLE t0 DROP CONSTRAINT t0_id_check")
+        self.root.sql("SELECT * FROM t1; SHOW CREATE TABLE t1; ALTER TABLE t1 ADD w INT; DROP TABLE t2, t3")
+
+    def test_one_table_has_a_bound(self):
+        for client, name in ((self.ann, "hers"), (self.root, "trusted")):
+            client.sql("CREATE USER TABLE %s (id INT PRIMARY KEY, %s)" % (name, ", ".join("c%d INT" % i for i in range(1500))))
+        with self.assertRaisesRegex(SqlError, "more than 8192 KiB"):
+            for i in range(40):
+                self.root.sql("ALTER TABLE trusted ADD d%d INT" % i)
+                self.ann.sql("ALTER TABLE hers ADD d%d INT" % i)
+        self.root.sql("ALTER TABLE trusted ADD one INT; ALTER TABLE trusted ADD more INT")
+        self.ann.sql("INSERT INTO hers (id) VALUES (1); DROP TABLE hers")
 
     def test_transactions_keep_a_share(self):
-        self.create(self.ann, check=" OR ".join("id=%d" % i for i in range(2000)))
-        for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT"):
+        check = " OR ".join("id=%d" % i for i in range(2000))
+        self.create(self.ann, check)
+        for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT", "CREATE USER TABLE n%%d (id INT PRIMARY KEY CHECK (%s))" % check):
             self.assertIn(self.REFUSAL, self.in_transaction(statement), statement)
 
     def test_what_only_caches_hold_does_not_count(self):
