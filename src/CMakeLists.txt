@@ -65,6 +65,11 @@ target_link_options(kdb_storage INTERFACE -Wl,--wrap=${table_cache_get})
 set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
 target_compile_definitions(kdb_storage PRIVATE KDB_CRC32C="${crc32c}")
 target_link_options(kdb_storage INTERFACE -Wl,--wrap=${crc32c})
+# Two functions that see failed reads go through src/storage/read_failures.cc.
+set(read_block _ZN7rocksdb12BlockFetcher17ReadBlockContentsEv)
+set(failed_iterator _ZN7rocksdb24NewErrorInternalIteratorINS_5SliceEEEPNS_20InternalIteratorBaseIT_EERKNS_6StatusEPNS_5ArenaE)
+target_compile_definitions(kdb_storage PRIVATE KDB_READ_BLOCK="${read_block}" KDB_FAILED_ITERATOR="${failed_iterator}")
+target_link_options(kdb_storage INTERFACE -Wl,--wrap=${read_block} -Wl,--wrap=${failed_iterator})
 kdb_room(vectors DEPS storage SELDOM index_files)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.

@@ -18,6 +18,7 @@
 #include "storage/kept_directory.h"
 #include "storage/last_level_filter.h"
 #include "storage/log_scan.h"
+#include "storage/read_failures.h"
 #include "storage/rocksdb_options.h"
 
 namespace kalamdb::storage {
@@ -80,23 +81,49 @@ struct Iterator::Impl {
   std::string lower, upper;
   rocksdb::Slice lower_slice, upper_slice;
   std::unique_ptr<rocksdb::Iterator> it;
+  rocksdb::Status failed;  // of a read since the last seek; `it` may not know of it
+
+  template <typename Move>
+  void Step(const Move& move) {
+    const ReadFailureWatch watch(&failed);
+    move(*it);
+  }
+  template <typename Move>
+  void Seek(const Move& move) {
+    failed = {};
+    Step(move);
+  }
 };
 
 Iterator::Iterator(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Iterator::~Iterator() = default;
 Iterator::Iterator(Iterator&&) noexcept = default;
 Iterator& Iterator::operator=(Iterator&&) noexcept = default;
-bool Iterator::Valid() const { return impl_->it->Valid(); }
-void Iterator::Seek(std::string_view key) { impl_->it->Seek(ToSlice(key)); }
-void Iterator::SeekForPrev(std::string_view key) { impl_->it->SeekForPrev(ToSlice(key)); }
-void Iterator::SeekToFirst() { impl_->it->SeekToFirst(); }
-void Iterator::SeekToLast() { impl_->it->SeekToLast(); }
-void Iterator::Next() { impl_->it->Next(); }
-void Iterator::Prev() { impl_->it->Prev(); }
+bool Iterator::Valid() const { return impl_->it->Valid() && impl_->failed.ok(); }
+void Iterator::Seek(std::string_view key) {
+  impl_->Seek([key](auto& it) { it.Seek(ToSlice(key)); });
+}
+void Iterator::SeekForPrev(std::string_view key) {
+  impl_->Seek([key](auto& it) { it.SeekForPrev(ToSlice(key)); });
+}
+void Iterator::SeekToFirst() {
+  impl_->Seek([](auto& it) { it.SeekToFirst(); });
+}
+void Iterator::SeekToLast() {
+  impl_->Seek([](auto& it) { it.SeekToLast(); });
+}
+void Iterator::Next() {
+  impl_->Step([](auto& it) { it.Next(); });
+}
+void Iterator::Prev() {
+  impl_->Step([](auto& it) { it.Prev(); });
+}
 std::string_view Iterator::key() const { return ToView(impl_->it->key()); }
 std::string_view Iterator::value() const { return ToView(impl_->it->value()); }
-Status Iterator::status() const { return ToStatus(impl_->it->status(), "scan"); }
-bool Iterator::gave_up() const { return impl_->it->status().IsIncomplete(); }
+Status Iterator::status() const {
+  return ToStatus(impl_->failed.ok() ? impl_->it->status() : impl_->failed, "scan");
+}
+bool Iterator::gave_up() const { return impl_->failed.ok() && impl_->it->status().IsIncomplete(); }
 std::string Iterator::gave_up_at() const {
   std::string key;
   return impl_->it->GetProperty("rocksdb.iterator.internal-key", &key).ok() ? key : std::string();

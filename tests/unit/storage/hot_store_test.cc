@@ -275,6 +275,39 @@ TEST_F(HotStoreTest, EarlyFlushesOfAscendingKeysDoNotPileUpFiles) {
   EXPECT_EQ(Keys("a", "z"), keys);
 }
 
+TEST_F(HotStoreTest, AScanFailsAtAFileThatCannotBeReadWhereverItLies) {
+  constexpr int kFiles = 4;
+  for (int i = 0; i < kFiles; ++i) {
+    const std::string key = std::to_string(i);
+    Put(Family::kRows, key, "value");
+    ReclaimRequest request;  // moves the file to the last level
+    request.ranges = {{Family::kRows, key, key + "!"}};
+    request.thorough = true;
+    ASSERT_TRUE(store_->Reclaim(request).ok());
+  }
+  int failed_scans = 0;
+  for (const auto& file : std::filesystem::directory_iterator(dir_.path() + "/rocksdb")) {
+    if (file.path().extension() != ".sst") continue;
+    const auto flip = [&] {
+      std::fstream bytes(file.path(), std::ios::in | std::ios::out | std::ios::binary);
+      const auto flipped = static_cast<char>(~bytes.get());
+      bytes.seekp(0).put(flipped);
+    };
+    flip();
+    for (const bool forward : {true, false}) {
+      store_->ReleaseMemory();  // of cached blocks
+      Iterator it = store_->NewIterator(Family::kRows, "", "", nullptr);
+      int keys = 0;
+      forward ? it.SeekToFirst() : it.SeekToLast();
+      for (; it.Valid(); forward ? it.Next() : it.Prev()) ++keys;
+      EXPECT_EQ(it.status().ok(), keys == kFiles) << file.path();
+      failed_scans += it.status().ok() ? 0 : 1;
+    }
+    flip();
+  }
+  EXPECT_EQ(failed_scans, 2 * kFiles);
+}
+
 class BlockTest : public HotStoreTest, public testing::WithParamInterface<Family> {
  protected:
   void Amend(const std::string& key, uint16_t number, std::string_view value) {
