@@ -132,9 +132,17 @@ Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
   return Reclaimed{false, before > after ? before - after : 0};
 }
 
+// Not with RocksDB's CompactFiles: after a failed write of the MANIFEST, that deletes a file which
+// the MANIFEST may name.
 void HotStore::MergeSmallFiles() {
-  for (rocksdb::ColumnFamilyHandle* const family : impl_->families.All()) {
-    MergeSmallFilesOf(impl_->db.get(), family);
+  for (size_t i = 0; i < impl_->families.size(); ++i) {
+    const auto family = static_cast<Family>(i);
+    rocksdb::ColumnFamilyMetaData files;
+    impl_->db->GetColumnFamilyMetaData(impl_->families.Find(family), &files);
+    for (const FileRun& run : RunsOfSmallFiles(files)) {
+      // StoreHealth hears of a failure, and the next call tries again.
+      if (!impl_->Compact({family, run.first_key, run.last_key}, nullptr).ok()) return;
+    }
   }
 }
 
