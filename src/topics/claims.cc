@@ -74,7 +74,8 @@ void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   if (found) {
     // Only one consumer can acknowledge a message that was delivered once, even if its token has
     // changed.
-    if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
+    const bool had_one_holder = named->second.deliveries == 1 && !named->second.given_back;
+    if (consumer == 0 || had_one_holder) consumer = named->second.consumer;
     // A former holder may have had only a part of this claim.
     consumer == named->second.consumer ? void(ranges_.erase(named)) : Remove(upto);
   }

@@ -77,8 +77,17 @@ class Claims {
     bool ordered;        // whoever got it had all open messages before it
     bool alone = false;  // its last delivery was this one message
     uint32_t batch = 0;  // of the request
+    // Its last claim reached nobody, and may have joined the claims of several former holders.
+    bool given_back = false;
 
-    [[nodiscard]] Range Undelivered() const { return {end, 0, 0, deliveries - 1, ordered}; }
+    [[nodiscard]] Range Undelivered() const {
+      return {.end = end,
+              .consumer = 0,
+              .expires = 0,
+              .deliveries = deliveries - 1,
+              .ordered = false,
+              .given_back = true};
+    }
   };
   using Ranges = std::map<int64_t, Range>;  // by first offset
 

@@ -113,6 +113,19 @@ TEST_F(ClaimsTest, OnlyABatchThatWasSentCountsWhenItsConsumerLeaves) {
   EXPECT_EQ(last_.delivery, 2U);
 }
 
+TEST_F(ClaimsTest, AnUnsentClaimInOrderDoesNotWidenALateAcknowledgement) {
+  constexpr ConsumerId kCy = 3;
+  Take(kAnn, 2);
+  Take(kBob, 2);
+  now_ += kVisibility;
+  Claims::Request in_order = Ask(kCy, 4);
+  in_order.ordered = true;
+  ASSERT_EQ(claims_.Take(in_order, end_)->end, 4);
+  claims_.Release(kCy, /*unsent_batch=*/0);
+  claims_.Acknowledge(3, kBob);
+  EXPECT_EQ(Take(kAnn, 2), Offsets(0, 2));
+}
+
 TEST_F(ClaimsTest, AGroupThatNeverAcknowledgesStopsGettingNewMessages) {
   end_ = 1'000'000;
   for (size_t i = 0; i < Claims::kMaxRanges; ++i) ASSERT_NE(Take(kAnn, 1), Offsets());
