@@ -205,8 +205,9 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
   if (query::PoliciesApply(*table, who.role)) {
     auto guard = std::make_shared<Guard>(Guard{sources, std::string(who.user), who.role, {}});
     const auto rules = query::RowRules::Of(sources, *table);
-    if (!rules.ok()) return Refusal::Failed(rules.status().message());
-    if (*rules != nullptr) guard->looked_up = (*rules)->looked_up();
+    // A version that was replaced may name a table that is gone. The next version is bound anew.
+    if (!rules.ok() && !table->stale) return Refusal::Failed(rules.status().message());
+    if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
     query->guard = std::move(guard);
     query->fingerprint.push_back(static_cast<char>(who.role));
     query->fingerprint.push_back(query->hides_old_values() ? 'h' : 'o');
