@@ -84,7 +84,7 @@ Status CheckAuthor(const Deps& deps, const Scope& scope, const catalog::TableInf
 }
 
 // A stored look-up finds a name without a namespace in the namespace of the policy's table. Its
-// author may mean another table.
+// author may mean another table, after choosing another namespace.
 Status CheckNamesAreClear(const Deps& deps, const Scope& scope, const catalog::TableInfo& table,
                           const std::string& condition) {
   struct BareNames final : sql::TreeWalk {
@@ -93,7 +93,7 @@ Status CheckNamesAreClear(const Deps& deps, const Scope& scope, const catalog::T
     }
     std::vector<std::string> names;
   } bare;
-  if (condition.empty() || scope.ns == table.ns) return {};
+  if (condition.empty() || scope.ns == table.ns || scope.ns == "default") return {};
   KDB_ASSIGN_OR_RETURN(sql::ExprPtr tree, sql::ParseExpression(condition));
   bare.Walk(&tree);
   for (const std::string& name : bare.names) {
