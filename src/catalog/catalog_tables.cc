@@ -46,11 +46,6 @@ Status StaleTable(const TableInfo& table) {
   return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
 }
 
-// A change that does not enlarge the table always passes.
-Status CheckGrowth(const TableInfo& old, const TableInfo& wanted) {
-  return wanted.full_bytes() > old.full_bytes() ? wanted.charge.CheckSize() : Status();
-}
-
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
   if (a.version() != b.version()) return false;
   std::string x, y;
@@ -119,7 +114,6 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   AddOwnReferrers(table->references, table.get());
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, table->id, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
-  KDB_RETURN_IF_ERROR(table->charge.CheckSize());
   *created = table;
   return change;
 }
@@ -156,7 +150,6 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   }
   MetaChange change;
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch, table->schema != old->schema));
-  KDB_RETURN_IF_ERROR(CheckGrowth(*old, *table));
   for (const Column& column : old->schema->columns()) {
     if (column.type.kind != TypeKind::kFile || table->schema->FindById(column.id)) continue;
     change.batch.Put(storage::Family::kMeta, DroppedFileColumnKey(old->id, column.id), {});
@@ -188,7 +181,6 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   }
   KDB_RETURN_IF_ERROR(ChangeReferrers({&gone}, 0, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
-  KDB_RETURN_IF_ERROR(CheckGrowth(*old, *table));
   for (const IndexInfo& index : old->indexes) {
     if (table->FindIndex(index.name) != nullptr) continue;
     const std::string entries = storage::IndexPrefix(old->id, index.number);

@@ -109,15 +109,15 @@ Result<bool> StagedCatalog::ChangesAlone(const std::string& key) const {
   return now == before->second;
 }
 
-Status StagedCatalog::Stage(const MetaChange& change) {
+Status StagedCatalog::Stage(const MetaChange& change, Role caller) {
   Status status;
   change.batch.ForEach([&](const BatchedWrite& w) {
-    if (status.ok()) status = StageWrite(w);
+    if (status.ok()) status = StageWrite(w, caller);
   });
   return status;
 }
 
-Status StagedCatalog::StageWrite(const BatchedWrite& w) {
+Status StagedCatalog::StageWrite(const BatchedWrite& w, Role caller) {
   if (w.kind == WriteKind::kDeleteRange) {
     ranges_.DeleteRange(w.family, w.key, w.value);
     return {};
@@ -128,18 +128,19 @@ Status StagedCatalog::StageWrite(const BatchedWrite& w) {
   if (IsTableKey(key) || IsTableNameKey(key) || IsViewKey(key) || IsDependencyKey(key)) {
     KDB_RETURN_IF_ERROR(RelyOn(key));
   }
-  if (IsTableKey(key)) KDB_RETURN_IF_ERROR(StageTable(w));
+  if (IsTableKey(key)) KDB_RETURN_IF_ERROR(StageTable(w, caller));
   bytes_ += key.size() + w.value.size();
   records_[std::move(key)] = w.kind == WriteKind::kPut ? Record(w.value) : Record();
   return {};
 }
 
-Status StagedCatalog::StageTable(const BatchedWrite& w) {
+Status StagedCatalog::StageTable(const BatchedWrite& w, Role caller) {
   const TableId id = TableOfKey(w.key);
   StagedTable staged;
   if (w.kind == WriteKind::kPut) {
     KDB_ASSIGN_OR_RETURN(const auto decoded, DecodeTable(id, w.value, nullptr));
     KDB_RETURN_IF_ERROR(CompleteStored(decoded.get()));
+    KDB_RETURN_IF_ERROR(decoded->charge.CheckShare(caller));
     staged.now = decoded;
   }
   if (const auto known = tables_.find(id); known != tables_.end()) {
@@ -148,6 +149,7 @@ Status StagedCatalog::StageTable(const BatchedWrite& w) {
   }
   if (replaced_.find(w.key)->second) {
     KDB_ASSIGN_OR_RETURN(staged.committed, below_->FindTableById(id));
+    KDB_RETURN_IF_ERROR(staged.committed->charge.CheckShare(caller));
   } else if (staged.now != nullptr) {
     const auto former = tables_.find(staged.now->emptied_id);
     const bool was_staged = former != tables_.end() && former->second.committed == nullptr;

@@ -28,7 +28,8 @@ class StagedCatalog final : public Catalog {
   std::mutex& ddl_lock() override { return below_->ddl_lock(); }
 
   // Stages the result of a Prepare function instead of committing it. The caller holds ddl_lock().
-  Status Stage(const MetaChange& change);
+  // kLimit: the tables that it would keep exceed their owner's share, which holds for `caller`.
+  Status Stage(const MetaChange& change, Role caller);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
   // Whether the transaction has changed the definition with this key, and nobody else has since.
@@ -60,8 +61,8 @@ class StagedCatalog final : public Catalog {
 
  private:
   Result<TableId> TakeTableId() override { return take_id_(); }
-  Status StageWrite(const storage::BatchedWrite& write);
-  Status StageTable(const storage::BatchedWrite& write);
+  Status StageWrite(const storage::BatchedWrite& write, Role caller);
+  Status StageTable(const storage::BatchedWrite& write, Role caller);
   Status CheckConflicts();
   // Whether the name of the table meant other rows until the commit.
   // Clients have read that meanwhile, so the time of the statement does not tell the two apart.

@@ -22,8 +22,9 @@ namespace kalamdb::ddl {
 namespace {
 
 // The constraints and indexes that need the column, in an order in which they can be dropped.
-Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const catalog::TableInfo& table,
-                                                 size_t ordinal, bool cascade) {
+Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const Scope& scope,
+                                                 const catalog::TableInfo& table, size_t ordinal,
+                                                 bool cascade) {
   const Column& column = table.schema->column(ordinal);
   const auto has_it = [&](const std::vector<uint32_t>& ids) {
     return std::find(ids.begin(), ids.end(), column.id) != ids.end();
@@ -33,7 +34,7 @@ Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const catalog
   const auto drop = [&](const catalog::TableInfo& of, const std::string& name) {
     drops.push_back({of.ns, of.name, name, /*if_exists=*/true});
   };
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, table));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, scope.role, table));
   for (const Referrer& referrer : referrers) {
     if (!has_it(referrer.constraint.columns)) continue;
     if (!cascade) return StillReferredTo(table, referrer);
@@ -56,7 +57,7 @@ Status DropDependents(const Deps& deps, const Scope& scope, const sql::AlterTabl
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   const std::optional<size_t> ordinal = table->schema->Find(s.column.name);
   if (!ordinal) return {};
-  KDB_ASSIGN_OR_RETURN(const auto drops, DependentsOf(deps, *table, *ordinal, s.cascade));
+  KDB_ASSIGN_OR_RETURN(const auto drops, DependentsOf(deps, scope, *table, *ordinal, s.cascade));
   for (const sql::DropIndex& drop : drops) {
     KDB_RETURN_IF_ERROR(DropIndex(deps, scope, drop).status());
   }

@@ -279,14 +279,14 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
       fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified())};
 }
 
-Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const TableInfo& table) {
+Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller, const TableInfo& table) {
   std::vector<Referrer> all;
   for (const catalog::ReferrerInfo& referrer : table.referrers) {
     if (referrer.table == 0) continue;
     const auto other = deps.sources.catalog->FindTableById(referrer.table);
     if (other.code() == ErrorCode::kTableNotFound) continue;  // it went with its namespace
     KDB_RETURN_IF_ERROR(other.status());
-    KDB_RETURN_IF_ERROR((*other)->charge.CheckShare());
+    KDB_RETURN_IF_ERROR((*other)->charge.CheckShare(caller));
     all.push_back({*other, referrer});
   }
   return all;

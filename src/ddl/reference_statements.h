@@ -26,7 +26,8 @@ struct Referrer {
   catalog::ReferrerInfo constraint;
 };
 // The other tables that refer to this one, once for each FOREIGN KEY.
-Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, const catalog::TableInfo& table);
+Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller,
+                                          const catalog::TableInfo& table);
 // The error for dropping or emptying a table that `referrer` still refers to.
 Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
 

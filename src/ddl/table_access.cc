@@ -65,6 +65,12 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
   return found;
 }
 
+Status CheckGrowth(const Scope& scope, const catalog::TableInfo* old,
+                   const catalog::TableInfo& wanted) {
+  const bool grows = old == nullptr || wanted.full_bytes() > old->full_bytes();
+  return grows && !IsTrusted(scope.role) ? wanted.charge.CheckSize() : Status();
+}
+
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted) {
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(

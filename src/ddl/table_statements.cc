@@ -41,11 +41,6 @@ Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& 
   return CheckTableLimit(deps, ns, tables);
 }
 
-// A transaction keeps the tables that it creates or drops in memory.
-Status CheckMayStage(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
-  return deps.committer->stages() ? table.charge.CheckShare(scope.role) : Status();
-}
-
 // Existing clients know this text, also from a single server.
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
   return fmt::format("CREATE TABLE via Raft consensus: {} table {}.{} created successfully",
@@ -157,7 +152,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
-  KDB_RETURN_IF_ERROR(CheckMayStage(deps, scope, *created));
+  KDB_RETURN_IF_ERROR(CheckGrowth(scope, nullptr, *created));
   KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, *created, nullptr).status());
   sequences.AddTo(&change);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,
@@ -184,7 +179,6 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   };
   if (!scope.BothMay(may)) return Unauthorized("Insufficient privileges to drop this table");
   if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
-  if (found.ok()) KDB_RETURN_IF_ERROR(CheckMayStage(deps, scope, **found));
   if (!missing) return found;
   return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
                   Reason::kUndefinedTable);
@@ -204,7 +198,8 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
   }
   const auto is_gone = [&](TableId id) { return along.contains(id); };
   KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr, is_gone));
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
+                       ReferrersOf(deps, scope.role, *table));
   if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
   KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, is_gone, &change));
@@ -225,7 +220,8 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
 Status DropReferencesTo(const Deps& deps, const Scope& scope, const TablesById& tables,
                         bool cascade) {
   for (const auto& [id, table] : tables) {
-    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
+                         ReferrersOf(deps, scope.role, *table));
     for (const Referrer& r : referrers) {
       if (!cascade && !tables.contains(r.table->id)) continue;
       const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -247,7 +243,9 @@ Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTa
     for (const sql::TableName& name : s.names) {
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                            FindToDrop(staged, scope, name, s.if_exists));
-      if (table != nullptr) tables.emplace(table->id, table);
+      if (table == nullptr) continue;
+      KDB_RETURN_IF_ERROR(table->charge.CheckShare(scope.role));
+      tables.emplace(table->id, table);
     }
     KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
     Report all;

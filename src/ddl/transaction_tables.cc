@@ -40,9 +40,10 @@ bool DropsValues(const StagedTable& table) {
 
 }  // namespace
 
-TransactionTables::TransactionTables(const Deps& deps, shard::Transaction* work,
+TransactionTables::TransactionTables(const Deps& deps, Role caller, shard::Transaction* work,
                                      MemoryBudget* memory)
     : deps_(deps),
+      caller_(caller),
       work_(*work),
       catalog_(deps.sources.catalog, deps.sources.store, [this] { return TakeTableId(); }),
       counters_(deps.sources.catalog, &catalog_, deps.sources.counters),
@@ -103,7 +104,7 @@ Status TransactionTables::ApplyIndex(const Deps&, catalog::MetaChange change,
 
 Status TransactionTables::Stage(const catalog::MetaChange& change) {
   KDB_RETURN_IF_ERROR(Hold(2 * change.batch.bytes()));
-  return catalog_.Stage(change);
+  return catalog_.Stage(change, caller_);
 }
 
 Status TransactionTables::Follow(const catalog::MetaChange& change, const StopToken* stop) {
@@ -265,7 +266,7 @@ Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken&
   for (int attempt = 1;; ++attempt) {
     KDB_RETURN_IF_ERROR(stop.Check());
     shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
-    TransactionTables tables(deps, &no_rows, deps.sources.memory);
+    TransactionTables tables(deps, scope.role, &no_rows, deps.sources.memory);
     KDB_ASSIGN_OR_RETURN(Report report, steps(tables.deps()));
     const Status outcome = tables.Commit(scope, stop);
     if (outcome.ok()) return report;

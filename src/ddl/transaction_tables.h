@@ -19,7 +19,7 @@ namespace kalamdb::ddl {
 class TransactionTables final : public Committer {
  public:
   // `deps` and `memory` outlive it; `memory` may be null. `work` has the transaction's rows.
-  TransactionTables(const Deps& deps, shard::Transaction* work, MemoryBudget* memory);
+  TransactionTables(const Deps& deps, Role caller, shard::Transaction* work, MemoryBudget* memory);
   ~TransactionTables() override;
 
   // The Deps for the transaction's statements: they see its tables, and their commits are staged
@@ -68,6 +68,7 @@ class TransactionTables final : public Committer {
   Result<TableId> TakeTableId();
 
   const Deps& deps_;
+  const Role caller_;
   shard::Transaction& work_;
   catalog::StagedCatalog catalog_;
   StagedCounters counters_;

@@ -28,7 +28,8 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
   for (size_t i = 0; i < ids.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                          deps.sources.catalog->FindTableById(ids[i]));
-    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, *table));
+    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
+                         ReferrersOf(deps, scope.role, *table));
     for (const Referrer& referrer : referrers) {
       if (!known.insert(referrer.table->id).second) continue;
       if (!s.cascade) return StillReferredTo(*table, referrer);
@@ -40,7 +41,8 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
 
 // An emptied table has another id, which the tables that refer to it have to learn.
 Status RedirectReferences(const Deps& deps, const catalog::TableInfo& emptied) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, emptied));
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
+                       ReferrersOf(deps, Role::kSystem, emptied));
   for (const Referrer& referrer : referrers) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                          deps.sources.catalog->FindTableById(referrer.table->id));

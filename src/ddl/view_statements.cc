@@ -25,7 +25,7 @@ Status CheckReading(const Deps& deps, const Scope& scope, const catalog::ViewInf
                     const catalog::MetaChange& change) {
   catalog::StagedCatalog staged(deps.sources.catalog, deps.sources.store,
                                 []() -> Result<TableId> { return InternalError("no table"); });
-  KDB_RETURN_IF_ERROR(staged.Stage(change));
+  KDB_RETURN_IF_ERROR(staged.Stage(change, scope.role));
   query::Sources sources = deps.sources;
   sources.catalog = &staged;
   return query::PlanView(view, sources, deps.analytics, {.reader = scope.role}).status();

@@ -248,7 +248,8 @@ Result<StatementResult> RunAction(const StatementSteps& steps, const sql::Statem
   if (session.transaction && traits.changes_tables) {
     OpenTransaction& t = *session.transaction;
     if (t.ddl == nullptr)
-      t.ddl = std::make_unique<TransactionDdl>(steps.deps(), t.work.get(), t.memory.get());
+      t.ddl = std::make_unique<TransactionDdl>(steps.deps(), steps.scope().actor_role, t.work.get(),
+                                               t.memory.get());
     t.work->SealSavepoints();
   }
   // An exception may come after the action's commit, so this is noted ahead.

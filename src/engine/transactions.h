@@ -26,8 +26,9 @@ namespace kalamdb::engine {
 
 // The DDL of a transaction, and what its later statements run with.
 struct TransactionDdl {
-  TransactionDdl(const EngineDeps& committed, shard::Transaction* work, MemoryBudget* memory)
-      : tables(committed, work, memory), deps(committed) {
+  TransactionDdl(const EngineDeps& committed, Role caller, shard::Transaction* work,
+                 MemoryBudget* memory)
+      : tables(committed, caller, work, memory), deps(committed) {
     static_cast<ddl::Deps&>(deps) = tables.deps();
   }
   ddl::TransactionTables tables;

@@ -118,6 +118,7 @@ class TablesInUse(unittest.TestCase):
         for i in range(self.TABLES):
             status, answer = self.ann.post({"sql": statement % i, "transaction": transaction})
             if status != 200:
+                self.assertNotEqual(self.ann.post({"sql": "SELECT 1", "transaction": transaction})[0], 200)
                 self.ann.post({"sql": "ROLLBACK", "transaction": transaction})
                 return answer["error"]["message"]
         return "nothing was refused"
@@ -148,13 +149,15 @@ class TablesInUse(unittest.TestCase):
             for i in range(40):
                 self.root.sql("ALTER TABLE trusted ADD d%d INT" % i)
                 self.ann.sql("ALTER TABLE hers ADD d%d INT" % i)
-        self.root.sql("ALTER TABLE trusted ADD one INT; ALTER TABLE trusted ADD more INT")
+        self.root.sql("ALTER TABLE hers DROP c0")
         self.ann.sql("INSERT INTO hers (id) VALUES (1); DROP TABLE hers")
 
     def test_transactions_keep_a_share(self):
         check = " OR ".join("id=%d" % i for i in range(2000))
         self.create(self.ann, check)
-        for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT", "CREATE USER TABLE n%%d (id INT PRIMARY KEY CHECK (%s))" % check):
+        for i in range(self.TABLES):
+            self.ann.sql("CREATE INDEX i%d ON t%d (v)" % (i, i))
+        for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP INDEX i%d", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT", "CREATE USER TABLE n%%d (id INT PRIMARY KEY CHECK (%s))" % check):
             self.assertIn(self.REFUSAL, self.in_transaction(statement), statement)
 
     def test_what_only_caches_hold_does_not_count(self):
