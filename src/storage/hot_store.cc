@@ -81,7 +81,9 @@ struct Iterator::Impl {
   std::string lower, upper;
   rocksdb::Slice lower_slice, upper_slice;
   std::unique_ptr<rocksdb::Iterator> it;
-  rocksdb::Status failed;  // of a read since the last seek; `it` may not know of it
+  // `it` may not know of these failures. It opens the files of level 0 once, when it is made.
+  rocksdb::Status failed_opening;
+  rocksdb::Status failed;  // that one, or one since the last seek
 
   template <typename Move>
   void Step(const Move& move) {
@@ -90,7 +92,7 @@ struct Iterator::Impl {
   }
   template <typename Move>
   void Seek(const Move& move) {
-    failed = {};
+    failed = failed_opening;
     Step(move);
   }
 };
@@ -260,6 +262,7 @@ Iterator HotStore::NewIterator(Family family, std::string_view lower, std::strin
   if (!upper.empty()) read.iterate_upper_bound = &impl->upper_slice;
   read.max_skippable_internal_keys = max_skipped;
   rocksdb::ColumnFamilyHandle* const from = impl_->families.Find(family);
+  const ReadFailureWatch watch(&impl->failed_opening);
   impl->it.reset(from != nullptr ? impl_->db->NewIterator(read, from)
                                  : rocksdb::NewEmptyIterator());
   return Iterator(std::move(impl));

@@ -308,6 +308,34 @@ TEST_F(HotStoreTest, AScanFailsAtAFileThatCannotBeReadWhereverItLies) {
   EXPECT_EQ(failed_scans, 2 * kFiles);
 }
 
+TEST_F(HotStoreTest, AScanOverADeletedRangeFailsAtANewFileThatCannotBeOpened) {
+  options_.max_open_files = 20;
+  Open();
+  const auto write_file = [&](Family family, const std::string& key) {
+    Put(family, key, "value", false);
+    ASSERT_TRUE(store_->FlushMemtables().ok());
+  };
+  constexpr int kOthers = 80;  // files that push the newest one out of the cache of open files
+  for (int i = 0; i < kOthers; ++i) write_file(Family::kMeta, std::to_string(100 + i));
+  write_file(Family::kRows, "z");
+  WriteBatch deletion;
+  deletion.DeleteRange(Family::kRows, "y", "zz");
+  ASSERT_TRUE(store_->Write(std::move(deletion), true).ok());
+  ASSERT_TRUE(store_->FlushMemtables().ok());
+  write_file(Family::kRows, "a-key-that-lives");
+  for (int i = 0; i < kOthers; ++i) EXPECT_EQ(Get(Family::kMeta, std::to_string(100 + i)), "value");
+  for (const auto& file : std::filesystem::directory_iterator(dir_.path() + "/rocksdb")) {
+    if (file.path().extension() != ".sst") continue;
+    std::ifstream in(file.path(), std::ios::binary);
+    const std::string bytes(std::istreambuf_iterator<char>(in), {});
+    if (bytes.find("a-key-that-lives") != std::string::npos) std::filesystem::remove(file.path());
+  }
+  Iterator it = store_->NewIterator(Family::kRows, "", "", nullptr);
+  it.SeekToLast();
+  EXPECT_FALSE(it.Valid());
+  EXPECT_FALSE(it.status().ok());
+}
+
 class BlockTest : public HotStoreTest, public testing::WithParamInterface<Family> {
  protected:
   void Amend(const std::string& key, uint16_t number, std::string_view value) {
