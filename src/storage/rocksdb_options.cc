@@ -140,7 +140,9 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options) {
   db.create_missing_column_families = true;
   db.env =
       options.env != nullptr ? static_cast<rocksdb::Env*>(options.env) : rocksdb::Env::Default();
-  db.max_background_jobs = options.max_background_jobs;
+  // One flush at a time: RocksDB 7.8 does not recover when the first of two parallel flushes fails.
+  db.max_background_flushes = 1;
+  db.max_background_compactions = std::max(1, options.max_background_jobs - 1);
   db.listeners.push_back(std::make_shared<NiceCompactions>());
   db.listeners.push_back(std::make_shared<LastingReaders>());
   db.max_subcompactions = 1;
