@@ -48,9 +48,18 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
   claim.end = std::min(claim.end, claim.begin + limit);
 
   SplitAt(claim.end);
-  ranges_[claim.begin] = {
-      claim.end,       claim.dead ? 0 : request.consumer, request.expires, claim.delivery,
-      request.ordered, claim.end == claim.begin + 1,      request.batch};
+  Range range{claim.end,       claim.dead ? 0 : request.consumer, request.expires, claim.delivery,
+              request.ordered, claim.end == claim.begin + 1,      request.batch};
+  if (again) {
+    std::vector<std::pair<int64_t, Range>> replaced(first, ranges_.lower_bound(claim.end));
+    // These count as delivered, so the history is one step deep.
+    for (auto& [begin, former] : replaced) {
+      former.replaced = nullptr;
+      former.batch = UINT32_MAX;
+    }
+    range.replaced = std::make_shared<decltype(replaced)>(std::move(replaced));
+  }
+  ranges_[claim.begin] = std::move(range);
   ranges_.erase(ranges_.upper_bound(claim.begin), ranges_.lower_bound(claim.end));
   cursor_ = std::max(cursor_, claim.end);
   return claim;
@@ -60,8 +69,22 @@ void Claims::GiveBack(const Request& request, int64_t from) {
   const auto at = Find(from);
   if (at == ranges_.end() || at->second.expires != request.expires) return;
   SplitAt(from);
-  Range& rest = ranges_.at(from);
-  rest = rest.Undelivered();
+  Undo(from);
+}
+
+void Claims::Undo(int64_t begin) {
+  Range& at = ranges_.at(begin);
+  const Range never_given{at.end, 0, 0, 0, false};
+  const Range claim = std::exchange(at, never_given);
+  if (claim.replaced == nullptr) return;
+  for (const auto& [former_begin, former] : *claim.replaced) {
+    // Acknowledgements may have taken parts of the claim.
+    const int64_t from = std::max(former_begin, begin), end = std::min(former.end, claim.end);
+    if (from >= end) continue;
+    SplitAt(from);
+    SplitAt(end);
+    (ranges_.at(from) = former).end = end;
+  }
 }
 
 void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
@@ -74,8 +97,7 @@ void Claims::Acknowledge(int64_t upto, ConsumerId consumer) {
   if (found) {
     // Only one consumer can acknowledge a message that was delivered once, even if its token has
     // changed.
-    const bool had_one_holder = named->second.deliveries == 1 && !named->second.given_back;
-    if (consumer == 0 || had_one_holder) consumer = named->second.consumer;
+    if (consumer == 0 || named->second.deliveries == 1) consumer = named->second.consumer;
     // A former holder may have had only a part of this claim.
     consumer == named->second.consumer ? void(ranges_.erase(named)) : Remove(upto);
   }
@@ -101,8 +123,8 @@ void Claims::SkipTo(int64_t offset) {
 void Claims::Release(ConsumerId consumer, uint32_t unsent_batch) {
   for (auto& [begin, range] : ranges_) {
     if (range.consumer != consumer) continue;
-    if (range.batch == unsent_batch) range = range.Undelivered();
     range.expires = 0;
+    if (range.batch == unsent_batch) Undo(begin);
   }
 }
 

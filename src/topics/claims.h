@@ -8,7 +8,10 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
+#include <utility>
+#include <vector>
 
 namespace kalamdb::topics {
 
@@ -77,23 +80,16 @@ class Claims {
     bool ordered;        // whoever got it had all open messages before it
     bool alone = false;  // its last delivery was this one message
     uint32_t batch = 0;  // of the request
-    // Its last claim reached nobody, and may have joined the claims of several former holders.
-    bool given_back = false;
-
-    [[nodiscard]] Range Undelivered() const {
-      return {.end = end,
-              .consumer = 0,
-              .expires = 0,
-              .deliveries = deliveries - 1,
-              .ordered = false,
-              .given_back = true};
-    }
+    // The expired claims that this one has replaced, by first offset; may be null.
+    std::shared_ptr<const std::vector<std::pair<int64_t, Range>>> replaced = nullptr;
   };
   using Ranges = std::map<int64_t, Range>;  // by first offset
 
   [[nodiscard]] Ranges::const_iterator Find(int64_t offset) const;
   // From now on no range has `offset` in its middle.
   void SplitAt(int64_t offset);
+  // Takes back the claim that begins here: its messages are as they were before it.
+  void Undo(int64_t begin);
 
   Ranges ranges_;
   int64_t cursor_;

@@ -122,8 +122,24 @@ TEST_F(ClaimsTest, AnUnsentClaimInOrderDoesNotWidenALateAcknowledgement) {
   in_order.ordered = true;
   ASSERT_EQ(claims_.Take(in_order, end_)->end, 4);
   claims_.Release(kCy, /*unsent_batch=*/0);
-  claims_.Acknowledge(3, kBob);
-  EXPECT_EQ(Take(kAnn, 2), Offsets(0, 2));
+  for (const ConsumerId who : {kBob, ConsumerId{0}}) {
+    Claims claims = claims_;
+    claims.Acknowledge(3, who);
+    EXPECT_EQ(claims.pending(), 2);
+    EXPECT_EQ(claims.floor(), 0);
+  }
+}
+
+TEST_F(ClaimsTest, AnUnsentClaimDoesNotNarrowALateAcknowledgementInOrder) {
+  Claims::Request in_order = Ask(kAnn, 4);
+  in_order.ordered = true;
+  ASSERT_TRUE(claims_.Take(in_order, end_));
+  now_ += kVisibility;
+  EXPECT_EQ(Take(kBob, 6), Offsets(0, 6));
+  claims_.Release(kBob, /*unsent_batch=*/0);
+  claims_.Acknowledge(3, kAnn);
+  EXPECT_EQ(Take(kBob, 2), Offsets(4, 6));
+  EXPECT_EQ(last_.delivery, 1U);
 }
 
 TEST_F(ClaimsTest, AGroupThatNeverAcknowledgesStopsGettingNewMessages) {
