@@ -308,7 +308,7 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
     }
     const auto find = [&](TableId id) -> Result<catalog::TablePtr> {
       const auto other = deps.sources.catalog->FindTableById(id);
-      if (IsTransient(other.code())) return other;
+      if (!other.ok() && other.code() != ErrorCode::kTableNotFound) return other;
       return other.ok() && query::MayRead(**other, scope.role) ? *other : nullptr;
     };
     // Policies name tables that are not for everybody.

@@ -28,7 +28,7 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
     if (table.ns == ns) return true;
     for (const catalog::ReferenceInfo& r : table.references) {
       const auto other = deps.sources.catalog->FindTableById(r.table);
-      if (IsTransient(other.code())) {
+      if (!other.ok() && other.code() != ErrorCode::kTableNotFound) {
         refusal = other.status();
         return false;
       }

@@ -272,7 +272,7 @@ Result<bool> LooksInto(const Deps& deps, const catalog::TableInfo& table,
                        const std::function<bool(const catalog::TableInfo&)>& is_wanted) {
   if (table.policies.empty()) return false;
   const auto rules = query::RowRules::Of(deps.sources, table);
-  if (IsTransient(rules.code())) return rules.status();
+  if (IsTransient(rules.code()) || IsOurFault(rules.code())) return rules.status();
   // Policies that cannot be compiled protect nothing that a change could break.
   if (!rules.ok()) return false;
   const auto& all = (*rules)->looked_up();

@@ -55,6 +55,7 @@ class ManifestRows {
     storage::Iterator newer = context_.sources.store->NewIterator(
         storage::Family::kSeqs, behind, storage::PrefixEnd(scope_), snapshot_.get());
     newer.SeekToFirst();
+    KDB_RETURN_IF_ERROR(newer.status());
     const std::string owner = owned ? part.owner : "shared";
     rows_.Owned(fmt::format("{}:{}:{}", (*table)->ns, (*table)->name, owner))
         .Text((*table)->ns)

@@ -225,7 +225,7 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
       catalog::TablePtr other;
       if (reference.table != 0) {
         const auto found = context.catalog->FindTableById(reference.table);
-        if (IsTransient(found.code())) {
+        if (!found.ok() && found.code() != ErrorCode::kTableNotFound) {
           failed = found.status();
           return false;
         }
