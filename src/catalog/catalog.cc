@@ -16,6 +16,7 @@ Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
     : impl_(std::make_unique<Impl>(store, cache_bytes)) {}
 Catalog::Catalog(storage::HotStore* store, const Catalog& below) : Catalog(store) {
   impl_->definitions = below.impl_->definitions;
+  impl_->stages = true;
 }
 Catalog::~Catalog() = default;
 

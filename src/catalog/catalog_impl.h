@@ -45,6 +45,7 @@ struct Catalog::Impl {
   bool unreported_view = false;
 
   PreparedTables prepared{4 * kMaxTableRecordBytes};
+  bool stages = false;  // a StagedCatalog sees no commit, and so has no use for `prepared`
 
   ReadyMoments ready_moments;
 
@@ -83,7 +84,7 @@ struct Catalog::Impl {
                                           table->qualified(), table->versions.size() - 1));
     }
     batch->Put(storage::Family::kMeta, TableKey(table->id), record);
-    prepared.Add(table, std::move(record));
+    if (!stages) prepared.Add(table, std::move(record));
     return {};
   }
 

@@ -177,7 +177,7 @@ class Alteration {
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                          deps_.sources.catalog->PrepareAlterTable(table_, schema, options, millis,
                                                                   &altered, &next_));
-    KDB_RETURN_IF_ERROR(CheckGrowth(scope_, table_.get(), *altered));
+    KDB_RETURN_IF_ERROR(CheckGrowth(deps_, scope_, table_.get(), *altered));
     KDB_RETURN_IF_ERROR(CheckRulesCompile(*altered));
     sequences_.AddTo(&change);
     change.batch.Append(with.batch);

@@ -340,7 +340,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     catalog::TablePtr changed;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                          catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-    KDB_RETURN_IF_ERROR(CheckGrowth(scope, table.get(), *changed));
+    KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, table.get(), *changed));
     const catalog::IndexInfo& made = changed->indexes.back();
     name = made.name;
     created = CreatedMessage(*changed, s.index, name);

@@ -159,7 +159,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
-  KDB_RETURN_IF_ERROR(CheckGrowth(scope, old.get(), *changed));
+  KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, old.get(), *changed));
   if (validation != nullptr) {
     KDB_RETURN_IF_ERROR(validation->AddTo(&change, old, {Constraint::Kind::kCheck, rule}));
   }

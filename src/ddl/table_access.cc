@@ -61,14 +61,15 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
   }
   KDB_RETURN_IF_ERROR(found.status());
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, **found));
-  KDB_RETURN_IF_ERROR((*found)->charge.CheckShare(scope.role));
+  if (deps.checks_actor) KDB_RETURN_IF_ERROR((*found)->charge.CheckShare(scope.role));
   return found;
 }
 
-Status CheckGrowth(const Scope& scope, const catalog::TableInfo* old,
+Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInfo* old,
                    const catalog::TableInfo& wanted) {
   const bool grows = old == nullptr || wanted.full_bytes() > old->full_bytes();
-  return grows && !IsTrusted(scope.role) ? wanted.charge.CheckSize() : Status();
+  return grows && deps.checks_actor && !IsTrusted(scope.role) ? wanted.charge.CheckSize()
+                                                              : Status();
 }
 
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted) {

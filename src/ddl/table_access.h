@@ -33,8 +33,8 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
 // statement that has its audit entry elsewhere. With the catalog's lock held.
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted);
 // kLimit: the statement would make the table too large for memory. `wanted` is the table that the
-// catalog has prepared; `old` is null for a new one. Not for undoing a change, which must not fail.
-Status CheckGrowth(const Scope& scope, const catalog::TableInfo* old,
+// catalog has prepared; `old` is null for a new one. It never refuses an undo.
+Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInfo* old,
                    const catalog::TableInfo& wanted);
 
 // Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create

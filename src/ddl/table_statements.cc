@@ -152,7 +152,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
-  KDB_RETURN_IF_ERROR(CheckGrowth(scope, nullptr, *created));
+  KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, nullptr, *created));
   KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, *created, nullptr).status());
   sequences.AddTo(&change);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,

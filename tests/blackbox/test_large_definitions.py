@@ -152,6 +152,18 @@ class TablesInUse(unittest.TestCase):
         self.root.sql("ALTER TABLE hers DROP c0")
         self.ann.sql("INSERT INTO hers (id) VALUES (1); DROP TABLE hers")
 
+    def test_the_bound_of_a_table_refuses_no_undo(self):
+        for name in ("probe", "t"):
+            self.ann.sql("CREATE USER TABLE %s (k INT, %s)" % (name, ", ".join("c%d INT" % i for i in range(1500))))
+        version = 0
+        while self.ann.post({"sql": "ALTER TABLE probe ALTER c0 SET DEFAULT %d" % version})[0] == 200:
+            if version > 0:  # so that one more version fits
+                self.ann.sql("ALTER TABLE t ALTER c0 SET DEFAULT %d" % version)
+            version += 1
+        self.ann.sql("INSERT INTO t (k) VALUES (1), (1)")
+        self.assertNotIn("KiB", self.ann.error("ALTER TABLE t ADD PRIMARY KEY (k)").message)
+        self.ann.sql("INSERT INTO t (k) VALUES (NULL)")
+
     def test_transactions_keep_a_share(self):
         check = " OR ".join("id=%d" % i for i in range(2000))
         self.create(self.ann, check)
