@@ -104,9 +104,11 @@ class TestRules(AttackTest):
         self.mallory.sql("INSERT INTO bag.t (id, n) SELECT i, 1 FROM generate_series(1, 300) g(i)")
         columns = ", ".join("c%d = %s" % (i, parts[i]) for i in range(25))
         self.attack("UPDATE bag.t SET %s WHERE id IN (%s)" % (columns, ", ".join(map(str, range(1, 201)))))
-        self.assertIn("takes too long to compute", self.mallory.error("CREATE INDEX x ON bag.t (%s)" % ", ".join(parts)).message)
+        index = "CREATE INDEX x ON bag.t (%s)" % ", ".join(parts)
+        self.assertIn("KiB of memory", self.mallory.error(index).message)
+        self.assertIn("takes too long to compute", self.root.error(index).message)
         self.root.sql("TRUNCATE TABLE bag.t")
-        self.mallory.sql("CREATE INDEX x ON bag.t (%s)" % ", ".join(parts))
+        self.root.sql(index)
         self.assertEqual(self.attack("INSERT INTO bag.t (n) SELECT 1 FROM generate_series(1, 1000) g(i)"), {"SQL_EXECUTION_ERROR"})
 
     def test_expressions_of_indexes_over_long_texts(self):
@@ -132,7 +134,7 @@ class TestRules(AttackTest):
     def test_rows_of_an_old_version_of_a_wide_table(self):
         self.mallory.sql("CREATE TABLE bag.w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d INT" % i for i in range(1500)))
         self.mallory.sql("INSERT INTO bag.w (id) SELECT i FROM generate_series(1, 300) g(i)")
-        self.mallory.sql("ALTER TABLE bag.w " + ", ".join("ADD d%d INT" % i for i in range(40)))
+        self.root.sql("ALTER TABLE bag.w " + ", ".join("ADD d%d INT" % i for i in range(40)))  # more versions than mallory may make
         self.assertEqual(self.attack("SELECT id FROM bag.w WHERE COALESCE(%s) IS NOT NULL" % ", ".join(["c1499", "d39"] * 30)), {None})
 
     def test_the_rows_that_a_statement_replaces_count_too(self):
