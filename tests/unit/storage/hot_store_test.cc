@@ -309,21 +309,19 @@ TEST_F(HotStoreTest, AScanFailsAtAFileThatCannotBeReadWhereverItLies) {
 }
 
 TEST_F(HotStoreTest, AScanOverADeletedRangeFailsAtANewFileThatCannotBeOpened) {
-  options_.max_open_files = 20;
-  Open();
   const auto write_file = [&](Family family, const std::string& key) {
     Put(family, key, "value", false);
     ASSERT_TRUE(store_->FlushMemtables().ok());
   };
-  constexpr int kOthers = 80;  // files that push the newest one out of the cache of open files
-  for (int i = 0; i < kOthers; ++i) write_file(Family::kMeta, std::to_string(100 + i));
+  for (const char* key : {"1", "2", "3"}) write_file(Family::kMeta, key);
   write_file(Family::kRows, "z");
   WriteBatch deletion;
   deletion.DeleteRange(Family::kRows, "y", "zz");
   ASSERT_TRUE(store_->Write(std::move(deletion), true).ok());
   ASSERT_TRUE(store_->FlushMemtables().ok());
   write_file(Family::kRows, "a-key-that-lives");
-  for (int i = 0; i < kOthers; ++i) EXPECT_EQ(Get(Family::kMeta, std::to_string(100 + i)), "value");
+  options_.max_open_files = 20;  // RocksDB then opens only two files at its start, those of kMeta
+  Open();
   for (const auto& file : std::filesystem::directory_iterator(dir_.path() + "/rocksdb")) {
     if (file.path().extension() != ".sst") continue;
     std::ifstream in(file.path(), std::ios::binary);
