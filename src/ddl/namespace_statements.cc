@@ -50,8 +50,11 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
       return false;
     }
     const Result<bool> looks = LooksInto(deps, table, is_wanted);
-    refusal = looks.status();
-    return looks.ok() && (!*looks || refuse(table, "has a policy that looks into"));
+    if (!looks.ok()) {
+      refusal = looks.status();
+      return false;
+    }
+    return !*looks || refuse(table, "has a policy that looks into");
   }));
   return refusal;
 }

@@ -98,11 +98,12 @@ Status CheckNamesAreClear(const Deps& deps, const Scope& scope, const catalog::T
   bare.Walk(&tree);
   for (const std::string& name : bare.names) {
     const Status free = deps.sources.catalog->CheckFree(scope.ns, name);
-    if (free.code() != ErrorCode::kAlreadyExists) KDB_RETURN_IF_ERROR(free);
-    if (free.ok()) continue;
-    return InvalidSql(
-        fmt::format("In a policy of {0}, '{1}' is ambiguous: write {2}.{1} or {3}.{1}",
-                    table.qualified(), name, table.ns, scope.ns));
+    if (free.code() == ErrorCode::kAlreadyExists) {
+      return InvalidSql(
+          fmt::format("In a policy of {0}, '{1}' is ambiguous: write {2}.{1} or {3}.{1}",
+                      table.qualified(), name, table.ns, scope.ns));
+    }
+    KDB_RETURN_IF_ERROR(free);
   }
   return {};
 }
@@ -297,8 +298,11 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
     if (other.id == table.id || (is_gone && is_gone(other.id))) return true;
     const Result<bool> looks =
         LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; });
-    refusal = looks.status();
-    if (!looks.ok() || !*looks) return looks.ok();
+    if (!looks.ok()) {
+      refusal = looks.status();
+      return false;
+    }
+    if (!*looks) return true;
     std::string how;
     if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
       const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
