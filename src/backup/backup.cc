@@ -137,7 +137,7 @@ class Backup {
   [[nodiscard]] bool FormerHas(const fs::path& name, const cold::Segment& segment) const {
     std::error_code missing;
     if (former_.empty() || fs::file_size(former_ / name, missing) != segment.bytes) return false;
-    const Result<uint32_t> checksum = cold::ChecksumOf((former_ / name).string());
+    const Result<uint32_t> checksum = Crc32OfFile((former_ / name).string());
     return checksum.ok() && *checksum == segment.checksum;
   }
 
@@ -159,7 +159,7 @@ class Backup {
             if (table.code() == ErrorCode::kTableNotFound) return true;
             return from.status();
           }
-          KDB_ASSIGN_OR_RETURN(const uint32_t checksum, cold::ChecksumOf(**from));
+          KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(**from));
           if (checksum != segment.checksum) return cold::Storages::Damaged(segment);
           KDB_RETURN_IF_ERROR(CopyFile(**from, copy_ / name));
           return true;

@@ -11,9 +11,9 @@
 
 #include "base/durable_file.h"
 #include "base/whole_number.h"
-#include "cold/checksum.h"
 #include "storage/data_directory.h"
 #include "types/file_ref.h"
+#include "base/local_files.h"
 
 namespace kalamdb::backup {
 namespace {
@@ -125,7 +125,7 @@ Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
     if (error) break;
     bytes += size;
     KDB_RETURN_IF_ERROR(stop.Check());
-    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, cold::ChecksumOf(it->path()));
+    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(it->path()));
     const std::string name = it->path().lexically_relative(copy);
     file << size << ' ' << std::quoted(name) << '\n';
     checksums << checksum << ' ' << std::quoted(name) << '\n';
@@ -172,7 +172,7 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (fs::file_size(copy / name, error) != listed.bytes) return damaged(copy / name);
     if (!listed.checksum) continue;
-    KDB_ASSIGN_OR_RETURN(const uint32_t found, cold::ChecksumOf(copy / name));
+    KDB_ASSIGN_OR_RETURN(const uint32_t found, Crc32OfFile(copy / name));
     if (found != *listed.checksum) return damaged(copy / name);
   }
   return copy;

@@ -3,17 +3,14 @@
 #include <fmt/format.h>
 #include <minizip/zip.h>
 
-#include <cstdio>
 #include <ctime>
 #include <filesystem>
-#include <vector>
 
 #include "base/local_files.h"
 
 namespace kalamdb::backup {
 namespace {
 
-constexpr size_t kPieceBytes = 256 << 10;
 constexpr uLong kNamesAreUtf8 = 1 << 11;
 
 zip_fileinfo Now() {
@@ -38,10 +35,7 @@ Result<ZipFile> ZipFile::Create(const std::string& path) {
 }
 
 Status ZipFile::Add(const std::string& name, const std::string& local_file, const StopToken& stop) {
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(local_file.c_str(), "rbe"),
-                                                   std::fclose);
-  std::error_code error(errno, std::generic_category());
-  if (file == nullptr) return FileError("read", local_file, error);
+  std::error_code error;  // reading the file reports it
   const bool large = std::filesystem::file_size(local_file, error) >= 0xffffffff;
   const zip_fileinfo info = Now();
   const Status full = StorageError(fmt::format("cannot write {}", path_));
@@ -50,14 +44,10 @@ Status ZipFile::Add(const std::string& name, const std::string& local_file, cons
                               static_cast<int>(large)) != ZIP_OK) {
     return full;
   }
-  std::vector<char> piece(kPieceBytes);
-  while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
-    KDB_RETURN_IF_ERROR(stop.Check());
-    if (zipWriteInFileInZip(archive_.get(), piece.data(), static_cast<unsigned>(size)) != ZIP_OK) {
-      return full;
-    }
-  }
-  if (std::ferror(file.get()) != 0) return StorageError(fmt::format("cannot read {}", local_file));
+  KDB_RETURN_IF_ERROR(ReadInPieces(local_file, 0, [&](std::string_view piece) {
+    const auto size = static_cast<unsigned>(piece.size());
+    return zipWriteInFileInZip(archive_.get(), piece.data(), size) == ZIP_OK ? stop.Check() : full;
+  }));
   return zipCloseFileInZip(archive_.get()) == ZIP_OK ? Status() : full;
 }
 

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
+#include <zlib.h>
 
 #include <cerrno>
 #include <fstream>
@@ -53,6 +54,30 @@ Result<std::optional<std::string>> ReadFirstLine(const std::filesystem::path& pa
   std::string line;
   if (!file.is_open() || std::getline(file, line).bad()) return ErrnoError("read", path);
   return std::optional(std::move(line));
+}
+
+Status ReadInPieces(const std::filesystem::path& path, size_t offset,
+                    const std::function<Status(std::string_view)>& take) {
+  constexpr size_t kPieceBytes = 128 << 10;
+  std::ifstream file(path, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(offset));
+  std::string piece(kPieceBytes, '\0');
+  while (file) {
+    file.read(piece.data(), kPieceBytes);
+    const auto size = static_cast<size_t>(file.gcount());
+    if (size != 0) KDB_RETURN_IF_ERROR(take({piece.data(), size}));
+  }
+  return file.eof() && !file.bad() ? Status() : ErrnoError("read", path);
+}
+
+Result<uint32_t> Crc32OfFile(const std::filesystem::path& path, size_t offset,
+                             const StopToken* stop) {
+  uLong sum = 0;
+  KDB_RETURN_IF_ERROR(ReadInPieces(path, offset, [&](std::string_view piece) {
+    sum = crc32_z(sum, reinterpret_cast<const Bytef*>(piece.data()), piece.size());
+    return stop == nullptr ? Status() : stop->Check();
+  }));
+  return static_cast<uint32_t>(sum);
 }
 
 Status WriteSmallFile(const std::filesystem::path& path, std::string_view text) {

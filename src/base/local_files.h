@@ -1,7 +1,9 @@
 // Operations on local files. Their errors name the file.
 #pragma once
 
+#include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,6 +23,12 @@ Result<bool> FileExists(const std::filesystem::path& path);
 // Without its line feed; none: there is no such file. An error of the disk is not taken for a
 // missing or empty file.
 Result<std::optional<std::string>> ReadFirstLine(const std::filesystem::path& path);
+// Calls `take` with the bytes of the file from `offset` on, a piece at a time, until it fails.
+Status ReadInPieces(const std::filesystem::path& path, size_t offset,
+                    const std::function<Status(std::string_view piece)>& take);
+// CRC-32 of the bytes from `offset` on. `stop` may be null.
+Result<uint32_t> Crc32OfFile(const std::filesystem::path& path, size_t offset = 0,
+                             const StopToken* stop = nullptr);
 // Replaces the content of the file. Syncs nothing.
 Status WriteSmallFile(const std::filesystem::path& path, std::string_view text);
 // The paths of the entries, in no order. A directory that does not exist is an error.

@@ -1,44 +1,15 @@
 #include "cold/checksum.h"
 
-#include <zlib.h>
-
-#include <cstdio>
-#include <memory>
-#include <vector>
-
-#include "base/durable_file.h"
+#include "base/local_files.h"
 
 namespace kalamdb::cold {
 
-namespace {
-
-Status ForEachPiece(const std::string& path,
-                    const std::function<void(const unsigned char*, size_t)>& take) {
-  constexpr size_t kPieceBytes = 256 << 10;
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen(path.c_str(), "rbe"), std::fclose);
-  if (file == nullptr) return ErrnoError("read", path);
-  std::vector<unsigned char> piece(kPieceBytes);
-  while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
-    take(piece.data(), size);
-  }
-  if (std::ferror(file.get()) == 0) return {};
-  return ErrnoError("read", path);
-}
-
-}  // namespace
-
-Result<uint32_t> ChecksumOf(const std::string& path) {
-  uLong sum = crc32(0, nullptr, 0);
-  KDB_RETURN_IF_ERROR(ForEachPiece(path, [&](const unsigned char* bytes, size_t size) {
-    sum = crc32(sum, bytes, static_cast<uInt>(size));
-  }));
-  return static_cast<uint32_t>(sum);
-}
-
 Result<Digest> Sha256OfFile(const std::string& path) {
   Sha256Stream hash;
-  KDB_RETURN_IF_ERROR(
-      ForEachPiece(path, [&](const unsigned char* bytes, size_t size) { hash.Add(bytes, size); }));
+  KDB_RETURN_IF_ERROR(ReadInPieces(path, 0, [&](std::string_view piece) {
+    hash.Add(piece.data(), piece.size());
+    return Status();
+  }));
   return hash.Finish();
 }
 

@@ -11,8 +11,6 @@
 
 namespace kalamdb::cold {
 
-// CRC-32 of a file of this machine.
-Result<uint32_t> ChecksumOf(const std::string& path);
 Result<Digest> Sha256OfFile(const std::string& path);
 
 // kCorruption: the bytes are not the ones that were uploaded.

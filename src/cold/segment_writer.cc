@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/local_files.h"
 #include "catalog/meta_keys.h"
-#include "cold/checksum.h"
 #include "cold/segment_paths.h"
 #include "storage/prefix_walk.h"
 
@@ -62,7 +61,7 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.rows = *written;
   s.bytes = std::filesystem::file_size(path, error);
   if (error) return FileError("read", path, error);
-  KDB_ASSIGN_OR_RETURN(s.checksum, ChecksumOf(path));
+  KDB_ASSIGN_OR_RETURN(s.checksum, Crc32OfFile(path));
   return s;
 }
 

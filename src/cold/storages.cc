@@ -9,7 +9,6 @@
 
 #include "base/local_files.h"
 #include "cold/bucket_settings.h"
-#include "cold/checksum.h"
 #include "cold/directory_store.h"
 #include "cold/storage_health.h"
 #include "cold/storage_presence.h"
@@ -127,7 +126,7 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
     std::lock_guard lock(mutex_);
     if (checked_.Has(name)) return file;
   }
-  KDB_ASSIGN_OR_RETURN(const uint32_t checksum, ChecksumOf(**file));
+  KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(**file));
   if (checksum != segment.checksum) {
     cache_.Remove(name);  // the next copy may be a good one
     return Damaged(segment);

@@ -5,13 +5,11 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
-#include <fstream>
 #include <vector>
 
 #include "types/data_type.h"
@@ -48,21 +46,6 @@ FileLayout::FileLayout(const FileHeader& header)
 float ClampedLength(VectorMetric metric, double length) {
   constexpr double kLongest = 1e15;
   return metric == VectorMetric::kCosine ? 1 : static_cast<float>(std::min(length, kLongest));
-}
-
-Result<uint64_t> BodyCheckOf(const std::string& path, WorkMeter* work) {
-  std::ifstream file(path, std::ios::binary);
-  file.seekg(sizeof(FileHeader));
-  std::string piece(64 << 10, '\0');
-  uint64_t check = 0;
-  while (file) {
-    if (!work->Spend(piece.size())) return work->status();
-    file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
-    check = crc32_z(check, reinterpret_cast<const Bytef*>(piece.data()),
-                    static_cast<size_t>(file.gcount()));
-  }
-  if (!file.eof()) return StorageError(fmt::format("cannot read {}", path));
-  return check;
 }
 
 Result<IndexFilePtr> IndexFile::Open(const std::string& path) {

@@ -42,7 +42,7 @@ struct FileHeader {
   uint16_t dimension = 0;
   uint16_t prefix_bytes = 0;
   uint64_t metric = 0;      // VectorMetric
-  uint64_t body_check = 0;  // BodyCheckOf
+  uint64_t body_check = 0;  // CRC-32 of all that follows the header
   uint64_t check = 0;       // Fnv1a64 of the header before this
 
   [[nodiscard]] uint64_t ComputeCheck() const;
@@ -59,9 +59,6 @@ struct FileLayout {
 // The length used for a vector in centroids and sketches, clamped so that products of floats do not
 // overflow.
 float ClampedLength(VectorMetric metric, double length);
-
-// The CRC-32 of all that follows the header. It reads the file, and so keeps no page mapped.
-Result<uint64_t> BodyCheckOf(const std::string& path, WorkMeter* work);
 
 // Thread-safe.
 class IndexFile {

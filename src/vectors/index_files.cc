@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "vectors/index_file_writer.h"
+#include "base/local_files.h"
 
 namespace kalamdb::vectors {
 namespace {
@@ -226,7 +227,6 @@ Status IndexFiles::Sweep() {
     paths.push_back(it->path());
   }
   std::set<std::string> needed;
-  WorkMeter work(deps_.stop);
   for (const std::string& path : paths) {
     KDB_RETURN_IF_ERROR(deps_.stop->Check());
     if (!path.ends_with("-0")) continue;
@@ -243,7 +243,8 @@ Status IndexFiles::Sweep() {
     for (const IndexFilePtr& file : chain) {
       std::string link = PathOf(part.prefix, file->header().after);
       if (!bodies_checked_) {
-        const Result<uint64_t> check = BodyCheckOf(link, &work);
+        // An unreadable file counts as damaged: a search in its mapping would end the process.
+        const Result<uint32_t> check = Crc32OfFile(link, sizeof(FileHeader), deps_.stop);
         KDB_RETURN_IF_ERROR(deps_.stop->Check());
         if (!check.ok() || *check != file->header().body_check) {
           deps_.log->Warn("vectors", "{} is damaged; a search will have it made again", link);
