@@ -307,9 +307,9 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
       return InvalidOperation("System tables are not made by a statement");
     }
     const auto find = [&](TableId id) -> Result<catalog::TablePtr> {
-      const auto other = deps.sources.catalog->FindTableById(id);
-      if (!other.ok() && other.code() != ErrorCode::kTableNotFound) return other;
-      return other.ok() && query::MayRead(**other, scope.role) ? *other : nullptr;
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
+                           deps.sources.catalog->FindTableOrNull(id));
+      return other != nullptr && query::MayRead(*other, scope.role) ? other : nullptr;
     };
     // Policies name tables that are not for everybody.
     KDB_ASSIGN_OR_RETURN(text, CreateStatement(*found.table, IsTrusted(scope.role), find));

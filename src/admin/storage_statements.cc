@@ -89,10 +89,9 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
   }));
   std::vector<std::string> jobs;
   for (const TableId id : ids) {
-    const auto table = deps.sources.catalog->FindTableById(id);
-    if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
-    KDB_RETURN_IF_ERROR(table.status());
-    auto job = SubmitJob(deps, s.work, **table);
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));
+    if (table == nullptr) continue;  // dropped meanwhile
+    auto job = SubmitJob(deps, s.work, *table);
     if (job.code() == ErrorCode::kNotFound || job.code() == ErrorCode::kIdempotentConflict)
       continue;
     KDB_RETURN_IF_ERROR(job.status());

@@ -10,10 +10,10 @@
 #include <sstream>
 
 #include "base/durable_file.h"
+#include "base/local_files.h"
 #include "base/whole_number.h"
 #include "storage/data_directory.h"
 #include "types/file_ref.h"
-#include "base/local_files.h"
 
 namespace kalamdb::backup {
 namespace {

@@ -132,9 +132,8 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
   rows.until = std::numeric_limits<int64_t>::max();
   size_t files = 0;
   for (const TableId id : ids) {
-    auto table = source.catalog->FindTableById(id);
-    if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
-    KDB_ASSIGN_OR_RETURN(rows.table, std::move(table));
+    KDB_ASSIGN_OR_RETURN(rows.table, source.catalog->FindTableOrNull(id));
+    if (rows.table == nullptr) continue;  // dropped meanwhile
     const Result<bool> added = AddTable(source, rows, scratch, &archive, stop);
     if (!added.ok()) return added.status().Prefixed(rows.table->qualified() + ": ");
     files += *added ? 1 : 0;

@@ -48,15 +48,13 @@ Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std:
 // Moving a sequence changes what others can insert into the tables that use it. No rollback takes
 // that back, so a table counts even if the transaction has dropped it.
 Status Sequences::CheckOnlyOwnUse(const catalog::SequenceInfo& sequence) const {
-  Status allowed;
-  KDB_RETURN_IF_ERROR(committed_->ForEachTable("", [&](const catalog::TableInfo& table) {
+  return committed_->ForEachTable("", [&](const catalog::TableInfo& table) -> Result<bool> {
     const auto uses = [&](const catalog::ColumnSequence& its) { return its.IsCopyOf(sequence); };
     if (std::ranges::any_of(table.sequences, uses)) {
-      allowed = CheckOnlyOwnRows(*sources_.store, scope_.user, table);
+      KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(*sources_.store, scope_.user, table));
     }
-    return allowed.ok();
-  }));
-  return allowed;
+    return true;
+  });
 }
 
 Result<int64_t> Sequences::Next(const expr::EvalFrame& frame, std::string_view name) const {

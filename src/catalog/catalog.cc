@@ -110,16 +110,25 @@ Result<TablePtr> Catalog::FindTableById(TableId id) {
   });
 }
 
-Status Catalog::ForEachTable(std::string_view ns,
-                             const std::function<bool(const TableInfo&)>& visit) {
+Result<TablePtr> Catalog::FindTableOrNull(TableId id) {
+  Result<TablePtr> found = FindTableById(id);
+  if (found.code() == ErrorCode::kTableNotFound) return TablePtr();
+  return found;
+}
+
+Status Catalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
   const storage::SnapshotPtr snapshot = impl_->store->GetSnapshot();
-  Status failed;
-  KDB_RETURN_IF_ERROR(impl_->WalkNames(ns, snapshot.get(), [&](TableId id) {
-    auto table = impl_->ReadTable(id, *snapshot, nullptr);
-    if (!table.ok()) failed = table.status();
-    return table.ok() && visit(**table);
-  }));
-  return failed;
+  const std::string prefix = TableNamePrefix(ns);
+  storage::Iterator it =
+      impl_->store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), snapshot.get());
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
+    KDB_ASSIGN_OR_RETURN(const TablePtr table,
+                         TableAt(LoadBigEndian32(it.value().data()), *snapshot));
+    KDB_ASSIGN_OR_RETURN(const bool more, visit(*table));
+    if (!more) return {};
+  }
+  return it.status();
 }
 
 Result<size_t> Catalog::CountTables(std::string_view ns) {

@@ -78,6 +78,8 @@ class Catalog : public MetaListener {
   // "<ns>.<name>", or "#<id>".
   virtual Result<TablePtr> FindTable(std::string_view ns, std::string_view name);
   virtual Result<TablePtr> FindTableById(TableId id);
+  // Null: there is no such table, or it was dropped. Any other failure is an error.
+  Result<TablePtr> FindTableOrNull(TableId id);
   // The committed table that had this name at that moment; 0: none.
   [[nodiscard]] Result<TableId> TableIdAt(std::string_view ns, std::string_view name,
                                           const storage::Snapshot& snapshot) const;
@@ -91,9 +93,9 @@ class Catalog : public MetaListener {
   Result<std::optional<NamespaceInfo>> FindNamespace(std::string_view name);
   Result<std::vector<NamespaceInfo>> ListNamespaces();
   // In order of namespace and name; `ns` empty: all. Not cached: walks the store, calling `visit`
-  // for each.
-  virtual Status ForEachTable(std::string_view ns,
-                              const std::function<bool(const TableInfo&)>& visit);
+  // for each until it returns false or an error.
+  using TableVisitor = std::function<Result<bool>(const TableInfo&)>;
+  virtual Status ForEachTable(std::string_view ns, const TableVisitor& visit);
   Result<size_t> CountTables(std::string_view ns);
   // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);

@@ -118,19 +118,6 @@ struct Catalog::Impl {
     return table;
   }
 
-  // Ids of the tables of `ns` (all when empty) in order of names.
-  Status WalkNames(std::string_view ns, const storage::Snapshot* snapshot,
-                   const std::function<bool(TableId)>& visit) const {
-    const std::string prefix = TableNamePrefix(ns);
-    storage::Iterator it =
-        store->NewIterator(storage::Family::kMeta, prefix, storage::PrefixEnd(prefix), snapshot);
-    for (it.SeekToFirst(); it.Valid(); it.Next()) {
-      if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
-      if (!visit(LoadBigEndian32(it.value().data()))) return Status::Ok();
-    }
-    return it.status();
-  }
-
   Result<TableId> NextTableId() const {
     KDB_ASSIGN_OR_RETURN(const int64_t last, ReadCounter(*store, CounterKey(kTableIdCounter)));
     // The last id stays free: a table's rows end where those of the next id begin.

@@ -69,10 +69,9 @@ Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, Tab
   }
   // One after the other, because each may be large.
   for (const auto& [referred, references] : by_referred) {
-    const Result<TablePtr> found = FindTableById(referred);
-    if (found.code() == ErrorCode::kTableNotFound) continue;  // its namespace was dropped
-    KDB_RETURN_IF_ERROR(found.status());
-    const auto other = std::make_shared<TableInfo>(**found);
+    KDB_ASSIGN_OR_RETURN(const TablePtr found, FindTableOrNull(referred));
+    if (found == nullptr) continue;  // its namespace was dropped
+    const auto other = std::make_shared<TableInfo>(*found);
     for (const auto& [former, reference] : references)
       SetReferrer(*reference, former, id, other.get());
     KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));

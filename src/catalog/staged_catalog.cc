@@ -57,8 +57,7 @@ Result<TablePtr> StagedCatalog::FindTableById(TableId id) {
   return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
 }
 
-Status StagedCatalog::ForEachTable(std::string_view ns,
-                                   const std::function<bool(const TableInfo&)>& visit) {
+Status StagedCatalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
   bool wanted = true;
   return WalkRecords(TableNamePrefix(ns), [&](std::string_view, std::string_view value) -> Status {
     if (!wanted) return {};
@@ -67,7 +66,7 @@ Status StagedCatalog::ForEachTable(std::string_view ns,
     KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(TableKey(id)));
     if (!record) return {};  // somebody has dropped it during the walk
     KDB_ASSIGN_OR_RETURN(const auto table, DecodeTable(id, *record, nullptr));
-    wanted = visit(*table);
+    KDB_ASSIGN_OR_RETURN(wanted, visit(*table));
     return {};
   });
 }
@@ -228,12 +227,10 @@ Status StagedCatalog::CheckConflicts() {
   KDB_RETURN_IF_ERROR(check_places(ListTypes()));
   KDB_RETURN_IF_ERROR(check_places(ListSequences()));
   if (!concerns_all_tables) return {};
-  Status status;
-  KDB_RETURN_IF_ERROR(ForEachTable("", [&](const TableInfo& table) {
-    status = CheckDependencies(table);
-    return status.ok();
-  }));
-  return status;
+  return ForEachTable("", [&](const TableInfo& table) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(CheckDependencies(table));
+    return true;
+  });
 }
 
 bool StagedCatalog::ReplacesRows(const StagedTable& staged) const {

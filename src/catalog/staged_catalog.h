@@ -21,8 +21,7 @@ class StagedCatalog final : public Catalog {
   Result<TablePtr> FindTable(std::string_view ns, std::string_view name) override;
   Result<TablePtr> FindTableById(TableId id) override;
   [[nodiscard]] bool IsStaged(TableId id) const override { return tables_.contains(id); }
-  Status ForEachTable(std::string_view ns,
-                      const std::function<bool(const TableInfo&)>& visit) override;
+  Status ForEachTable(std::string_view ns, const TableVisitor& visit) override;
   Result<Record> ReadRecord(std::string_view key) const override;
   Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const override;
   std::mutex& ddl_lock() override { return below_->ddl_lock(); }

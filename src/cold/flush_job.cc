@@ -220,10 +220,9 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
       break;
     }
     last_due_ = id;
-    const auto table = catalog->FindTableById(id);
-    if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
-    KDB_RETURN_IF_ERROR(table.status());
-    const Status failed = FlushDue(*table, context, &all, &outcome.next_due_millis);
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog->FindTableOrNull(id));
+    if (table == nullptr) continue;  // dropped meanwhile
+    const Status failed = FlushDue(table, context, &all, &outcome.next_due_millis);
     if (failed.ok()) continue;
     KDB_RETURN_IF_ERROR(context->stop.Check());
     // The other tables may have another storage, and this one may come back.

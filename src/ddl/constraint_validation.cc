@@ -33,10 +33,9 @@ Result<Constraint> ConstraintOfJob(std::string_view parameters) {
 // Null: the table is gone, or no longer has the constraint.
 Result<catalog::TablePtr> FindConstrained(const Deps& deps, TableId id,
                                           const Constraint& constraint) {
-  const auto found = deps.sources.catalog->FindTableById(id);
-  if (found.code() == ErrorCode::kTableNotFound) return catalog::TablePtr();
-  KDB_RETURN_IF_ERROR(found.status());
-  const catalog::TableInfo& table = **found;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr found, deps.sources.catalog->FindTableOrNull(id));
+  if (found == nullptr) return catalog::TablePtr();
+  const catalog::TableInfo& table = *found;
   const auto is_it = [&](const auto& other) { return other.name == constraint.name; };
   bool has_it = false;
   if (constraint.kind == Kind::kCheck) {
@@ -46,7 +45,7 @@ Result<catalog::TablePtr> FindConstrained(const Deps& deps, TableId id,
   } else if (const auto ordinal = table.schema->FindById(constraint.column)) {
     has_it = constraint.kind == Kind::kNewColumn || !table.schema->column(*ordinal).nullable;
   }
-  return has_it ? *found : nullptr;
+  return has_it ? found : nullptr;
 }
 
 // The table has the constraint.

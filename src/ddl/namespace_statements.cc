@@ -18,45 +18,33 @@ namespace {
 // Whether tables of other namespaces refer to those of `ns`, their policies look into them, or they
 // have columns of types of `ns`.
 Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
-  Status refusal;
-  const auto refuse = [&](const catalog::TableInfo& table, std::string_view how) {
-    refusal = InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
-                                           table.qualified(), how, ns));
-    return false;
-  };
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  return catalog.ForEachTable("", [&](const catalog::TableInfo& table) -> Result<bool> {
     if (table.ns == ns) return true;
+    const auto refuse = [&](std::string_view how) {
+      return InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
+                                          table.qualified(), how, ns));
+    };
     for (const catalog::ReferenceInfo& r : table.references) {
-      const auto other = deps.sources.catalog->FindTableById(r.table);
-      if (!other.ok() && other.code() != ErrorCode::kTableNotFound) {
-        refusal = other.status();
-        return false;
-      }
-      if (other.ok() && (*other)->ns == ns) return refuse(table, "refers to");
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other, catalog.FindTableOrNull(r.table));
+      if (other != nullptr && other->ns == ns) return refuse("refers to");
     }
     for (const catalog::ColumnSequence& its : table.sequences) {
       if (its.sequence.ns != ns) continue;
-      refusal =
-          InvalidOperation(fmt::format("{} takes values of sequence {}: drop that default first",
-                                       table.qualified(), its.sequence.qualified()));
-      return false;
+      return InvalidOperation(fmt::format("{} takes values of sequence {}: drop that default first",
+                                          table.qualified(), its.sequence.qualified()));
     }
-    const auto is_wanted = [&](const catalog::TableInfo& other) { return other.ns == ns; };
     const std::string types = ns + ".";
     for (const catalog::CheckInfo& check : table.checks) {
       if (!check.type.starts_with(types)) continue;
-      refusal = InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
-                                             table.qualified(), check.type));
-      return false;
+      return InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
+                                          table.qualified(), check.type));
     }
-    const Result<bool> looks = LooksInto(deps, table, is_wanted);
-    if (!looks.ok()) {
-      refusal = looks.status();
-      return false;
-    }
-    return !*looks || refuse(table, "has a policy that looks into");
-  }));
-  return refusal;
+    const auto is_wanted = [&](const catalog::TableInfo& other) { return other.ns == ns; };
+    KDB_ASSIGN_OR_RETURN(const bool looks, LooksInto(deps, table, is_wanted));
+    if (looks) return refuse("has a policy that looks into");
+    return true;
+  });
 }
 
 // The first kind of object that the namespace holds, for a message; empty if it holds nothing.

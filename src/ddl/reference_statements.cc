@@ -283,11 +283,11 @@ Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller, const T
   std::vector<Referrer> all;
   for (const catalog::ReferrerInfo& referrer : table.referrers) {
     if (referrer.table == 0) continue;
-    const auto other = deps.sources.catalog->FindTableById(referrer.table);
-    if (other.code() == ErrorCode::kTableNotFound) continue;  // it went with its namespace
-    KDB_RETURN_IF_ERROR(other.status());
-    KDB_RETURN_IF_ERROR((*other)->charge.CheckShare(caller));
-    all.push_back({*other, referrer});
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
+                         deps.sources.catalog->FindTableOrNull(referrer.table));
+    if (other == nullptr) continue;  // it went with its namespace
+    KDB_RETURN_IF_ERROR(other->charge.CheckShare(caller));
+    all.push_back({other, referrer});
   }
   return all;
 }

@@ -293,27 +293,21 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
        std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
     return {};
   }
-  Status refusal;
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& other) {
-    if (other.id == table.id || (is_gone && is_gone(other.id))) return true;
-    const Result<bool> looks =
-        LooksInto(deps, other, [&](const catalog::TableInfo& t) { return t.id == table.id; });
-    if (!looks.ok()) {
-      refusal = looks.status();
-      return false;
-    }
-    if (!*looks) return true;
-    std::string how;
-    if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
-      const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
-      if (column.empty()) return true;
-      how = fmt::format(" and name a column '{}'", column);
-    }
-    refusal = InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
-                                           other.qualified(), table.qualified(), how));
-    return false;
-  }));
-  return refusal;
+  const auto is_it = [&](const catalog::TableInfo& t) { return t.id == table.id; };
+  return deps.sources.catalog->ForEachTable(
+      "", [&](const catalog::TableInfo& other) -> Result<bool> {
+        if (is_it(other) || (is_gone && is_gone(other.id))) return true;
+        KDB_ASSIGN_OR_RETURN(const bool looks, LooksInto(deps, other, is_it));
+        if (!looks) return true;
+        std::string how;
+        if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
+          const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
+          if (column.empty()) return true;
+          how = fmt::format(" and name a column '{}'", column);
+        }
+        return InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
+                                            other.qualified(), table.qualified(), how));
+      });
 }
 
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table) {

@@ -39,10 +39,9 @@ RecurringType EvictionType(storage::HotStore* store, catalog::Catalog* catalog,
     std::map<TableId, uint64_t> bytes;
     KDB_ASSIGN_OR_RETURN(const std::vector<TableId> ids, StreamTables(catalog));
     for (const TableId id : ids) {
-      const auto table = catalog->FindTableById(id);
-      if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped meanwhile
-      KDB_RETURN_IF_ERROR(table.status());
-      const auto evicted = shard::Evictor(store, executor).Evict(*table, now, context.stopped);
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog->FindTableOrNull(id));
+      if (table == nullptr) continue;  // dropped meanwhile
+      const auto evicted = shard::Evictor(store, executor).Evict(table, now, context.stopped);
       if (!evicted.ok()) {
         if (evicted.code() != ErrorCode::kRetry) outcome.failed = evicted.status();
         outcome.next_due_millis = now + interval_millis;
@@ -50,7 +49,7 @@ RecurringType EvictionType(storage::HotStore* store, catalog::Catalog* catalog,
       }
       events += evicted->events;
       if (evicted->events != 0) bytes[id] = evicted->bytes;
-      const std::optional<int64_t> ttl_millis = (*table)->options.ttl_millis();
+      const std::optional<int64_t> ttl_millis = table->options.ttl_millis();
       if (!evicted->oldest_millis || !ttl_millis) continue;
       const int64_t expires = *evicted->oldest_millis + *ttl_millis;
       outcome.next_due_millis =

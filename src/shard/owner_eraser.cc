@@ -128,15 +128,14 @@ Result<std::vector<TableId>> OwnerEraser::OwnedTables() const {
 // The owner's entries in the indexes of a table, and its references to files.
 Result<std::vector<storage::KeyRange>> OwnerEraser::IndexRanges(TableId id) const {
   std::vector<storage::KeyRange> ranges;
-  const auto table = catalog_->FindTableById(id);
-  if (table.code() == ErrorCode::kTableNotFound) return ranges;  // its own clean-up erases them
-  KDB_RETURN_IF_ERROR(table.status());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog_->FindTableOrNull(id));
+  if (table == nullptr) return ranges;  // its own clean-up erases them
   const auto add = [&](Family family, uint32_t index) {
     const std::string entries = storage::IndexPrefix(id, index, owner_);
     ranges.push_back({family, entries, storage::PrefixEnd(entries)});
   };
-  for (const catalog::IndexInfo& index : (*table)->indexes) add(index.family, index.number);
-  if (std::ranges::any_of((*table)->versions, &Schema::has_files)) {
+  for (const catalog::IndexInfo& index : table->indexes) add(index.family, index.number);
+  if (std::ranges::any_of(table->versions, &Schema::has_files)) {
     add(Family::kSeqs, kFileReferenceIndex);
   }
   return ranges;
@@ -148,11 +147,10 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
   WorkMeter work(&stop);
   size_t rows = 0;
   while (true) {
-    const auto table = catalog_->FindTableById(id);
-    if (table.code() == ErrorCode::kTableNotFound) return rows;  // its own clean-up erases them
-    KDB_RETURN_IF_ERROR(table.status());
-    const bool stream = (*table)->kind == TableKind::kStream;
-    RowCommand part{*table, owner_, {}, false};
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog_->FindTableOrNull(id));
+    if (table == nullptr) return rows;  // its own clean-up erases them
+    const bool stream = table->kind == TableKind::kStream;
+    RowCommand part{table, owner_, {}, false};
     storage::RowWalk walk(*store_, all, store_->GetSnapshot(), &work);
     for (size_t bytes = 0; part.writes.size() < kBackgroundWrites && bytes < kBackgroundBytes;) {
       KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());

@@ -30,10 +30,8 @@ Status Purger::QueueOldTombstones(const std::atomic<bool>& stopped) {
     if (it.key().size() < sizeof(TableId) || !IsTombstone(it.value())) continue;
     const TableId id = LoadBigEndian32(it.key().data());
     if (table == nullptr || table->id != id) {
-      const auto found = catalog_->FindTableById(id);
-      if (found.code() == ErrorCode::kTableNotFound) continue;
-      KDB_RETURN_IF_ERROR(found.status());
-      table = *found;
+      KDB_ASSIGN_OR_RETURN(table, catalog_->FindTableOrNull(id));
+      if (table == nullptr) continue;
     }
     if (!key.Read(it.key())) return Corruption("the key of a row is damaged");
     KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(it.value()));

@@ -40,10 +40,10 @@ Status FillCosts(const ScanContext& context, RowWriter& rows) {
   for (const auto& [id, cost] : tables) {
     std::string name = "(others)";
     if (id != 0) {
-      const Result<catalog::TablePtr> table = context.sources.catalog->FindTableById(id);
-      if (table.code() == ErrorCode::kTableNotFound) continue;  // dropped
-      KDB_RETURN_IF_ERROR(table.status());
-      name = (*table)->ns + "." + (*table)->name;
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                           context.sources.catalog->FindTableOrNull(id));
+      if (table == nullptr) continue;  // dropped
+      name = table->ns + "." + table->name;
     }
     if (!emit("table", std::move(name), cost)) return {};
   }

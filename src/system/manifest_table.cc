@@ -42,13 +42,13 @@ class ManifestRows {
     const std::vector<cold::Segment> segments = std::exchange(segments_, {});
     storage::OwnedKey part;
     if (!part.Read(scope_)) return Corruption("the key of a segment is damaged");
-    const auto table = context_.sources.catalog->FindTableById(part.table);
-    if (table.code() == ErrorCode::kTableNotFound) return true;  // dropped; its files go soon
-    KDB_RETURN_IF_ERROR(table.status());
-    const bool owned = (*table)->owned();
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                         context_.sources.catalog->FindTableOrNull(part.table));
+    if (table == nullptr) return true;  // dropped; its files go soon
+    const bool owned = table->owned();
     const bool reads_all = owned ? part.owner == context_.user
-                                 : query::MayRead(**table, context_.role) &&
-                                       !query::PoliciesApply(**table, context_.role);
+                                 : query::MayRead(*table, context_.role) &&
+                                       !query::PoliciesApply(*table, context_.role);
     if (!reads_all && !IsAdmin(context_.role)) return true;
     std::string behind = scope_;
     storage::AppendSeqKey(&behind, segments.back().until + 1);
@@ -57,16 +57,16 @@ class ManifestRows {
     newer.SeekToFirst();
     KDB_RETURN_IF_ERROR(newer.status());
     const std::string owner = owned ? part.owner : "shared";
-    rows_.Owned(fmt::format("{}:{}:{}", (*table)->ns, (*table)->name, owner))
-        .Text((*table)->ns)
-        .Text((*table)->name)
+    rows_.Owned(fmt::format("{}:{}:{}", table->ns, table->name, owner))
+        .Text(table->ns)
+        .Text(table->name)
         .Text(owner)
         .Null()
         .Millis(segments.back().created_millis)
         .Millis(segments.back().created_millis)
         .Bool(false)
         .Text(newer.Valid() ? "pending_write" : "in_sync")
-        .Owned(cold::ManifestJson(**table, part.owner, segments));
+        .Owned(cold::ManifestJson(*table, part.owner, segments));
     return rows_.Emit();
   }
 

@@ -224,13 +224,11 @@ Status FillPgConstraints(const ScanContext& context, RowWriter& rows) {
     for (const catalog::ReferenceInfo& reference : r.table->references) {
       catalog::TablePtr other;
       if (reference.table != 0) {
-        const auto found = context.catalog->FindTableById(reference.table);
-        if (!found.ok() && found.code() != ErrorCode::kTableNotFound) {
-          failed = found.status();
-          return false;
-        }
-        if (!found.ok() || *found == nullptr || !query::MayRead(**found, context.role)) continue;
+        const auto found = context.catalog->FindTableOrNull(reference.table);
+        failed = found.status();
+        if (!failed.ok()) return false;
         other = *found;
+        if (other == nullptr || !query::MayRead(*other, context.role)) continue;
       }
       const catalog::TableInfo& referred = other == nullptr ? *r.table : *other;
       PgConstraint c = Referring(*r.table, reference, referred, PgTableOid(referred.id));

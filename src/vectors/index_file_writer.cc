@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/descriptors.h"
-#include "vectors/kernels.h"
 #include "base/local_files.h"
+#include "vectors/kernels.h"
 
 namespace kalamdb::vectors {
 namespace {
@@ -232,7 +232,8 @@ Status IndexFileWriter::Finish() {
     const std::unique_ptr<void, decltype(unmap)> mapping(data, unmap);
     KDB_RETURN_IF_ERROR(ListMaker(static_cast<char*>(data), header_, work_).Run());
   }
-  KDB_ASSIGN_OR_RETURN(header_.body_check, Crc32OfFile(new_path_, sizeof(FileHeader), work_->stop()));
+  KDB_ASSIGN_OR_RETURN(header_.body_check,
+                       Crc32OfFile(new_path_, sizeof(FileHeader), work_->stop()));
   header_.check = header_.ComputeCheck();
   if (::pwrite(fd_, &header_, sizeof header_, 0) != sizeof header_ || ::fsync(fd_) != 0 ||
       ::rename(new_path_.c_str(), path_.c_str()) != 0) {

@@ -7,8 +7,8 @@
 #include <set>
 #include <utility>
 
-#include "vectors/index_file_writer.h"
 #include "base/local_files.h"
+#include "vectors/index_file_writer.h"
 
 namespace kalamdb::vectors {
 namespace {
