@@ -114,6 +114,32 @@ void SkipKnown(const LogBase& base, raft_append_entries* m) {
   m->prev_log_term = base.term;
 }
 
+// The last entry that the member may get now. A standby gets only committed entries, so a voter also
+// learns of its demotion only after the commit. A standby never campaigns, but a candidate with
+// another list of members may need its vote, and must not be refused for a shorter log.
+uint64_t LastEntryFor(const raft& r, uint64_t member) {
+  const std::span servers(r.configuration.servers, r.configuration.n);
+  const auto found = std::ranges::find(servers, member, &raft_server::id);
+  return found != servers.end() && found->role == RAFT_VOTER ? UINT64_MAX : r.commit_index;
+}
+
+// Corrects a message of the library before it leaves. False: it must not be sent.
+bool CorrectOutgoing(raft* r, raft_message* message) {
+  // The library answers a pre-vote with the asker's term. An asker whose term is lower would never
+  // learn that, and be refused for ever by a node that it refuses for a shorter log.
+  if (message->type == RAFT_REQUEST_VOTE_RESULT && !message->request_vote_result.vote_granted) {
+    message->request_vote_result.term =
+        std::max(message->request_vote_result.term, r->current_term);
+  }
+  // The library tells a successor to campaign at its first progress, and only once. The successor
+  // ignores that unless it has all entries.
+  if (message->type != RAFT_TIMEOUT_NOW) return true;
+  const raft_progress* const to = ProgressOf(*r, message->server_id);
+  if (to == nullptr || to->match_index == message->timeout_now.last_log_index) return true;
+  r->leader_state.transferring = false;
+  return false;
+}
+
 }  // namespace
 
 Consensus::Consensus(ReplicaLog* log, ConsensusHost* host)
@@ -216,7 +242,8 @@ Status Consensus::StoreAndSend(const raft_update& update, int64_t now) {
   if (stores) Remember(first, entries);
   if ((update.flags & RAFT_UPDATE_MESSAGES) != 0) {
     for (unsigned i = 0; i < update.messages.n; ++i) {
-      const raft_message& message = update.messages.batch[i];
+      raft_message message = update.messages.batch[i];
+      if (!CorrectOutgoing(raft_.get(), &message)) continue;
       std::vector<LogEntry> sent;
       if (message.type == RAFT_APPEND_ENTRIES) {
         KDB_ASSIGN_OR_RETURN(sent, TakeEntries(message));
@@ -309,13 +336,14 @@ Result<std::vector<LogEntry>> Consensus::TakeEntries(const raft_message& message
   std::vector<LogEntry> out;
   if (count == 0) return out;
   const size_t room = host_->RoomFor(message.server_id);
+  const uint64_t last = LastEntryFor(*raft_, message.server_id);
   size_t bytes = 0;
-  if (room != 0) {
+  if (room != 0 && first <= last) {
     KDB_RETURN_IF_ERROR(Scan(first, [&](const EntryView& entry) {
       bytes += entry.data.size();
       if (!out.empty() && (bytes > room || MustComeFirst(entry.kind))) return false;
       out.push_back(entry.Copy());
-      return out.size() < count;
+      return out.size() < count && first + out.size() <= last;
     }));
   }
   // The library counts entries, not bytes, and believes that all of them are sent.
@@ -369,6 +397,7 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     KDB_RETURN_IF_ERROR(CheckAppend(*raft_, *received));
     led_in_ = std::max<uint64_t>(led_in_, received->message.append_entries.term);
+    KDB_RETURN_IF_ERROR(CommitFormerChange(*received, now));
     CopyEntries(received);
     // A refusal names the index before the entries, and 0 means success. So the library's answer to
     // a BareHeartbeat of a former term would acknowledge entries that this node may not have.
@@ -380,6 +409,23 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
   event.type = RAFT_RECEIVE;
   event.receive.message = &received->message;
   return received->message.type == RAFT_REQUEST_VOTE ? StepAsVoter(&event, now) : Step(&event, now);
+}
+
+// A leader changes members only after the former change is committed. The library must learn of
+// that commit before it sees the next change, or it would undo both when the next one is lost.
+Status Consensus::CommitFormerChange(const ReceivedMessage& received, int64_t now) {
+  if (received.entries.empty() || received.entries.front().type != RAFT_CHANGE) return {};
+  raft_message empty = received.message;
+  raft_append_entries& append = empty.append_entries;
+  const auto later = open_changes_.upper_bound(append.prev_log_index);
+  if (later == open_changes_.begin()) return {};
+  // The library commits nothing if this log differs from the leader's up to there.
+  append.leader_commit = *std::prev(later);
+  append.n_entries = 0;
+  raft_event event{};
+  event.type = RAFT_RECEIVE;
+  event.receive.message = &empty;
+  return Step(&event, now);
 }
 
 // The library expects messages in their order, and never lowers a match.

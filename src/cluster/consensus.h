@@ -106,6 +106,7 @@ class Consensus {
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
   Status ReceiveOne(ReceivedMessage* received, int64_t now);
+  Status CommitFormerChange(const ReceivedMessage& received, int64_t now);
   // Whether it refuses entries that the follower is known to have. The library must not see it.
   [[nodiscard]] bool ContradictsMatch(uint64_t from,
                                       const raft_append_entries_result& result) const;

@@ -29,6 +29,7 @@ TEST(Consensus, ANodeThatMissedItsPromotionHelpsToElect) {
     Simulator world(seed, 2);
     Simulator::Trouble trouble;
     trouble.members = 1000;
+    trouble.least_voters = 1;
     trouble.partition = 300;
     world.set_trouble(trouble);
     world.Run(30'000);
@@ -133,6 +134,35 @@ TEST_F(FollowerTest, KnowsTheEntryOfAChangeOfMembersThatArrivesBehindOthers) {
   EXPECT_EQ(replica_->members().size(), 4U);
 }
 
+TEST_F(FollowerTest, LosingAChangeOfMembersKeepsTheChangeBeforeIt) {
+  const LogEntry promotion{kTerm, EntryKind::kMembers,
+                           *EncodeMembers({{1, "a"}, {2, "b"}, {3, "c"}, {4, "d"}})};
+  Receive({Append(1, 1, {WithFourthMember()})});
+  Receive({Append(2, 1, {promotion})});  // a leader that has just started knows of no commit
+  raft_message next{};
+  next.type = RAFT_APPEND_ENTRIES;
+  next.append_entries.term = kTerm + 1;
+  next.append_entries.prev_log_index = 2;
+  next.append_entries.prev_log_term = kTerm;
+  Receive({EncodeMessage(next, {{kTerm + 1, EntryKind::kRecord, "a"}})});
+  EXPECT_EQ(*EncodeMembers(replica_->members()), WithFourthMember().data);
+}
+
+TEST_F(FollowerTest, TellsItsTermWhenItRefusesAPreVote) {
+  ASSERT_TRUE(log_.SetVote(5, 2).ok());
+  Restart();
+  raft_message request{};
+  request.type = RAFT_REQUEST_VOTE;
+  request.request_vote = {.version = 2, .term = 3, .candidate_id = 1, .last_log_index = 9};
+  request.request_vote.last_log_term = 2;
+  request.request_vote.pre_vote = true;
+  ASSERT_TRUE(replica_->Receive(1, {{EncodeMessage(request, {})}}, 5000).ok());
+  const raft_request_vote_result answer =
+      DecodeMessage(2, "b", sent_to_[1])->message.request_vote_result;
+  EXPECT_FALSE(answer.vote_granted);
+  EXPECT_EQ(answer.term, 5U);
+}
+
 TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
   Receive({Append(1, 1, {Record("a")})});
   const int64_t due = replica_->due();
@@ -217,14 +247,66 @@ TEST_F(LeaderTest, RefusesASecondLeaderOfItsTerm) {
   EXPECT_EQ(replica_->role(), Consensus::Role::kLeader);
 }
 
-// SIMULATED_SEEDS: how many courses; SIMULATED_SEED: only this one.
-TEST(Consensus, NothingThatWasCommittedChanges) {
+TEST_F(LeaderTest, DoesNotTellAVoterOfItsDemotionBeforeThatIsCommitted) {
+  ASSERT_TRUE(replica_->ChangeMembers({{1, "demoted", false}, {2, "b"}, {3, "c"}}, kElected).ok());
+  EXPECT_FALSE(HasSent("demoted"));
+}
+
+TEST_F(LeaderTest, TellsASuccessorToCampaignOnlyWhenItHasAllEntries) {
+  const auto has_told = [&] {
+    return DecodeMessage(2, "b", sent_to_[1])->message.type == RAFT_TIMEOUT_NOW;
+  };
+  for (int i = 0; i < 2; ++i)
+    ASSERT_TRUE(replica_->Propose(EntryKind::kRecord, "a", kElected).ok());
+  ASSERT_TRUE(replica_->Transfer(1, kElected).ok());
+  Confirm(replica_->last() - 1, kElected + 1);
+  EXPECT_FALSE(has_told());
+  Confirm(replica_->last(), kElected + 2);
+  EXPECT_TRUE(has_told());
+}
+
+// The seeds from `first` up to `second`. SIMULATED_SEEDS: how many; SIMULATED_SEED: only this one.
+std::pair<unsigned, unsigned> Seeds() {
   const char* const only = std::getenv("SIMULATED_SEED");
   const char* const many = std::getenv("SIMULATED_SEEDS");
   const unsigned begin = only != nullptr ? static_cast<unsigned>(std::atoi(only)) : 0;
   const unsigned end = only != nullptr   ? begin + 1
                        : many != nullptr ? static_cast<unsigned>(std::atoi(many))
                                          : 200;
+  return {begin, end};
+}
+
+// The trouble ends at any moment, also in the middle of an election or of a change of members. No log
+// is cut: a copy may still bring a node its uncommitted demotion (decision 074).
+TEST(Consensus, AMajorityElectsALeaderWhileOneNodeStaysAway) {
+  const auto [begin, end] = Seeds();
+  for (unsigned seed = begin; seed < end; ++seed) {
+    SCOPED_TRACE(fmt::format("SIMULATED_SEED={}", seed));
+    const unsigned nodes = 3 + seed % 3;
+    Simulator world(seed, nodes);
+    Simulator::Trouble trouble;
+    trouble.lost = 200;
+    trouble.crash = 150;
+    trouble.partition = 600;
+    trouble.members = trouble.next_change = 800;
+    trouble.least_voters = 3;
+    for (unsigned round = 0; round < 5; ++round) {
+      world.set_trouble(trouble);
+      for (unsigned i = 0; i < 20 + seed % 17; ++i) {
+        world.Propose("in trouble");
+        world.Run(201);
+      }
+      world.HealAllButOne(1 + (seed + round) % nodes);
+      world.Run(10'000);
+      ASSERT_EQ(world.fault(), "");
+      ASSERT_TRUE(world.Propose("without one")) << world.Describe();
+      world.Heal();
+    }
+  }
+}
+
+TEST(Consensus, NothingThatWasCommittedChanges) {
+  const auto [begin, end] = Seeds();
   int copies = 0;
   size_t entries = 0;
   for (unsigned seed = begin; seed < end; ++seed) {
@@ -266,7 +348,7 @@ TEST(Consensus, NothingThatWasCommittedChanges) {
     entries += world.history().size();
   }
   // Otherwise the courses show less than they seem to.
-  if (only == nullptr) {
+  if (end - begin > 1) {
     EXPECT_GT(copies, 0);
     EXPECT_GT(entries, (end - begin) * 100);
   }

@@ -40,6 +40,13 @@ Status SimulatedLog::SetBase(const LogBase& base) {
   return {};
 }
 
+const std::string& SimulatedLog::LatestMembers() const {
+  for (auto it = entries_.rbegin(); it != entries_.rend(); ++it) {
+    if (it->second.kind == EntryKind::kMembers) return it->second.data;
+  }
+  return state_.base.members;
+}
+
 struct Simulator::Node final : ConsensusHost {
   Simulator* world;
   uint64_t id;
@@ -167,17 +174,33 @@ void Simulator::Deliver(const Letter& letter) {
   if (cut_off_.contains(letter.from) != cut_off_.contains(letter.to)) return;
   for (const auto& node : nodes_) {
     if (node->id != letter.to || node->replica == nullptr) continue;
+    const uint64_t last_change = node->replica->members_index();
     Try(node.get(), node->replica->Receive(letter.from, letter.messages, now_));
+    if (node->replica->members_index() != last_change && node.get() == leader() &&
+        Happens(trouble_.next_change)) {
+      ChangeAVote(node.get());
+    }
     if (node->left_behind) CopyFromLeader(node.get());
   }
+}
+
+void Simulator::ChangeAVote(Node* leader) {
+  std::vector<Member> members = leader->replica->members();
+  Member& changed = members[random_() % members.size()];
+  const auto voters = std::ranges::count_if(members, &Member::votes);
+  if (changed.votes && (voters <= trouble_.least_voters || changed.id == leader->id)) return;
+  changed.votes = !changed.votes;
+  Try(leader, leader->replica->ChangeMembers(members, now_));
 }
 
 void Simulator::MakeTrouble() {
   for (const auto& node : nodes_) {
     if (node->replica == nullptr) {
-      if (Happens(500)) Start(node.get());
+      if (Happens(500) && node->id != stays_down_) Start(node.get());
       continue;
     }
+    Expect(*EncodeMembers(node->replica->members()) == node->log->LatestMembers(),
+           fmt::format("node {} has other members than its log", node->id));
     if (Happens(trouble_.crash)) {
       Stop(node.get());
       continue;
@@ -194,15 +217,7 @@ void Simulator::MakeTrouble() {
     }
     if (Happens(trouble_.transfer)) Try(node.get(), node->replica->Transfer(0, now_));
     if (Happens(trouble_.members) && node->replica->role() == Consensus::Role::kLeader) {
-      std::vector<Member> members = node->replica->members();
-      Member& changed = members[random_() % members.size()];
-      // Two voters stay, or one in a cluster of two.
-      const auto voting =
-          std::count_if(members.begin(), members.end(), [](auto& m) { return m.votes; });
-      if (!changed.votes || ((voting > 2 || nodes_.size() == 2) && changed.id != node->id)) {
-        changed.votes = !changed.votes;
-        Try(node.get(), node->replica->ChangeMembers(members, now_));
-      }
+      ChangeAVote(node.get());
     }
   }
   if (cut_off_.empty() && Happens(trouble_.partition)) {
@@ -244,9 +259,17 @@ void Simulator::Run(int64_t millis) {
 void Simulator::Heal() {
   trouble_ = {};
   cut_off_.clear();
+  stays_down_ = 0;
   for (const auto& node : nodes_) {
     if (node->replica == nullptr) Start(node.get());
   }
+}
+
+void Simulator::HealAllButOne(uint64_t otherwise) {
+  Node* const lost = leader() != nullptr ? leader() : nodes_[otherwise - 1].get();
+  Heal();
+  Stop(lost);
+  stays_down_ = lost->id;
 }
 
 void Simulator::SaveDisks() {

@@ -28,6 +28,8 @@ class SimulatedLog final : public ReplicaLog {
   Result<LogEntry> Read(uint64_t index) const override;
   Status Scan(uint64_t first, const Visit& visit) const override;
   Status SetBase(const LogBase& base) override;
+  // The encoded list of members that the log ends with, whether or not it is committed.
+  [[nodiscard]] const std::string& LatestMembers() const;
 
   int appends = 0;
   mutable int reads = 0;  // without those of Scan
@@ -50,10 +52,14 @@ class Simulator {
     int bundled = 0;  // it travels with an earlier message that is still on its way
     int crowded = 0;  // the way has room for few entries, or for none
     int crash = 0, partition = 0, compaction = 0, transfer = 0, members = 0;
+    int next_change = 0;   // a leader changes members again as soon as a change is committed
+    int least_voters = 2;  // that such changes leave
   };
   void set_trouble(const Trouble& trouble) { trouble_ = trouble; }
   // Ends partitions and starts every node.
   void Heal();
+  // Ends partitions, stops the leader, or the node `otherwise` if nobody leads, and starts all others.
+  void HealAllButOne(uint64_t otherwise);
   // Takes a copy of each node's disk.
   void SaveDisks();
   // Starts one node that does not lead on its saved disk. Raft promises nothing about entries that
@@ -88,6 +94,7 @@ class Simulator {
   void Deliver(const Letter& letter);
   [[nodiscard]] int64_t NextMoment() const;
   void MakeTrouble();
+  void ChangeAVote(Node* leader);
   void Check(Node* node, uint64_t committed);
   void Expect(bool holds, const std::string& rule);
   void Try(Node* node, const Status& status);
@@ -98,6 +105,7 @@ class Simulator {
   std::vector<std::unique_ptr<Node>> nodes_;
   std::multimap<int64_t, Letter> letters_;
   std::set<uint64_t> cut_off_;            // one side of a partition
+  uint64_t stays_down_ = 0;               // a node; 0: none
   std::map<uint64_t, uint64_t> leaders_;  // by term
   std::map<uint64_t, LogEntry> history_;
   std::string fault_;
