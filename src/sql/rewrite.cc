@@ -14,6 +14,8 @@ namespace {
 
 // PostgreSQL keeps this many bytes of a name.
 constexpr size_t kMaxPgNameBytes = 63;
+// In a.b.c. The grammar joins the name of a setting part by part, and keeps every step in memory.
+constexpr size_t kMaxDottedParts = 16;
 
 // The words that are functions without parentheses in the grammar.
 bool IsValueFunction(std::string_view word) {
@@ -40,6 +42,19 @@ bool ValueFollows(const Token& token, std::string_view text) {
   if (token.kind == TokenKind::kOperator) return token.symbol != ')' && token.symbol != ']';
   const std::string_view word = token.kind == TokenKind::kWord ? token.In(text) : "";
   return IsWord(word, "SELECT") || IsWord(word, "THEN") || IsWord(word, "ELSE");
+}
+
+// The text from the first token to the last, with blanks for comments. The grammar's look-ahead
+// takes a comment for a token, and so refuses one within NOT IN or NULLS FIRST.
+std::string WithoutComments(std::string_view text, Tokens tokens) {
+  const uint32_t begin = tokens.front().offset;
+  std::string plain(text.substr(begin, tokens.back().end() - begin));
+  for (size_t i = 1; i < tokens.size(); ++i) {
+    for (uint32_t at = tokens[i - 1].end(); at < tokens[i].offset; ++at) {
+      if (text[at] != '\n') plain[at - begin] = ' ';
+    }
+  }
+  return plain;
 }
 
 }  // namespace
@@ -127,6 +142,7 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
   statement_ = text.substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   TreeDepth depth;
   ScanInsert(tokens);
+  size_t name_parts = 0;
   int brackets = 0;  // within an array the grammar takes further ones as they are
   for (size_t i = 0; i < tokens.size(); ++i) {
     const Token& token = tokens[i];
@@ -138,6 +154,12 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
         }
         depth.AddSymbol(token.symbol);
         if (depth.max_nesting() > kMaxNesting) return TooDeep();
+        if (token.symbol == '.') {
+          name_parts = i >= 2 && tokens[i - 2].symbol == '.' ? name_parts + 1 : 2;
+          if (name_parts > kMaxDottedParts) {
+            return InvalidSql(fmt::format("A name has more than {} parts", kMaxDottedParts));
+          }
+        }
         if (token.symbol == ']') --brackets;
         if (token.symbol == '[' && brackets++ == 0 &&
             (i == 0 || ValueFollows(tokens[i - 1], text))) {
@@ -199,33 +221,35 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
   return Status::Ok();
 }
 
-void PgText::Build(std::string_view prefix, uint32_t begin, uint32_t end) {
-  sql_.reserve(prefix.size() + (end - begin) + edits_.size() * 8);
+void PgText::Build(std::string_view prefix, Tokens tokens) {
+  const std::string plain = WithoutComments(text_, tokens);
+  const uint32_t begin = tokens.front().offset;
+  sql_.reserve(prefix.size() + plain.size() + edits_.size() * 8);
   sql_ = prefix;
   // The text in front of `begin` counts as replaced by the prefix.
   edits_.insert(edits_.begin(), Edit{0, begin, std::string(prefix), 0});
   uint32_t copied = begin;
   for (size_t i = 1; i < edits_.size(); ++i) {
     Edit& edit = edits_[i];
-    sql_.append(text_.substr(copied, edit.offset - copied));
+    sql_.append(plain, copied - begin, edit.offset - copied);
     edit.new_offset = static_cast<uint32_t>(sql_.size());
     sql_.append(edit.replacement);
     copied = edit.offset + edit.length;
   }
-  sql_.append(text_.substr(copied, end - copied));
+  sql_.append(plain, copied - begin);
 }
 
 Status PgText::Prepare(std::string_view text, Tokens tokens) {
   if (tokens.empty()) return InvalidSql("sql parser error: Expected: an SQL statement, found: EOF");
   if (Status bad = Scan(text, tokens); !bad.ok()) return bad;
-  Build("", tokens.front().offset, tokens.back().end());
+  Build("", tokens);
   return Status::Ok();
 }
 
 Status PgText::PrepareExpression(std::string_view text, Tokens tokens) {
   if (tokens.empty()) return InvalidSql("sql parser error: Expected: an expression, found: EOF");
   if (Status bad = Scan(text, tokens); !bad.ok()) return bad;
-  Build("SELECT ", tokens.front().offset, tokens.back().end());
+  Build("SELECT ", tokens);
   return Status::Ok();
 }
 

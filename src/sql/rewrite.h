@@ -8,6 +8,7 @@
 //   INSERT [INTO] [TABLE] t                   INSERT INTO t
 //   `name`, user                              "name", "user" (a plain name in the dialect)
 //   names of more than 63 bytes               a stand-in, since PostgreSQL would cut them
+//   comments                                  blanks
 //
 // The same pass measures how deep the tree will be: recursion in the grammar's tree writer, in the
 // bridge and in the binder is bounded by what is refused here.
@@ -79,7 +80,7 @@ class PgText {
   // Returns the number of tokens that belong to the clause.
   Result<size_t> ScanStarExcept(Tokens tokens, size_t star);
   void Replace(uint32_t offset, uint32_t length, std::string replacement);
-  void Build(std::string_view prefix, uint32_t begin, uint32_t end);
+  void Build(std::string_view prefix, Tokens tokens);
 
   const Dialect dialect_;
   std::string_view text_;

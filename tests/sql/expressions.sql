@@ -136,3 +136,14 @@ query
 SELECT percentile_disc(ARRAY[0, 1]) WITHIN GROUP (ORDER BY i DESC) FROM generate_series(1, 3) g(i)
 ----
 ["3","1"]
+
+# Comments may stand between any two words.
+query
+SELECT 2 NOT /* c */ IN (1), 2 NOT -- c
+BETWEEN 1 AND 3 ORDER BY 1 NULLS /**/ FIRST
+----
+true|false
+
+# The grammar would take memory by the square of the length.
+statement error more than 16 parts
+RESET a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a
