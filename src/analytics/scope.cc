@@ -73,6 +73,20 @@ ColumnUses CountColumnUses(const Scope& scope) {
   return uses;
 }
 
+CorrelationWatch::CorrelationWatch(const Scope* around) {
+  for (const Scope* s = around; s != nullptr; s = s->parent) {
+    if (s->level != nullptr) uses_before_.emplace(s->level, s->level->column_uses);
+  }
+}
+
+std::vector<LevelState*> CorrelationWatch::UsedLevels() const {
+  std::vector<LevelState*> used;
+  for (const auto& [level, before] : uses_before_) {
+    if (level->column_uses != before) used.push_back(level);
+  }
+  return used;
+}
+
 Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::string>& path) {
   if (path.empty()) return InvalidSql("A column without a name");
   for (const Scope* s = &scope; s != nullptr; s = s->parent) {
@@ -134,6 +148,7 @@ Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<st
     }
     if (found == nullptr) continue;
     NoteUse(*s, scope);
+    if (s->level != nullptr) ++s->level->column_uses;
     return found;
   }
   return InvalidSql(fmt::format("Invalid qualifier {}", fmt::join(path, ".")));

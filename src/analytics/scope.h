@@ -73,10 +73,13 @@ struct TableCount {
   }
 };
 
+struct LevelState;
+
 struct CommonTableInfo {
-  std::string sql;                   // its quoted name
+  std::string sql;                   // its quoted name, or its text if it is correlated
   std::vector<ScopeColumn> columns;  // sql: the quoted name alone
   TableCount tables;                 // each time it is named
+  std::vector<LevelState*> correlated_with = {};  // the queries around it whose columns it uses
 };
 
 // What is true for one SELECT and everything of its level.
@@ -110,6 +113,17 @@ struct ColumnUses {
   size_t own = 0, outer = 0;
 };
 ColumnUses CountColumnUses(const Scope& scope);
+
+// Tells whose columns a subquery uses. Make it before the subquery is written, and ask afterwards.
+class CorrelationWatch {
+ public:
+  explicit CorrelationWatch(const Scope* around);
+  // Empty: the subquery is not correlated.
+  [[nodiscard]] std::vector<LevelState*> UsedLevels() const;
+
+ private:
+  std::map<LevelState*, size_t> uses_before_;
+};
 
 struct ResolvedColumn {
   ScopeColumn column;

@@ -182,6 +182,9 @@ class SqlWriter {
   // --- queries
   Result<Query> WriteQuery(const sql::Select& select, const Scope* outer,
                            Rows rows = Rows::kRelation);
+  // The same for a query whose rows may reach a join.
+  Result<Query> WriteRelation(const sql::Select& select, const Scope* outer,
+                              Rows rows = Rows::kRelation);
   Status WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql);
   Result<Query> WriteRecursive(const sql::CommonTable& table, const std::string& name,
                                Scope* scope);
@@ -369,8 +372,9 @@ class SqlWriter {
   // `unit`: what the offsets are added to. That is the key for RANGE, and else a BIGINT.
   Result<std::string> WriteFrame(const sql::Window& window, const Fragment& unit,
                                  const Scope& scope);
-  Result<std::string> WriteBound(const sql::FrameBound& bound, const Fragment& unit,
-                                 const Scope& scope);
+  // `avoids_zero`: an offset of 0 becomes CURRENT ROW, or an error if it is computed.
+  Result<std::string> WriteBound(const sql::FrameBound& bound, bool avoids_zero,
+                                 const Fragment& unit, const Scope& scope);
 
   const query::Sources& sources_;
   const query::PlanOptions& options_;

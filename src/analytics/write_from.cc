@@ -136,6 +136,8 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
     if (const CommonTableInfo* common = visible.FindCommonTable(table.table); common != nullptr) {
       relation.columns = common->columns;
       relation.table = table.table;
+      for (LevelState* level : common->correlated_with) ++level->column_uses;
+      expressions_ += common->sql.size() / kBytesPerExpression;
       return AddRelation(std::move(relation), table, common->sql, common->tables);
     }
   }
@@ -188,7 +190,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteDerived(const sql::TableRef& table,
     surroundings.level = visible.level;
     outer = &surroundings;
   }
-  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(*table.subquery, outer));
+  KDB_ASSIGN_OR_RETURN(Query query, WriteRelation(*table.subquery, outer));
   Relation relation;
   relation.alias = table.alias;
   relation.aliased = true;

@@ -27,6 +27,8 @@ size_t CountGroupingSets(const std::vector<sql::GroupItem>& items) {
 
 // Deepest nesting of queries and expressions together.
 constexpr int kMaxQueryDepth = 512;
+// A larger LIMIT or OFFSET has the same effect.
+constexpr int64_t kMostRows = int64_t{1} << 60;
 
 bool IsWholeNumber(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
@@ -200,8 +202,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
   std::string_view word = "UNION";
   if (select.set_op == sql::SetOp::kIntersect) word = "INTERSECT";
   if (select.set_op == sql::SetOp::kExcept) word = "EXCEPT";
-  KDB_ASSIGN_OR_RETURN(Query left, WriteQuery(*select.left, &outer, Rows::kValues));
-  KDB_ASSIGN_OR_RETURN(Query right, WriteQuery(*select.right, &outer, Rows::kValues));
+  KDB_ASSIGN_OR_RETURN(Query left, WriteRelation(*select.left, &outer, Rows::kValues));
+  KDB_ASSIGN_OR_RETURN(Query right, WriteRelation(*select.right, &outer, Rows::kValues));
   if (left.columns.size() != right.columns.size()) {
     return InvalidSql(fmt::format("each {} query must have the same number of columns", word));
   }
@@ -414,7 +416,9 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   level.outputs = &outputs;
   if (select.having != nullptr) {
     KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
-    query.sql += " HAVING " + having.sql;
+    // Without an aggregate, DuckDB loses the one group of a correlated subquery that has no rows.
+    query.sql += level.groups ? " HAVING " + having.sql
+                              : fmt::format(" HAVING ({}) AND count(*) >= 0", having.sql);
   }
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
   KDB_RETURN_IF_ERROR(CheckSize());
@@ -547,6 +551,11 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
   for (const auto& [word, expr] :
        {std::pair{" LIMIT ", &select.limit}, {" OFFSET ", &select.offset}}) {
     if (*expr == nullptr) continue;
+    // DuckDB adds the two in a correlated subquery, and gives no rows if that overflows.
+    if (IsWholeNumber(**expr) && (*expr)->value.datum().i > kMostRows) {
+      *sql += fmt::format("{}{}", word, kMostRows);
+      continue;
+    }
     // No columns here: only what surrounds the query.
     KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(**expr, scope));
     *sql += word + (count.text_value ? Cast(count, DataType::Of(TypeKind::kBigInt), false).sql

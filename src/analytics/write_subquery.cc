@@ -1,9 +1,29 @@
-// Subqueries in expressions: EXISTS, a value, an array, IN, ANY and ALL.
+// Subqueries: those that may be joined, and in expressions EXISTS, a value, an array, IN, ANY and ALL.
 #include <utility>
 
 #include "analytics/sql_writer.h"
 
 namespace kalamdb::analytics {
+
+// DuckDB passes the range of a join's keys on to the scans below, also through LIMIT and DISTINCT
+// ON, which then choose among the wrong rows (duckdb#22924). It stops at a computed column, and
+// passes no range of intervals or nested values.
+Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, const Scope* outer,
+                                                  Rows rows) {
+  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(select, outer, rows));
+  if (select.limit == nullptr && select.offset == nullptr && select.distinct_on.empty())
+    return query;
+  std::vector<std::string> outputs;
+  for (const ScopeColumn& column : query.columns) {
+    const bool plain = column.interval || column.shape.levels != 0 || column.shape.embeddings ||
+                       column.type == DataType();
+    outputs.push_back(plain ? column.sql : fmt::format("[{0}][1] AS {0}", column.sql));
+  }
+  expressions_ += outputs.size();
+  query.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(outputs, ", "), query.sql,
+                          QuoteIdentifier(UniqueName("chosen")));
+  return query;
+}
 
 // (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
 Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_view op,
@@ -79,7 +99,9 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
   const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
   const ColumnUses before = CountColumnUses(scope);
-  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(*e.subquery, &scope, rows));
+  const bool joins = e.sublink == sql::SubLink::kAny || e.sublink == sql::SubLink::kAll;
+  KDB_ASSIGN_OR_RETURN(Query query, joins ? WriteRelation(*e.subquery, &scope, rows)
+                                          : WriteQuery(*e.subquery, &scope, rows));
   const ColumnUses after = CountColumnUses(scope);
   --subquery_depth_;
   ordered_ = ordered;

@@ -76,18 +76,9 @@ bool Ranks(const sql::Expr& call) {
   return IsOneOf(call.name, {"row_number", "rank", "dense_rank", "percent_rank", "cume_dist"});
 }
 
-// Whether DuckDB certainly computes the call row by row if the window has no keys.
+// Whether DuckDB certainly computes the call row by row if the window has no keys, and does it
+// right. Its lead() repeats rows when the input has several parts (duckdb#25995).
 bool Streams(const sql::Expr& call, const sql::Window* frame) {
-  if (call.name == "lag" || call.name == "lead") {
-    constexpr int64_t kMostOffset = 2047;
-    const auto is_number = [](const sql::ExprPtr& arg) {
-      return arg->kind == sql::ExprKind::kLiteral && IsNumeric(arg->value.datum().kind);
-    };
-    if (!std::all_of(call.args.begin() + 1, call.args.end(), is_number)) return false;
-    if (call.args.size() == 1) return true;
-    const Datum& offset = call.args[1]->value.datum();
-    return IsInteger(offset.kind) && offset.i >= 0 && offset.i <= kMostOffset;
-  }
   if (frame == nullptr)
     return call.name == "first_value" || (Ranks(call) && call.name != "cume_dist");
   return IsOneOf(call.name, {"count", "sum", "avg"}) && call.order_by.empty() &&
@@ -106,17 +97,24 @@ bool Varies(const sql::Expr& e) {
          expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
 }
 
+// None: it is no literal of an integer.
+std::optional<int64_t> WholeNumberOf(const sql::Expr& e) {
+  const Datum literal = e.value.datum();
+  if (e.kind != sql::ExprKind::kLiteral || literal.null || !IsInteger(literal.kind)) return {};
+  return literal.i;
+}
+
 // DuckDB takes whatever lies in its memory for an offset that is NULL, also values of other
 // accounts' queries. A negative one gives a frame of a negative size.
-std::string CheckedOffset(const Fragment& offset, const sql::Expr& written) {
-  const Datum literal = written.value.datum();
-  if (written.kind == sql::ExprKind::kLiteral && !literal.null && IsInteger(literal.kind) &&
-      literal.i >= 0)
-    return offset.sql;
+std::string CheckedOffset(const Fragment& offset, const sql::Expr& written, bool refuses_zero) {
+  if (WholeNumberOf(written) >= 0) return offset.sql;
+  const std::string_view zero = offset.interval ? "INTERVAL '0 seconds'" : "0";
+  const std::string at_zero =
+      refuses_zero ? "error('write CURRENT ROW for an offset of 0 in a RANGE frame')" : offset.sql;
   return fmt::format(
-      "(CASE WHEN {0} >= {1} THEN {0} ELSE error('the offset of a frame must not be null or "
-      "negative') END)",
-      offset.sql, offset.interval ? "INTERVAL '0 seconds'" : "0");
+      "(CASE WHEN {0} > {1} THEN {0} WHEN {0} = {1} THEN {2} ELSE error('the offset of a frame "
+      "must not be null or negative') END)",
+      offset.sql, zero, at_zero);
 }
 
 void AddClause(std::string_view clause, std::string* sql) {
@@ -194,14 +192,19 @@ Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragm
   constexpr std::string_view kModes[] = {"RANGE", "ROWS", "GROUPS"};
   constexpr std::string_view kExcluded[] = {"", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP",
                                             " EXCLUDE TIES"};
-  KDB_ASSIGN_OR_RETURN(const std::string start, WriteBound(window.start, unit, scope));
-  KDB_ASSIGN_OR_RETURN(const std::string end, WriteBound(window.end, unit, scope));
+  // With an offset of 0 in these two bounds, DuckDB leaves out some peers (duckdb#23664).
+  const auto write = [&](const sql::FrameBound& bound, BoundKind faulty) {
+    const bool loses_peers = window.mode == sql::Window::Mode::kRange && bound.kind == faulty;
+    return WriteBound(bound, loses_peers, unit, scope);
+  };
+  KDB_ASSIGN_OR_RETURN(const std::string start, write(window.start, BoundKind::kFollowing));
+  KDB_ASSIGN_OR_RETURN(const std::string end, write(window.end, BoundKind::kPreceding));
   return fmt::format("{} BETWEEN {} AND {}{}", kModes[static_cast<size_t>(window.mode)], start, end,
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }
 
-Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Fragment& unit,
-                                          const Scope& scope) {
+Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool avoids_zero,
+                                          const Fragment& unit, const Scope& scope) {
   switch (bound.kind) {
     case BoundKind::kUnboundedPreceding:
       return std::string("UNBOUNDED PRECEDING");
@@ -218,6 +221,7 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Fr
     return InvalidSql(
         "the offset of a frame must not contain columns, subqueries or volatile functions");
   }
+  if (avoids_zero && WholeNumberOf(*bound.offset) == 0) return std::string("CURRENT ROW");
   KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
   if (unit.interval || unit.Is(TypeKind::kTime) || (unit.type && IsInstant(unit.type->kind))) {
     offset = AsInterval(std::move(offset));
@@ -227,7 +231,7 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, const Fr
     Unify({&key, bound.offset.get()}, &both);
     offset = std::move(both[1]);
   }
-  return CheckedOffset(offset, *bound.offset) +
+  return CheckedOffset(offset, *bound.offset, avoids_zero) +
          (bound.kind == BoundKind::kPreceding ? " PRECEDING" : " FOLLOWING");
 }
 

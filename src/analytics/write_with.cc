@@ -31,21 +31,28 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
     if (scope->common_tables.contains(table.name)) {
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
     }
-    Query query;
-    if (select.recursive && table.query->set_op == sql::SetOp::kUnion) {
-      KDB_ASSIGN_OR_RETURN(query, WriteRecursive(table, name, scope));
-    } else {
-      KDB_ASSIGN_OR_RETURN(query, WriteQuery(*table.query, scope));
-      CommonTableInfo info{name, query.columns, query.tables};
-      KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
-      scope->common_tables.emplace(table.name, std::make_shared<CommonTableInfo>(std::move(info)));
-    }
-    *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
-    *sql += name + "(";
+    const CorrelationWatch watch(scope);
+    const bool recursive = select.recursive && table.query->set_op == sql::SetOp::kUnion;
+    KDB_ASSIGN_OR_RETURN(const Query query, recursive ? WriteRecursive(table, name, scope)
+                                                      : WriteRelation(*table.query, scope));
+    CommonTableInfo info{name, query.columns, query.tables};
+    if (recursive) info = *scope->FindCommonTable(table.name);
+    KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
+    std::string definition = name + "(";
     for (size_t i = 0; i < query.columns.size(); ++i) {
-      *sql += (i > 0 ? ", " : "") + query.columns[i].sql;
+      definition += (i > 0 ? ", " : "") + query.columns[i].sql;
     }
-    *sql += ") AS (" + query.sql + ")";
+    definition += ") AS (" + query.sql + ")";
+    info.correlated_with = watch.UsedLevels();
+    if (info.correlated_with.empty()) {
+      *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
+      *sql += definition;
+    } else {
+      // DuckDB gives a further subquery that names it the rows for any outer row (duckdb#24921).
+      info.sql = recursive ? fmt::format("(WITH RECURSIVE {} SELECT * FROM {})", definition, name)
+                           : "(" + query.sql + ")";
+    }
+    scope->common_tables[table.name] = std::make_shared<CommonTableInfo>(std::move(info));
   }
   if (!sql->empty()) sql->push_back(' ');
   return Status::Ok();
@@ -70,7 +77,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     return NotImplemented(
         "WITH, ORDER BY, LIMIT and OFFSET in a recursive query are not supported");
   }
-  KDB_ASSIGN_OR_RETURN(Query first, WriteQuery(*body.left, scope, Rows::kValues));
+  KDB_ASSIGN_OR_RETURN(Query first, WriteRelation(*body.left, scope, Rows::kValues));
   const size_t number = recursions_++;
   std::string outputs;
   bool casts = false;

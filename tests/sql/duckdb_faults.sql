@@ -1,0 +1,108 @@
+# Forms for which DuckDB 1.4 gives wrong rows (docs/decisions/059-forms-that-duckdb-survives.md). The answers are PostgreSQL's.
+
+statement ok
+CREATE TABLE a (id INT PRIMARY KEY, x INT, y INT)
+
+statement ok
+INSERT INTO a VALUES (1,1,1), (2,2,2), (3,3,NULL), (4,NULL,4), (5,2,5), (6,1,3)
+
+statement ok
+CREATE TABLE b (id INT PRIMARY KEY, x INT, y INT)
+
+statement ok
+INSERT INTO b VALUES (1,1,1), (2,NULL,4), (3,2,7), (4,2,0)
+
+statement ok
+CREATE TABLE big (id INT PRIMARY KEY, g INT)
+
+statement ok
+INSERT INTO big SELECT i, i % 10 FROM generate_series(1, 6000) i
+
+# The keys of a join do not choose the rows of a subquery. Only the third query goes wrong in every run.
+query
+SELECT count(*) FROM (SELECT id FROM big ORDER BY id DESC LIMIT 100) q JOIN a ON q.id = a.id
+----
+0
+
+query
+SELECT count(*) FROM (SELECT DISTINCT ON (g) g, id FROM big ORDER BY g, id DESC) q JOIN a ON q.id = a.id
+----
+0
+
+query
+SELECT sum(l.n) FROM a, LATERAL (SELECT count(*) n FROM (SELECT DISTINCT ON (g) g, id FROM big WHERE g <= a.id ORDER BY g, id DESC) q JOIN b ON b.id = q.id) l
+----
+0
+
+query
+SELECT count(*), count(l) FROM (SELECT lead(id) OVER () l FROM (SELECT id FROM a UNION ALL SELECT id FROM b) u) q
+----
+10|9
+
+query
+SELECT count(*), count(l) FROM (SELECT lead(b.id) OVER () l FROM b LEFT JOIN a ON a.x = b.x) q
+----
+7|6
+
+query
+SELECT (WITH c AS (SELECT y FROM b WHERE b.x = a.x) SELECT max(y) FROM b WHERE EXISTS (SELECT 1 FROM c WHERE c.y = b.y)) FROM a ORDER BY id
+----
+1
+7
+NULL
+NULL
+7
+1
+
+query
+SELECT (WITH c AS (SELECT y FROM b WHERE b.x = a.x), d AS (SELECT y FROM c) SELECT max(y) FROM b WHERE EXISTS (SELECT 1 FROM d WHERE d.y = b.y)) FROM a ORDER BY id
+----
+1
+7
+NULL
+NULL
+7
+1
+
+query
+SELECT (WITH RECURSIVE r(n) AS (SELECT a.x UNION ALL SELECT n + 1 FROM r WHERE n < 4) SELECT count(*) FROM b WHERE EXISTS (SELECT 1 FROM r WHERE n = b.id)) FROM a ORDER BY id
+----
+4
+3
+2
+0
+3
+4
+
+query
+SELECT count(*) OVER (ORDER BY x RANGE BETWEEN 1 PRECEDING AND 0 PRECEDING) FROM a ORDER BY id
+----
+2
+4
+3
+1
+4
+2
+
+query
+SELECT count(*) OVER (ORDER BY x DESC RANGE BETWEEN 0 FOLLOWING AND 0 FOLLOWING) FROM a ORDER BY id
+----
+2
+2
+1
+1
+2
+2
+
+statement error write CURRENT ROW
+SELECT count(*) OVER (ORDER BY x RANGE BETWEEN 1 PRECEDING AND 1 - 1 PRECEDING) FROM a
+
+query
+SELECT count((SELECT 1 FROM b WHERE b.x = a.x HAVING true)) FROM a
+----
+6
+
+query
+SELECT count(*) FROM a, LATERAL (SELECT y FROM b WHERE b.x <= a.x ORDER BY y LIMIT 9223372036854775807 OFFSET 1) l
+----
+6
