@@ -396,10 +396,13 @@ LoginResult Authenticator::Refresh(std::string_view token) {
   return result;
 }
 
-UserPtr Authenticator::EndLogin(std::string_view refresh_token) {
+Result<UserPtr> Authenticator::EndLogin(std::string_view refresh_token) {
   UserPtr user;
   TokenFamily family;
-  if (impl_->VerifyRefresh(refresh_token, &user, &family) != AuthFailure::kNone) return nullptr;
+  const AuthFailure failure = impl_->VerifyRefresh(refresh_token, &user, &family);
+  if (failure == AuthFailure::kBackend)
+    return Status(ErrorCode::kUnavailable, "cannot read the account");
+  if (failure != AuthFailure::kNone) return UserPtr();
   if (!family.id.empty()) impl_->logins.EndFamily(*user, std::move(family));
   return user;
 }

@@ -91,8 +91,9 @@ class LogoutRoute final : public AuthRoute {
     const auto cookie = FindCookie(x->head.value(net::Header::kCookie), kRefreshCookie);
     std::vector<auth::UserPtr> users;
     for (const std::string_view token : {cookie.value_or(""), bearer}) {
-      if (auth::UserPtr user = deps.authenticator->EndLogin(token))
-        users.push_back(std::move(user));
+      const Result<auth::UserPtr> user = deps.authenticator->EndLogin(token);
+      if (!user.ok()) return x->Answer(LogoutNotStored());
+      if (*user != nullptr) users.push_back(*user);
     }
     const bool secure = SecureCookies(*x);
     if (users.empty()) return x->Answer(LogoutAnswer(secure));

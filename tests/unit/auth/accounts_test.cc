@@ -366,8 +366,8 @@ TEST_F(Accounts, LogoutEndsOneLoginAndMuchUseForgetsNone) {
   Add("alice", Role::kUser);
   const User alice = **users_->Find("alice");
   const std::string gone = auth_->Issue(alice).refresh;
-  auth_->EndLogin(gone);
-  auth_->EndLogin("nonsense");
+  ASSERT_TRUE(auth_->EndLogin(gone).ok());
+  ASSERT_TRUE(auth_->EndLogin("nonsense").ok());
   for (int i = 0; i < 200; ++i) {
     clock_.Advance(1'000'000);
     ASSERT_EQ(auth_->Refresh(auth_->Issue(alice).refresh).failure, AuthFailure::kNone);
