@@ -47,6 +47,7 @@ Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
   for (const std::string& scope : scopes) {
     KDB_RETURN_IF_ERROR(context.stop.Check());
     const auto found = deps.flush_jobs->flusher().FindUnnamedFiles(scope);
+    if (IsTransient(found.code())) return found.status();
     if (!found.ok()) {
       WarnOfUnnamedFiles(deps, context, found.status());
     } else if (const std::optional<cold::Flusher::Directory>& directory = *found) {

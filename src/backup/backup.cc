@@ -39,6 +39,7 @@ class Backup {
                          ReadOrCreateSecret(source_.data.Path(part::kOwner)));
     const std::string server = HexEncode(AsBytes(Sha256(owner)));
     const Result<BackupMark> former = ReadMark(directory_);
+    if (IsTransient(former.code())) return former.status();
     if (former.ok() && !former->server.empty() && former->server != server) {
       return InvalidOperation(
           fmt::format("'{}' holds the backup of another server; choose another directory, or "
@@ -97,7 +98,9 @@ class Backup {
       const std::string name = entry.filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         // Another backup, whose directory happens to have such a name.
-        if (ReadMark(entry).ok()) return HoldsOtherFiles(name);
+        const Result<BackupMark> mark = ReadMark(entry);
+        if (IsTransient(mark.code())) return mark.status();
+        if (mark.ok()) return HoldsOtherFiles(name);
         numbers.push_back(*number);
       } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
         return HoldsOtherFiles(name);

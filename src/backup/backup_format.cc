@@ -35,11 +35,13 @@ bool NeverChanges(const fs::path& file) {
 // Leaves `file` at the list of files. kInvalidOperation: no backup was completed there.
 Result<BackupMark> OpenMark(const fs::path& directory, std::ifstream* file) {
   file->open(directory / kMark);
+  const bool unreadable = !file->is_open() && errno != ENOENT && errno != ENOTDIR;
   std::string title;
   BackupMark mark;
   std::getline(*file, title);
   std::getline(*file, mark.copy);
   std::getline(*file, mark.server);
+  if (unreadable || file->bad()) return ErrnoError("read", directory / kMark);
   if (title == kTitle && NumberOfCopy(mark.copy)) return mark;
   return InvalidOperation(fmt::format("'{}' holds no complete backup", directory.string()));
 }
@@ -117,20 +119,18 @@ Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
   file << kTitle << '\n' << mark.copy << '\n' << mark.server << '\n';
   std::ostringstream checksums;  // a list of its own, at which earlier versions stop reading
   uint64_t bytes = 0;
-  std::error_code error;
-  for (fs::recursive_directory_iterator it(copy, error), end; !error && it != end;
-       it.increment(error)) {
-    if (!it->is_regular_file(error)) continue;
-    const uint64_t size = it->file_size(error);
-    if (error) break;
+  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(copy));
+  for (const fs::path& path : paths) {
+    std::error_code error;
+    const uint64_t size = fs::file_size(path, error);
+    if (error) return FileError("read", path, error);
     bytes += size;
     KDB_RETURN_IF_ERROR(stop.Check());
-    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(it->path()));
-    const std::string name = it->path().lexically_relative(copy);
+    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(path));
+    const std::string name = path.lexically_relative(copy);
     file << size << ' ' << std::quoted(name) << '\n';
     checksums << checksum << ' ' << std::quoted(name) << '\n';
   }
-  if (error) return FileError("read", copy, error);
   file << kChecksums << '\n' << checksums.view();
   file.close();
   if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
@@ -160,13 +160,10 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   if (!files) return damaged(directory / kMark);
   // Only the checksums show that a list is whole. A list without them is older, or was cut short.
   if (!mark.server.empty() && (files->empty() || !files->begin()->second.checksum)) {
-    for (fs::recursive_directory_iterator it(copy, error), end; !error && it != end;
-         it.increment(error)) {
-      if (it->is_regular_file(error) && !files->contains(it->path().lexically_relative(copy))) {
-        return damaged(directory / kMark);
-      }
+    KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(copy));
+    for (const fs::path& path : paths) {
+      if (!files->contains(path.lexically_relative(copy))) return damaged(directory / kMark);
     }
-    if (error) return FileError("read", copy, error);
   }
   for (const auto& [name, listed] : *files) {
     KDB_RETURN_IF_ERROR(stop.Check());

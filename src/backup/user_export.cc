@@ -56,18 +56,6 @@ std::string FileNameOf(const ExportOfUser& exported) {
   return known ? time + ".zip" : std::string();
 }
 
-// Regular files below a directory, which need not exist.
-std::vector<fs::path> FilesBelow(const std::string& directory) {
-  std::vector<fs::path> files;
-  std::error_code error;
-  fs::recursive_directory_iterator file(directory, error);
-  for (; !error && file != fs::recursive_directory_iterator(); file.increment(error)) {
-    std::error_code gone;
-    if (file->is_regular_file(gone)) files.push_back(file->path());
-  }
-  return files;
-}
-
 Status DeleteFiles(const storage::DataDirectory& data, cold::FileReplicas* replicas,
                    const std::vector<fs::path>& files) {
   for (const fs::path& file : files) {
@@ -151,7 +139,7 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   const std::string rows = directory + "/rows.part";
   // An interrupted export may have left them, also on a former leader.
   KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, {scratch, rows}));
-  std::vector<fs::path> former = FilesBelow(directory);
+  KDB_ASSIGN_OR_RETURN(std::vector<fs::path> former, ListFilesBelow(directory));
   const Result<size_t> files = WriteArchive(source, exported.user, scratch, rows, stop);
   if (!files.ok()) {
     (void)DeleteFiles(source.data, nullptr, {scratch, rows});  // or else they expire
@@ -185,10 +173,12 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
 Result<int64_t> DeleteOldExports(const ExportSource& source) {
   int64_t next = jobs::kNever;
   const int64_t now = source.clock->WallMillis();
-  for (const fs::path& file : FilesBelow(source.data.Path(storage::part::kExports))) {
+  KDB_ASSIGN_OR_RETURN(const auto files, ListFilesBelow(source.data.Path(storage::part::kExports)));
+  for (const fs::path& file : files) {
     std::error_code error;
     const auto age = fs::file_time_type::clock::now() - fs::last_write_time(file, error);
-    if (error) continue;  // somebody else deleted it
+    if (error == std::errc::no_such_file_or_directory) continue;  // somebody else deleted it
+    if (error) return FileError("read", file, error);
     if (age >= kKept) {
       KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, {file}));
     } else {
@@ -255,7 +245,7 @@ std::string ExportPath(const storage::DataDirectory& data, const ExportOfUser& e
 Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* replicas,
                     std::string_view user) {
   const fs::path directory = ExportsOf(data, user);
-  const std::vector<fs::path> files = FilesBelow(directory);
+  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(directory));
   // The whole directory, for a former leader may have left half an archive in it.
   if (replicas != nullptr && !files.empty())
     KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data.root())));

@@ -98,6 +98,27 @@ Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::
   return entries;
 }
 
+Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path) {
+  namespace fs = std::filesystem;
+  std::vector<fs::path> files, directories = {path};
+  std::error_code error;
+  const auto has_failed = [&] { return error && error != std::errc::no_such_file_or_directory; };
+  while (!directories.empty()) {
+    const fs::path directory = std::move(directories.back());
+    directories.pop_back();
+    for (fs::directory_iterator it(directory, error), end; !error && it != end;
+         it.increment(error)) {
+      const fs::file_status own = it->symlink_status(error);
+      const fs::file_status target = fs::is_symlink(own) ? it->status(error) : own;
+      if (has_failed()) return FileError("read", it->path(), error);
+      if (fs::is_directory(own)) directories.push_back(it->path());
+      if (fs::is_regular_file(target)) files.push_back(it->path());
+    }
+    if (has_failed()) return FileError("read", directory, error);
+  }
+  return files;
+}
+
 Status MakeDirectory(const std::filesystem::path& path) {
   constexpr int kTries = 8;
   std::error_code error;

@@ -33,6 +33,9 @@ Result<uint32_t> Crc32OfFile(const std::filesystem::path& path, size_t offset = 
 Status WriteSmallFile(const std::filesystem::path& path, std::string_view text);
 // The paths of the entries, in no order. A directory that does not exist is an error.
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path);
+// The paths of the regular files at any depth, in no order. A directory that does not exist has
+// none, and what is deleted meanwhile may be left out. Any other failure is an error.
+Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path);
 // Also creates missing parent directories, even if another thread removes empty ones meanwhile.
 Status MakeDirectory(const std::filesystem::path& path);
 // Syncs a file, and its name in each directory from its own up to `base`.

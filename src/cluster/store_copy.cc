@@ -37,11 +37,15 @@ constexpr CopyRules kLinks = {.never_changes = [](const fs::path&) { return true
 // Afterwards `from` is gone. A call that was interrupted can be repeated.
 Status ReplacePart(const fs::path& from, const fs::path& to) {
   std::error_code error;
-  if (!fs::is_symlink(to, error) || !fs::is_directory(from, error)) {
+  const fs::file_status target = fs::symlink_status(to, error);
+  if (!fs::status_known(target)) return FileError("look for", to, error);
+  const bool is_directory = fs::is_directory(from, error);
+  if (error) return FileError("look for", from, error);
+  if (!fs::is_symlink(target) || !is_directory) {
     fs::remove_all(to, error);
     fs::rename(from, to, error);
     if (!error) return {};
-    if (!fs::is_directory(from)) return FileError("move", from, error);
+    if (!is_directory) return FileError("move", from, error);
   }
   // The directory is another disk, or a link to one. It stays, and its contents are replaced.
   for (fs::directory_iterator entry(to, error); !error && entry != fs::directory_iterator();) {
@@ -244,13 +248,13 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
     KDB_RETURN_IF_ERROR(CopyTree(data_.Path(one), copy.Path(one), kLinks));
   }
   std::string files;
-  fs::recursive_directory_iterator entry(directory, error);
-  for (; !error && entry != fs::recursive_directory_iterator(); entry.increment(error)) {
-    if (!entry->is_regular_file(error)) continue;
-    fmt::format_to(std::back_inserter(files), "{} {}\n", entry->file_size(error),
-                   fs::relative(entry->path(), all, error).string());
+  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(directory));
+  for (const fs::path& path : paths) {
+    const uint64_t size = fs::file_size(path, error);
+    if (error) return FileError("read", path, error);
+    fmt::format_to(std::back_inserter(files), "{} {}\n", size,
+                   path.lexically_relative(all).string());
   }
-  if (error) return FileError("read", directory, error);
   if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
   // Until its log names a second node, the first one draws a new history at each start.
   if (!ahead && node_->gate().status().members.size() == 1) {

@@ -95,15 +95,8 @@ Result<std::vector<std::string>> DirectoryStore::List(const std::string& directo
                                                       const StopToken*) {
   std::vector<std::string> paths;
   const fs::path base = base_;
-  std::error_code error;
-  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(base / directory));
-  if (!exists) return paths;
-  for (fs::recursive_directory_iterator it(base / directory, error), end; !error && it != end;
-       it.increment(error)) {
-    if (it->is_regular_file(error)) paths.push_back(it->path().lexically_relative(base));
-    if (error && error != std::errc::no_such_file_or_directory) break;
-  }
-  if (error) return FileError("read", base / directory, error);
+  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(base / directory));
+  for (const fs::path& file : files) paths.push_back(file.lexically_relative(base));
   return paths;
 }
 

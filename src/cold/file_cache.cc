@@ -172,7 +172,7 @@ void FileCache::RemoveUnread() {
   EvictTo(0);
 }
 
-void FileCache::RemoveAll(const std::string& directory) {
+Status FileCache::RemoveAll(const std::string& directory) {
   std::lock_guard lock(mutex_);
   Open();
   const std::string prefix = directory + "/";
@@ -180,7 +180,7 @@ void FileCache::RemoveAll(const std::string& directory) {
     const auto at = entry++;
     if (at->first.starts_with(prefix)) Erase(at);
   }
-  static_cast<void>(DirectoryStore(directory_).RemoveAll(directory, nullptr));
+  return DirectoryStore(directory_).RemoveAll(directory, nullptr);
 }
 
 }  // namespace kalamdb::cold

@@ -43,7 +43,7 @@ class FileCache {
   void Add(const std::string& name, uint64_t bytes);
   void Remove(const std::string& name);
   // Removes a directory, and those above it that become empty: their names tell of the owner.
-  void RemoveAll(const std::string& directory);
+  Status RemoveAll(const std::string& directory);
   // All files that nobody reads or fetches.
   void RemoveUnread();
 

@@ -304,7 +304,8 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
-  if (!InDirectory(storage)) cache_.RemoveAll(CacheName(storage_id, directory));
+  if (!InDirectory(storage))
+    KDB_RETURN_IF_ERROR(cache_.RemoveAll(CacheName(storage_id, directory)));
   KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, directory));
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
@@ -366,7 +367,7 @@ void Storages::Release(const catalog::StorageInfo& storage, const StopToken* sto
 }
 
 void Storages::Forget(const catalog::StorageInfo& storage) {
-  cache_.RemoveAll(storage.id);
+  (void)cache_.RemoveAll(storage.id);  // the next start counts what is left, and evicts it
   std::lock_guard lock(mutex_);
   claimed_.erase(storage.id);
   opened_.erase(storage.id);

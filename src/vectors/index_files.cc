@@ -29,7 +29,7 @@ constexpr uint64_t kUnitsPerEntry = 256;
 IndexFiles::IndexFiles(IndexFilesDeps deps, bool lost_writes) : deps_(std::move(deps)) {
   std::error_code error;
   if (lost_writes) fs::remove_all(deps_.directory, error);
-  has_directory_ = fs::exists(deps_.directory, error);
+  has_directory_ = fs::exists(deps_.directory, error) || error;
   if (has_directory_) RequestSweep();
 }
 
@@ -220,14 +220,9 @@ Status IndexFiles::Run(const Build& build) {
 // Removes every file that is in no chain, and the chains of which the store has no entry. The first
 // sweep also ends each chain before a damaged file.
 Status IndexFiles::Sweep() {
-  std::vector<std::string> paths;
-  std::error_code error;
-  for (fs::directory_iterator it(deps_.directory, error), end; !error && it != end;
-       it.increment(error)) {
-    paths.push_back(it->path());
-  }
+  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(deps_.directory));
   std::set<std::string> needed;
-  for (const std::string& path : paths) {
+  for (const std::string path : paths) {
     KDB_RETURN_IF_ERROR(deps_.stop->Check());
     if (!path.ends_with("-0")) continue;
     KDB_ASSIGN_OR_RETURN(const IndexFilePtr first, IndexFile::Open(path));
@@ -256,11 +251,14 @@ Status IndexFiles::Sweep() {
   }
   bodies_checked_ = true;
   if (needed.size() == paths.size()) return {};
-  for (const std::string& path : paths) {
+  Status removed;
+  for (const fs::path& path : paths) {
+    std::error_code error;
     if (!needed.contains(path)) fs::remove(path, error);
+    if (error) removed = FileError("remove", path, error);
   }
   ReleaseMemory();
-  return {};
+  return removed;
 }
 
 }  // namespace kalamdb::vectors

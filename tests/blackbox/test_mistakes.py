@@ -117,6 +117,14 @@ class TestBackups(MistakeTest):
     def restore(self):
         return run_job(self.root, "RESTORE DATABASE FROM '%s'" % self.elsewhere)
 
+    def test_a_backup_whose_mark_cannot_be_read_is_not_replaced(self):
+        self.backup()
+        before = files_of(self.elsewhere + "/copy-1")
+        os.remove(self.elsewhere + "/BACKUP")
+        os.symlink("BACKUP", self.elsewhere + "/BACKUP")
+        self.assertEqual(self.backup()["status"], "failed")
+        self.assertEqual(files_of(self.elsewhere + "/copy-1"), before)
+
     def test_a_backup_that_lacks_any_file_is_not_restored(self):
         self.backup()
         for path in files_of(self.elsewhere + "/copy-1"):

@@ -17,6 +17,27 @@ TEST(ListDirectory, TellsAMissingDirectoryFromAnEmptyOne) {
   EXPECT_FALSE(ListDirectory(directory.path() + "/missing").ok());
 }
 
+TEST(ListFilesBelow, FailsAtAnEntryThatItCannotExamine) {
+  const TempDir directory;
+  const fs::path top = directory.path();
+  EXPECT_TRUE(ListFilesBelow(top / "missing")->empty());
+  ASSERT_TRUE(MakeDirectory(top / "a/b").ok());
+  ASSERT_TRUE(WriteSmallFile(top / "a/b/file", "").ok());
+  fs::create_symlink("gone", top / "dangling");
+  EXPECT_EQ(*ListFilesBelow(top), std::vector{top / "a/b/file"});
+  fs::create_symlink("loop", top / "a/loop");
+  EXPECT_FALSE(ListFilesBelow(top).ok());
+}
+
+TEST(Crc32OfFile, ReadsFromItsOffsetAndTellsAFailure) {
+  const TempDir directory;
+  const std::string path = directory.path() + "/file";
+  EXPECT_FALSE(Crc32OfFile(path).ok());
+  EXPECT_FALSE(Crc32OfFile(directory.path()).ok());
+  ASSERT_TRUE(WriteSmallFile(path, "head123456789").ok());
+  EXPECT_EQ(*Crc32OfFile(path, 4), 0xCBF43926U);
+}
+
 TEST(ReadFirstLine, TellsMissingEmptyAndUnreadableFilesApart) {
   const TempDir directory;
   const std::string path = directory.path() + "/file";

@@ -56,7 +56,7 @@ TEST_F(FileCacheTest, SmallFilesAreBoundedByTheirNumber) {
 TEST_F(FileCacheTest, NoDirectoryKeepsTheNameOfAnOwner) {
   FileCache cache(path_, 30);
   for (const char* name : {"s/ann/1/a", "s/anna/1/a"}) ASSERT_TRUE(Get(&cache, name, 10).ok());
-  cache.RemoveAll("s/ann/1");
+  ASSERT_TRUE(cache.RemoveAll("s/ann/1").ok());
   EXPECT_FALSE(There("s/ann"));
   EXPECT_TRUE(There("s/anna/1/a"));
 }
@@ -145,7 +145,7 @@ TEST_F(FileCacheTest, RemovedFilesAreFetchedAgain) {
   FileCache cache(path_, 30);
   for (const char* name : {"s/a", "s/b", "t/a"}) ASSERT_TRUE(Get(&cache, name, 10).ok());
   cache.Remove("t/a");
-  cache.RemoveAll("s");
+  ASSERT_TRUE(cache.RemoveAll("s").ok());
   EXPECT_FALSE(There("s/a") || There("s/b") || There("t/a"));
   EXPECT_TRUE(Get(&cache, "u", 30).ok());
 }
