@@ -1,4 +1,7 @@
 // The part of Catalog that prepares changes of namespaces, and the first records of a store.
+#include <deque>
+#include <set>
+
 #include "catalog/catalog_impl.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
@@ -67,16 +70,25 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   MetaChange change;
   change.batch.Delete(Family::kMeta, NamespaceKey(ns));
 
-  std::vector<TablePtr> tables;
-  std::vector<const TableInfo*> referring;
+  // No definition is kept whole: together they may not fit the memory.
+  std::vector<TableExtent> tables;
+  std::deque<TableInfo> referring;  // only their ids and references
   KDB_RETURN_IF_ERROR(ForEachTable(ns, [&](const TableInfo& table) {
-    tables.push_back(std::make_shared<TableInfo>(table));
-    if (!table.references.empty()) referring.push_back(tables.back().get());
+    tables.emplace_back(table);
+    DeleteTable(table, &change.batch);
+    if (table.references.empty()) return true;
+    referring.emplace_back().id = table.id;
+    referring.back().references = table.references;
     return true;
   }));
-  // Before the tables are deleted, for they may refer to each other.
-  KDB_RETURN_IF_ERROR(ChangeReferrers(referring, 0, &change.batch));
-  for (const TablePtr& table : tables) DeleteTable(*table, &change.batch);
+  std::set<TableId> ids;
+  for (const TableExtent& table : tables) ids.insert(table.id);
+  std::vector<const TableInfo*> outward;
+  for (TableInfo& table : referring) {
+    std::erase_if(table.references, [&](const ReferenceInfo& r) { return ids.contains(r.table); });
+    outward.push_back(&table);
+  }
+  KDB_RETURN_IF_ERROR(ChangeReferrers(outward, 0, &change.batch));
   KDB_ASSIGN_OR_RETURN(const std::vector<ViewInfo> views, ListViews());
   for (const ViewInfo& view : views) {
     if (view.ns == ns) change.batch.Delete(Family::kMeta, ViewKey(ns, view.name));
@@ -89,7 +101,7 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   for (const SequenceInfo& sequence : sequences) {
     if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
   }
-  for (const TablePtr& table : tables) dropped->push_back(table->id);
+  for (const TableExtent& table : tables) dropped->push_back(table.id);
   DeleteRows(tables, &change.batch);
   return change;
 }

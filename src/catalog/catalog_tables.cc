@@ -209,7 +209,7 @@ Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);
-  DeleteRows({table}, &change.batch);
+  DeleteRows({TableExtent(*table)}, &change.batch);
   return change;
 }
 
@@ -234,7 +234,7 @@ Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t repla
 
 MetaChange Catalog::PrepareDeleteRows(const TablePtr& table) {
   MetaChange change;
-  DeleteRows({table}, &change.batch);
+  DeleteRows({TableExtent(*table)}, &change.batch);
   return change;
 }
 

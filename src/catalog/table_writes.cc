@@ -12,17 +12,17 @@ namespace kalamdb::catalog {
 
 using storage::Family;
 
-void DeleteRows(std::vector<TablePtr> tables, storage::WriteBatch* batch) {
-  std::ranges::sort(tables, {}, [](const TablePtr& table) { return table->id; });
+void DeleteRows(std::vector<TableExtent> tables, storage::WriteBatch* batch) {
+  std::ranges::sort(tables, {}, &TableExtent::id);
   struct Ids {
     TableId first, last;
     bool has_postings = false;
   };
   std::vector<Ids> ranges;
-  for (const TablePtr& table : tables) {
-    if (ranges.empty() || ranges.back().last + 1 != table->id) ranges.push_back({table->id, 0});
-    ranges.back().last = table->id;
-    ranges.back().has_postings |= table->UsesPostingsFamily();
+  for (const TableExtent& table : tables) {
+    if (ranges.empty() || ranges.back().last + 1 != table.id) ranges.push_back({table.id, 0});
+    ranges.back().last = table.id;
+    ranges.back().has_postings |= table.has_postings;
   }
   for (const Ids& r : ranges) {
     const std::string begin = storage::TablePrefix(r.first);

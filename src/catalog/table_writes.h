@@ -14,8 +14,15 @@ void PutTableName(const TableInfo& table, storage::WriteBatch* batch);
 void PutTableId(TableId id, storage::WriteBatch* batch);
 // Deletes the table's record, name and row count.
 void DeleteTable(const TableInfo& table, storage::WriteBatch* batch);
+// What DeleteRows has to know of a table, whose definition may be large.
+struct TableExtent {
+  explicit TableExtent(const TableInfo& table)
+      : id(table.id), has_postings(table.UsesPostingsFamily()) {}
+  TableId id;
+  bool has_postings;
+};
 // Range deletes of whole tables, neighbours together: each costs later reads a little until it is
 // compacted away.
-void DeleteRows(std::vector<TablePtr> tables, storage::WriteBatch* batch);
+void DeleteRows(std::vector<TableExtent> tables, storage::WriteBatch* batch);
 
 }  // namespace kalamdb::catalog

@@ -98,7 +98,7 @@ class Cascade {
     KDB_ASSIGN_OR_RETURN(
         const TablePtr other,
         sources_.catalog->FindTableById(referrer.table == 0 ? table.id : referrer.table));
-    KDB_RETURN_IF_ERROR(other->charge.CheckShare());
+    KDB_RETURN_IF_ERROR(other->charge.CheckShare(context_.role));
     const auto reference =
         std::find_if(other->references.begin(), other->references.end(),
                      [&](const catalog::ReferenceInfo& r) { return r.name == referrer.name; });

@@ -78,10 +78,10 @@ class NameCollector final : public sql::TreeWalk {
 
 class KeyFinder {
  public:
-  KeyFinder(sql::Select* select, const query::Sources& sources, std::string_view default_ns)
-      : select_(*select), sources_(sources), default_ns_(default_ns) {}
+  KeyFinder(sql::Select* select, const query::Sources& sources, const query::PlanOptions& options)
+      : select_(*select), sources_(sources), options_(options) {}
 
-  AnswerKeys Find() {
+  Result<AnswerKeys> Find() {
     if (select_.set_op != sql::SetOp::kNone || select_.items.empty() ||
         !select_.distinct_on.empty()) {
       return keys_;
@@ -91,6 +91,7 @@ class KeyFinder {
       return keys_;
     }
     for (const sql::TableRefPtr& table : select_.from) AddRelations(*table);
+    KDB_RETURN_IF_ERROR(refusal_);
     CollectTakenNames();
     ExpandStars();
     if (OrdersBehindOutputs()) return keys_;
@@ -132,9 +133,13 @@ class KeyFinder {
                                                             return table.name == ref.table;
                                                           });
     catalog::TablePtr table;
-    if (ref.kind == sql::TableRef::Kind::kTable && ref.column_aliases.empty() && !common) {
-      const auto found = query::FindSource(sources_, ref.schema, ref.table, default_ns_);
+    if (ref.kind == sql::TableRef::Kind::kTable && ref.column_aliases.empty() && !common &&
+        refusal_.ok()) {
+      const auto found = query::FindReadable(sources_, ref.schema, ref.table, options_.default_ns,
+                                             options_.reader);
       if (found.ok()) table = found->table;
+      // The planner finds views, and reports wrong names and missing rights.
+      if (found.code() == ErrorCode::kLimit || IsTransient(found.code())) refusal_ = found.status();
     }
     if (table == nullptr) {
       all_stored_ = false;
@@ -282,7 +287,8 @@ class KeyFinder {
 
   sql::Select& select_;
   const query::Sources& sources_;
-  const std::string_view default_ns_;
+  const query::PlanOptions& options_;
+  Status refusal_;                   // of a table that cannot be read now
   std::vector<Relation> relations_;  // the stored tables of FROM
   bool all_stored_ = true;           // FROM has nothing else
   bool merges_columns_ = false;      // with USING or NATURAL
@@ -294,9 +300,9 @@ class KeyFinder {
 
 }  // namespace
 
-AnswerKeys AddKeys(sql::Select* select, const query::Sources& sources,
-                   std::string_view default_ns) {
-  return KeyFinder(select, sources, default_ns).Find();
+Result<AnswerKeys> AddKeys(sql::Select* select, const query::Sources& sources,
+                           const query::PlanOptions& options) {
+  return KeyFinder(select, sources, options).Find();
 }
 
 }  // namespace kalamdb::live

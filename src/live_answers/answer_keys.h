@@ -2,10 +2,10 @@
 // columns of the group, or the keys of all tables.
 #pragma once
 
-#include <string_view>
 #include <vector>
 
 #include "binder/context.h"
+#include "binder/plan_options.h"
 #include "sql/ast.h"
 
 namespace kalamdb::live {
@@ -26,6 +26,7 @@ struct AnswerKeys {
 // Finds the keys of `select`. Those that it does not name are added to its outputs as _key1, _key2
 // and so on. Rows that ORDER BY finds equal are ordered by the keys, so that they keep their places
 // from run to run. The caller still has to check that the keys of an answer differ.
-AnswerKeys AddKeys(sql::Select* select, const query::Sources& sources, std::string_view default_ns);
+Result<AnswerKeys> AddKeys(sql::Select* select, const query::Sources& sources,
+                           const query::PlanOptions& options);
 
 }  // namespace kalamdb::live

@@ -155,11 +155,11 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   bound->memory_bytes =
       sizeof *bound + 2 * (question.sql.size() + walk.expressions * sizeof(sql::Expr));
   bound->ordered = !bound->select->order_by.empty();
-  bound->keys = AddKeys(bound->select.get(), sources, question.default_ns);
 
   bound->options.default_ns = question.default_ns;
   bound->options.declared_columns = true;
   bound->options.reader = question.role;
+  KDB_ASSIGN_OR_RETURN(bound->keys, AddKeys(bound->select.get(), sources, bound->options));
   query::PlanOptions options = bound->options;
   options.work = work;
   const Status planned = PlanAnswer(sources, analytics, options, bound.get());

@@ -63,12 +63,13 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
   // One part for each owner's part of a table.
   std::map<std::pair<TableId, std::string>, size_t> parts;
   Purged step;
-  size_t entries = 0, row_bytes = 0;
+  size_t entries = 0;
+  size_t held_bytes = 0;  // of rows, and of the definitions of their tables
   std::string position = position_;
   std::string row;
   storage::Iterator it =
       store_->NewIterator(Family::kSeqs, position_, PurgeQueueEnd(now_millis + 1), nullptr);
-  for (it.SeekToFirst(); it.Valid() && entries < kBackgroundWrites && row_bytes < kBackgroundBytes;
+  for (it.SeekToFirst(); it.Valid() && entries < kBackgroundWrites && held_bytes < kBackgroundBytes;
        it.Next(), ++entries) {
     KDB_ASSIGN_OR_RETURN(PurgeEntry entry, ReadPurgeEntry(it.key(), it.value()));
     worked_off.batch.Delete(Family::kSeqs, it.key());
@@ -83,16 +84,16 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
     if (newest.seq() != entry.seq) continue;
     const auto [part, is_new] = parts.try_emplace({entry.table, entry.owner}, command.rows.size());
     if (is_new) {
-      auto table = catalog_->FindTableById(entry.table);
-      if (table.code() == ErrorCode::kTableNotFound) {
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog_->FindTableOrNull(entry.table));
+      if (table == nullptr) {
         parts.erase(part);  // its rows go with it
         continue;
       }
-      KDB_RETURN_IF_ERROR(table.status());
-      command.rows.push_back({*table, entry.owner, {}, false});
+      if (!step.bytes.contains(entry.table)) held_bytes += table->full_bytes();
+      command.rows.push_back({table, entry.owner, {}, false});
     }
     ++step.rows;
-    row_bytes += row.size();
+    held_bytes += row.size();
     step.bytes[entry.table] += it.key().size() + row.size();
     RowWrite& erase = command.rows[part->second].writes.emplace_back();
     erase.op = WriteOp::kErase;
