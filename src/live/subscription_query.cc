@@ -43,7 +43,8 @@ Binding OfBindError(const Status& status) {
 }
 
 // A name changes its meaning when another column takes it. In a filter it also does so with another
-// kind of type ('10' < '5'), and with more decimal places, which change its text.
+// kind of type ('10' < '5'), and with more decimal places, which change its text. Rows also carry
+// a key that the query does not name, and no message tells a client of its new name or type.
 uint32_t MeaningVersion(const SubscriptionQuery& query) {
   const catalog::TableInfo& table = *query.table;
   if (table.versions.size() < 2) return 0;
@@ -63,8 +64,15 @@ uint32_t MeaningVersion(const SubscriptionQuery& query) {
       return false;
     });
   }
+  const std::optional<size_t> key = table.schema->primary_key();
+  const Column* const unnamed_key =
+      key && std::ranges::count(query.columns, *key) == 0 ? &table.schema->column(*key) : nullptr;
   for (uint32_t version = table.schema->version(); version > 1; --version) {
     for (const Column& former : table.version(version - 1)->columns()) {
+      if (unnamed_key != nullptr && former.id == unnamed_key->id &&
+          (former.name != unnamed_key->name || former.type != unnamed_key->type)) {
+        return version;
+      }
       const auto found = uses.find(former.name);
       if (found == uses.end() || former.is_system()) continue;
       const auto& [now, filters] = found->second;

@@ -55,6 +55,12 @@ class TestLiveShapes(unittest.TestCase):
         for s in both:
             self.assertNotIn("secret", str(self.next_change(s)))
 
+    def test_a_subscriber_reloads_when_a_key_that_it_does_not_name_changes_its_form(self):
+        for change in ("ALTER id TYPE BIGINT", "RENAME id TO k"):
+            s = self.connect().subscribe("SELECT body FROM a.t")
+            self.root.sql("ALTER TABLE a.t " + change)
+            self.assertEqual(s.next(5)["code"], "RESUME_TOO_OLD")
+
     def test_a_subscriber_of_a_table_outlasts_one_of_its_view(self):
         self.root.sql("CREATE VIEW a.v AS SELECT * FROM a.t")
         self.connect().subscribe("SELECT * FROM a.v")
