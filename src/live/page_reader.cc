@@ -56,11 +56,13 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   context.now_micros = now_micros;
   context.view = storage::ReadView(sources.store, snapshot);
   context.work = work;
-  if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
   WorkMeter unlimited(nullptr);
+  if (work == nullptr) work = &unlimited;
+  // A page with deletes also reports rows that have left the filter.
+  if (!include_deleted) spec.narrowing = [&] { return NarrowingOf(q, work, snapshot); };
+  if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
   const auto visit_seen = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
-    KDB_ASSIGN_OR_RETURN(const bool seen,
-                         MaySee(q, row, work != nullptr ? work : &unlimited, snapshot));
+    KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(q, row, work, snapshot));
     return seen ? visit(key, row) : Result<bool>(true);
   };
   return query::Scan(sources, spec, context, visit_seen);

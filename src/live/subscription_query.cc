@@ -253,6 +253,17 @@ Result<bool> Passes(const SubscriptionQuery& query, const query::StoredRow& row,
   return passes;
 }
 
+query::RunContext ContextOf(const Guard& guard, WorkMeter* work, storage::SnapshotPtr snapshot) {
+  query::RunContext context;
+  context.user = guard.user;
+  context.role = guard.role;
+  context.now_micros = guard.sources.clock->WallMicros();
+  context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
+  if (!guard.looked_up.empty()) context.view = context.view.Fixed();
+  context.work = work;
+  return context;
+}
+
 }  // namespace
 
 std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
@@ -269,17 +280,21 @@ std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
   return shown;
 }
 
+Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, WorkMeter* work,
+                                  storage::SnapshotPtr snapshot) {
+  if (query.guard == nullptr) return query.filter;
+  const query::RunContext context = ContextOf(*query.guard, work, std::move(snapshot));
+  KDB_ASSIGN_OR_RETURN(expr::ExprPtr seen,
+                       query::RowGate(query.guard->sources, *query.table, context).Narrowing());
+  const Result<expr::ExprPtr> both = query::Both(query.filter, seen);
+  return both.ok() ? *both : seen;  // a filter may be as deep as expressions get
+}
+
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
                     storage::SnapshotPtr snapshot) {
   if (query.guard == nullptr) return true;
   const Guard& guard = *query.guard;
-  query::RunContext context;
-  context.user = guard.user;
-  context.role = guard.role;
-  context.now_micros = guard.sources.clock->WallMicros();
-  context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
-  if (!guard.looked_up.empty()) context.view = context.view.Fixed();
-  context.work = work;
+  const query::RunContext context = ContextOf(guard, work, std::move(snapshot));
   Result<bool> seen =
       query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
   if (seen.code() != ErrorCode::kRetry) return seen;

@@ -191,6 +191,9 @@ class PathChooser {
 
   std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate) {
     if (predicate != nullptr) Read(predicate);
+    if (const Bounds* const key = pk_ ? Find(*pk_) : nullptr; key && key->equal)
+      keys_ = {key->equal};
+    if (!keys_.empty()) return {{Probe{{.kind = AccessPath::Kind::kKeys}, std::move(keys_)}}};
     // Folding has turned an array of one element into an equality.
     if (AccessPath path; pk_ && FindIndex(Find(*pk_), &path)) return {{Probe{std::move(path)}}};
     return FindProbeSets(kMaxProbeSets);
@@ -511,6 +514,11 @@ AccessPath Probe::PathOf(size_t search) const {
   AccessPath one = path;
   if (!values.empty()) std::ranges::replace(one.keys, ExprPtr(), values[search]);
   return one;
+}
+
+Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
+  if (a == nullptr || b == nullptr) return a == nullptr ? b : a;
+  return expr::MakeCall("and", {std::move(a), std::move(b)});
 }
 
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,

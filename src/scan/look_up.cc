@@ -12,6 +12,7 @@
 #include "expr/functions.h"
 #include "expr/user_functions.h"
 #include "scan/index_range.h"
+#include "scan/scan_cursor.h"
 #include "shard/staged_references.h"
 #include "sql/expr_children.h"
 
@@ -21,14 +22,21 @@ using expr::ExprPtr;
 
 class LookUpExpr final : public expr::Expr {
  public:
+  // The look-up finds a row only if `outer` equals the value of `inner` in a row of `rows`.
+  struct Listing {
+    ScanSpec rows;  // does not depend on the row that asks
+    ExprPtr inner, outer;
+  };
+
   // `outer`: over the row that asks; the scan's predicate has them as $1, $2, ... `unknown`: rows
   // that make the answer NULL when `scan` finds none.
   LookUpExpr(Sources sources, ScanSpec scan, std::optional<ScanSpec> unknown,
-             std::vector<ExprPtr> outer)
+             std::vector<ExprPtr> outer, std::optional<Listing> listing)
       : sources_(std::move(sources)),
         scan_(std::move(scan)),
         unknown_(std::move(unknown)),
-        outer_(std::move(outer)) {
+        outer_(std::move(outer)),
+        listing_(std::move(listing)) {
     sources_.catalog = nullptr;  // may be that of a transaction, which this outlives
     node_ = expr::Node::kLookUp;
     type_ = DataType::Of(TypeKind::kBoolean);
@@ -79,6 +87,27 @@ class LookUpExpr final : public expr::Expr {
     return result;
   }
 
+  // `outer IN (values)`, which is true wherever the look-up is. Null: there is no short list.
+  Result<ExprPtr> AsList(const RunContext& context, WorkMeter* work) const {
+    constexpr size_t kMostRows = 2000, kMostBytes = 256 << 10;
+    if (!listing_) return ExprPtr();
+    KDB_ASSIGN_OR_RETURN(const RunContext inner, InnerContext(context, {}, work));
+    ScanCursor cursor(sources_, listing_->rows, inner);
+    cursor.LimitRows(kMostRows);
+    std::vector<ExprPtr> operands = {listing_->outer};
+    for (size_t bytes = 0; bytes <= kMostBytes;) {
+      KDB_ASSIGN_OR_RETURN(const bool found, cursor.Next());
+      if (!found && operands.size() == 1)
+        return expr::MakeConstant(Value(Datum::Bool(false)), type_);
+      if (!found) return expr::MakeCall("in", std::move(operands));
+      const Datum d = cursor.row().Column(listing_->inner->index());
+      if (d.null) continue;
+      bytes += d.has_bytes() ? d.s.size : 0;
+      operands.push_back(expr::MakeConstant(Value(d), listing_->inner->type()));
+    }
+    return ExprPtr();
+  }
+
  private:
   LookUpContext::Answer& LastOf(LookUpContext* run) const {
     for (LookUpContext::Answer& answer : run->last_) {
@@ -88,8 +117,8 @@ class LookUpExpr final : public expr::Expr {
         LookUpContext::Answer{nullptr, {}, Datum::Null(TypeKind::kBoolean)});
   }
 
-  Result<bool> Find(const ScanSpec& scan, const RunContext& context, std::span<const Value> values,
-                    WorkMeter* work) const {
+  Result<RunContext> InnerContext(const RunContext& context, std::span<const Value> values,
+                                  WorkMeter* work) const {
     if (context.references != nullptr && context.view.of_transaction()) {
       KDB_RETURN_IF_ERROR(context.references->BeforeLookUp(scan_.table->id, work));
     }
@@ -97,6 +126,12 @@ class LookUpExpr final : public expr::Expr {
     inner.skips_policies = true;
     inner.params = values;
     inner.work = work;
+    return inner;
+  }
+
+  Result<bool> Find(const ScanSpec& scan, const RunContext& context, std::span<const Value> values,
+                    WorkMeter* work) const {
+    KDB_ASSIGN_OR_RETURN(const RunContext inner, InnerContext(context, values, work));
     if (scan.path.kind == AccessPath::Kind::kIndex && scan.path.exact) {
       Arena arena;
       expr::EvalFrame frame = MakeFrame(sources_, inner, &arena);
@@ -121,6 +156,7 @@ class LookUpExpr final : public expr::Expr {
   const ScanSpec scan_;
   const std::optional<ScanSpec> unknown_;
   const std::vector<ExprPtr> outer_;
+  const std::optional<Listing> listing_;
   std::string title_;
 };
 
@@ -131,6 +167,28 @@ void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals) {
   for (const ExprPtr& outer : static_cast<const LookUpExpr&>(e).outer()) {
     AppendColumns(*outer, ordinals);
   }
+}
+
+Result<ExprPtr> WithoutLookUps(const ExprPtr& condition, const RunContext& context,
+                               expr::EvalFrame& frame) {
+  const auto is_look_up = [](const expr::Expr& e) { return e.node() == expr::Node::kLookUp; };
+  if (is_look_up(*condition)) {
+    return static_cast<const LookUpExpr&>(*condition).AsList(context, frame.work);
+  }
+  if (!expr::HasNode(*condition, is_look_up)) return condition;
+  const std::string_view op = condition->node() == expr::Node::kCall ? condition->name() : "";
+  if (op != "and" && op != "or") return ExprPtr();
+  std::vector<ExprPtr> operands;
+  for (const ExprPtr& arg : condition->args()) {
+    KDB_ASSIGN_OR_RETURN(ExprPtr wider, WithoutLookUps(arg, context, frame));
+    if (wider == nullptr && op == "or") return wider;
+    // An empty list in an OR would hide the other sides from the indexes.
+    const bool adds_nothing = wider == nullptr || (op == "or" && IsNeverTrue(*wider));
+    if (!adds_nothing) operands.push_back(std::move(wider));
+  }
+  if (operands.size() > 1) return expr::MakeCall(op, std::move(operands));
+  if (operands.size() == 1) return operands[0];
+  return op == "or" ? expr::MakeConstant(Value(Datum::Bool(false)), condition->type()) : nullptr;
 }
 
 namespace {
@@ -198,12 +256,6 @@ class OuterNames final : public OuterBinder {
   const std::string inner_;
 };
 
-Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
-  if (a == nullptr) return b;
-  std::vector<ExprPtr> both{std::move(a), std::move(b)};
-  return expr::MakeCall("and", std::move(both));
-}
-
 // Matches the rows for which the comparison is unknown: the value or the column is NULL.
 Result<ExprPtr> Unknown(ExprPtr column, ExprPtr value) {
   KDB_ASSIGN_OR_RETURN(ExprPtr missing, expr::MakeCall("is null", {std::move(column)}));
@@ -227,6 +279,35 @@ std::optional<uint32_t> UserColumn(const Schema& schema, const ExprPtr& predicat
     }
   }
   return std::nullopt;
+}
+
+// The predicate of `scan` has the values `outer` as its parameters. Conjuncts that use them are left out, except
+// for the first that compares one with a column of its own type, or two integers.
+Result<std::optional<LookUpExpr::Listing>> ListingOf(const ScanSpec& scan,
+                                                     const std::vector<ExprPtr>& outer) {
+  const auto is_outer = [](const expr::Expr& e) { return e.node() == expr::Node::kParam; };
+  std::vector<ExprPtr> conjuncts;
+  if (scan.predicate != nullptr) expr::SplitConjuncts(scan.predicate, &conjuncts);
+  LookUpExpr::Listing listing;
+  listing.rows.table = scan.table;
+  for (const ExprPtr& c : conjuncts) {
+    if (!expr::HasNode(*c, is_outer)) {
+      KDB_ASSIGN_OR_RETURN(listing.rows.predicate, Both(listing.rows.predicate, c));
+      continue;
+    }
+    if (listing.inner != nullptr || c->node() != expr::Node::kCall || c->name() != "=") continue;
+    const size_t side = is_outer(*c->args()[0]) ? 0 : 1;
+    const ExprPtr &value = c->args()[side], &column = c->args()[1 - side];
+    if (!is_outer(*value) || column->node() != expr::Node::kColumn) continue;
+    const ExprPtr& asked = outer[value->index()];
+    const bool integers = IsInteger(column->type().kind) && IsInteger(asked->type().kind);
+    if (!asked->uses_columns() || (column->type() != asked->type() && !integers)) continue;
+    listing.inner = column;
+    listing.outer = asked;
+  }
+  if (listing.inner == nullptr) return std::optional<LookUpExpr::Listing>();
+  listing.rows.path = ChooseAccessPath(*scan.table, listing.rows.predicate, false);
+  return std::optional(std::move(listing));
 }
 
 }  // namespace
@@ -289,8 +370,9 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
   for (const size_t ordinal : std::set<size_t>(read.begin(), read.end())) {
     meant.inner.push_back(scan.table->schema->column(ordinal));
   }
+  KDB_ASSIGN_OR_RETURN(auto listing, ListingOf(scan, names.values));
   return ExprPtr(std::make_shared<LookUpExpr>(sources_, std::move(scan), std::move(unknown),
-                                              std::move(names.values)));
+                                              std::move(names.values), std::move(listing)));
 }
 
 }  // namespace kalamdb::query

@@ -19,6 +19,16 @@ namespace kalamdb::query {
 // Appends the ordinals of the row's own columns that a condition with look-ups reads.
 void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals);
 
+// A condition without look-ups that is true for at least the rows for which `condition` is. It has
+// lists of values in their place. Null: none is known. kLimit: a list takes too many rows.
+Result<expr::ExprPtr> WithoutLookUps(const expr::ExprPtr& condition, const RunContext& context,
+                                     expr::EvalFrame& frame);
+inline bool IsNeverTrue(const expr::Expr& condition) {
+  if (condition.node() != expr::Node::kConstant) return false;
+  const Datum d = condition.constant().datum();
+  return d.null || !d.b;
+}
+
 // The context for the look-ups of one run. It caches the last result of each, because consecutive
 // rows often look up the same values.
 class LookUpContext final : public expr::EvalContext {

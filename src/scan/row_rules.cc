@@ -284,6 +284,19 @@ Result<bool> RowGate::Sees(RowAction action, const expr::ColumnSource& row) {
   return Passes(policies_->old_row[static_cast<size_t>(action)], row);
 }
 
+Result<ExprPtr> RowGate::Narrowing() {
+  if (policies_ == nullptr) return ExprPtr();
+  const ExprPtr& reads = policies_->old_row[static_cast<size_t>(RowAction::kSelect)];
+  if (reads == nullptr) return reads;
+  Result<ExprPtr> plain = WithoutLookUps(reads, context_, frame_);
+  if (plain.ok() && *plain != nullptr) plain = expr::Fold(*plain, frame_, false);
+  if (plain.ok()) return plain;
+  KDB_RETURN_IF_ERROR(frame_.work->status());
+  // Sees reports a failure if a row needs what has failed.
+  frame_.error = Status();
+  return plain.code() == ErrorCode::kNeedsPool ? plain : ExprPtr();
+}
+
 Status RowGate::CheckNew(RowAction action, const expr::ColumnSource& row,
                          const expr::ColumnSource* old) {
   KDB_RETURN_IF_ERROR(rules_.status());

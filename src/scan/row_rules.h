@@ -85,6 +85,9 @@ class RowGate {
   // Whether the run sees a row that it wants to read, update or delete. An update or delete must
   // also pass the policies for SELECT.
   Result<bool> Sees(RowAction action, const expr::ColumnSource& row);
+  // A folded condition without look-ups that every row passes which the run sees; null: none is
+  // known. It only serves to choose an index: Sees still decides. The context must have a meter.
+  Result<expr::ExprPtr> Narrowing();
   // The error for a write that the policies forbid.
   static Status Violation(const catalog::TableInfo& table);
   // Returns Violation if the run may not write this row, or else the result of CheckNamedFiles.

@@ -69,6 +69,9 @@ std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::
 std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
                                 const expr::ExprPtr& predicate);
 
+// `a AND b`. Null stands for all rows.
+Result<expr::ExprPtr> Both(expr::ExprPtr a, expr::ExprPtr b);
+
 // Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                    const expr::ExprPtr& predicate);
@@ -87,6 +90,9 @@ struct ScanSpec {
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;
+  // For a caller that tests the rows itself: gives a folded condition that all its rows pass, or
+  // null. A long walk asks for it, and may then skip other rows by an index.
+  std::function<Result<expr::ExprPtr>()> narrowing;
 
   // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
   // rows are cold.

@@ -200,44 +200,103 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
-  if (spec_->path.has_probes) {
+  probes_ = spec_->path.has_probes;
+  walks_by_seq_ = range.by_seq;
+  // Indexes have no deleted rows, and a transaction's own rows have no _seq yet.
+  may_narrow_ = (gate_ != nullptr || spec_->narrowing) &&
+                spec_->table->kind != TableKind::kStream &&
+                spec_->path.kind != AccessPath::Kind::kIndex && spec_->ranking == nullptr &&
+                !spec_->include_deleted && !(range.by_seq && context_.view.of_transaction());
+  if (probes_ || may_narrow_) {
     context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
-    probes_ = true;
-    if (spec_->wants_one) {
-      // The first cold row costs more than all probes.
-      KDB_ASSIGN_OR_RETURN(const bool cold,
-                           sources_->store->HasColdRows(context_.view.snapshot(), prefix_));
-      walks_first_ = !cold;
-    }
+    lower_ = range.lower;
+    upper_ = range.upper;
+  }
+  if (probes_ && spec_->wants_one) {
+    // The first cold row costs more than all probes.
+    KDB_ASSIGN_OR_RETURN(const bool cold,
+                         sources_->store->HasColdRows(context_.view.snapshot(), prefix_));
+    walks_first_ = !cold;
   }
   walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
 }
 
+Status ScanCursor::Narrow() {
+  expr::ExprPtr more;
+  if (gate_ != nullptr) {
+    KDB_ASSIGN_OR_RETURN(more, gate_->Narrowing());
+  }
+  if (spec_->narrowing) {
+    KDB_ASSIGN_OR_RETURN(expr::ExprPtr of_caller, spec_->narrowing());
+    KDB_ASSIGN_OR_RETURN(more, Both(std::move(more), std::move(of_caller)));
+  }
+  if (more == nullptr) return {};
+  const Result<expr::ExprPtr> all = Both(predicate_, more);
+  if (!all.ok()) return {};  // too deep; the walk goes on
+  std::vector<expr::ExprPtr> conjuncts;
+  expr::SplitConjuncts(more, &conjuncts);
+  nothing_ = std::ranges::any_of(conjuncts, [](const expr::ExprPtr& c) { return IsNeverTrue(*c); });
+  narrowed_ = *all;
+  probed_.reset();
+  probes_ = !nothing_;
+  return {};
+}
+
 Status ScanCursor::AdvanceProbes() {
   // A row costs about kRowsPerStep times as much by its key as in a walk. So neither way spends
-  // much more than the one that wins.
+  // much more than the one that wins. A walk by _seq reads each row by its key too.
   constexpr size_t kFirstSteps = 256, kRowsPerStep = 8, kRowsForOne = 32;
-  const size_t walked = walked_++;
-  if (walked % kRowsPerStep != 0 || (walks_first_ && walked < kRowsForOne)) return {};
+  if ((!walks_by_seq_ && walked_ % kRowsPerStep != 0) || (walks_first_ && walked_ < kRowsForOne))
+    return {};
   const bool first = probed_ == nullptr;
-  if (first) probed_ = std::make_unique<ProbedKeys>(*spec_->table, predicate_, context_, frame_);
+  if (first) {
+    probed_ = std::make_unique<ProbedKeys>(*spec_->table, narrowed_ ? narrowed_ : predicate_,
+                                           context_, frame_);
+  }
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
                        probed_->Advance(first ? kFirstSteps : 1));
   probes_ = progress == ProbedKeys::Progress::kUnfinished;
   if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
   if (progress != ProbedKeys::Progress::kComplete) return {};
   keys_ = probed_->Take();
-  if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
-  if (walked != 0) {
-    const std::string last = prefix_ + std::string(walk_->key());
-    const auto is_passed = [&](const std::string& key) {
-      return spec_->reverse ? key >= last : key <= last;
-    };
-    next_key_ = static_cast<size_t>(std::ranges::partition_point(keys_, is_passed) - keys_.begin());
-  }
+  KDB_RETURN_IF_ERROR(KeepKeysAhead());
   walk_.reset();
   by_key_ = true;
+  return {};
+}
+
+Status ScanCursor::KeepKeysAhead() {
+  // A place is a key of the family that is walked.
+  const auto place_of = [this](int64_t seq) {
+    std::string place = prefix_;
+    storage::AppendSeqKey(&place, seq);
+    return place;
+  };
+  if (walked_ != 0) {
+    std::string last =
+        walks_by_seq_ ? place_of(row_.view().seq()) : prefix_ + std::string(walk_->key());
+    spec_->reverse ? upper_ = std::move(last) : lower_ = std::move(last) + '\0';
+  }
+  const auto is_outside = [this](const std::string& place) {
+    return place < lower_ || (!upper_.empty() && place >= upper_);
+  };
+  if (walks_by_seq_) {
+    std::vector<std::pair<int64_t, std::string>> by_seq;
+    for (std::string& key : keys_) {
+      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_, frame_.work));
+      if (!frame_.Spend(kUnitsPerRow)) return frame_.error;
+      if (!found) continue;
+      KDB_ASSIGN_OR_RETURN(const RowView header, RowView::Parse(value_));
+      if (!is_outside(place_of(header.seq()))) by_seq.emplace_back(header.seq(), std::move(key));
+    }
+    std::ranges::sort(by_seq);
+    keys_.clear();
+    for (auto& [seq, key] : by_seq) keys_.push_back(std::move(key));
+  } else {
+    std::erase_if(keys_, is_outside);
+  }
+  if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
   return {};
 }
 
@@ -329,13 +388,20 @@ Status ScanCursor::ReadTogether(const std::string& first) {
 }
 
 Result<bool> ScanCursor::NextInOrder() {
+  // A multiple of the rows for one step of the probes. Shorter walks do not pay for narrowing.
+  constexpr size_t kRowsBeforeNarrowing = 128;
   while (true) {
+    if (may_narrow_ && walked_ == kRowsBeforeNarrowing) {
+      KDB_RETURN_IF_ERROR(Narrow());
+      if (nothing_) return false;
+    }
     if (probes_) {
       KDB_RETURN_IF_ERROR(AdvanceProbes());
       if (by_key_) return NextKey();
     }
     KDB_ASSIGN_OR_RETURN(const bool found, walk_->Next());
     if (!found) return false;
+    ++walked_;
     KDB_ASSIGN_OR_RETURN(const bool seen, Accept(walk_->row()));
     if (!seen) continue;
     key_ = walk_->key();

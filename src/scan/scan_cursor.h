@@ -57,6 +57,10 @@ class ScanCursor {
   // Gives the probes their share of the work. When they have all keys, those that the walk has not
   // passed replace it.
   Status AdvanceProbes();
+  // Begins probes anew, with what the policies and the caller say about the rows as well.
+  Status Narrow();
+  // Keeps those of `keys_` that the walk would still reach, in its order.
+  Status KeepKeysAhead();
   // Whether the encoded row is seen by this scan.
   Result<bool> Accept(std::string_view encoded);
 
@@ -90,7 +94,11 @@ class ScanCursor {
   bool probes_ = false;                 // they run beside the walk
   bool walks_first_ = false;            // they begin only after some rows
   std::unique_ptr<ProbedKeys> probed_;  // null until they begin
-  size_t walked_ = 0;                   // rows, beside the probes
+  bool may_narrow_ = false;             // a long walk calls Narrow
+  expr::ExprPtr narrowed_;              // what probes then search for
+  size_t walked_ = 0;                   // rows
+  bool walks_by_seq_ = false;
+  std::string lower_, upper_;  // of the walk, if probes may replace it
 
   struct Ranked {
     std::unique_ptr<RankedKeys> keys;
