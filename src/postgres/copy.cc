@@ -14,7 +14,7 @@ namespace {
 
 constexpr size_t kLongestRow = 1 << 20;
 // Of one INSERT.
-constexpr size_t kInsertBytes = 48 << 10, kInsertRows = 500;
+constexpr size_t kInsertBytes = 48 << 10;
 constexpr std::string_view kSignature("PGCOPY\n\377\r\n\0", 11);
 
 // What a backslash and the next character mean in the text format.
@@ -80,11 +80,11 @@ Status CopyReader::Malformed(std::string_view why) const {
   return {ErrorCode::kInvalidParameter, fmt::format("COPY, row {}: {}", rows_ + 1, why)};
 }
 
-Result<std::string> CopyReader::NextInsert() {
+Result<std::string> CopyReader::NextInsert(size_t most_rows) {
   std::string values;
   incomplete_ = 0;
   for (const uint64_t first = rows_;
-       read_ < bytes_.size() && rows_ - first < kInsertRows && values.size() < kInsertBytes;) {
+       read_ < bytes_.size() && rows_ - first < most_rows && values.size() < kInsertBytes;) {
     Row row;
     KDB_ASSIGN_OR_RETURN(const bool complete, format_.binary ? ReadBinary(&row) : ReadLine(&row));
     if (!complete) {

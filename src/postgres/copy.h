@@ -21,6 +21,10 @@ void AppendCopyResponse(std::string* out, char type, const CopyFormat& format, s
 // Turns the COPY data of a client into INSERTs. The data may be split at any byte.
 class CopyReader {
  public:
+  static constexpr size_t kInsertRows = 500;
+  // For an ordinary account, whose commits count index entries too (execution.max_user_writes).
+  static constexpr size_t kRowsOfUserCommit = 100;
+
   // `table`: as SQL names it.
   CopyReader(CopyFormat format, std::string_view table,
              const std::vector<query::ResultColumn>& columns);
@@ -30,9 +34,9 @@ class CopyReader {
   [[nodiscard]] bool ended() const { return ended_; }
   // Whether NextInsert has enough to do.
   [[nodiscard]] bool ready() const;
-  // An INSERT of a few hundred rows; empty: no row is complete. Errors: kInvalidParameter, kLimit.
-  // Not for I/O threads.
-  Result<std::string> NextInsert();
+  // An INSERT of some rows; empty: no row is complete. Errors: kInvalidParameter, kLimit. Not for
+  // I/O threads.
+  Result<std::string> NextInsert(size_t most_rows = kInsertRows);
   [[nodiscard]] size_t memory_bytes() const {
     return head_.size() + format_.null_text.size() + bytes_.capacity();
   }

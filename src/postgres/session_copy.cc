@@ -68,7 +68,10 @@ void Session::StoreCopied() {
     if (last && block_ != nullptr && block_->implicit) return Commit(tell);
     tell();
   });
-  host_->Compute(0, [insert, copying = copying_] { *insert = copying->reader.NextInsert(); });
+  const bool user_commits = block_ == nullptr && !IsTrusted(account_.role);
+  const size_t rows = user_commits ? CopyReader::kRowsOfUserCommit : CopyReader::kInsertRows;
+  host_->Compute(
+      0, [insert, rows, copying = copying_] { *insert = copying->reader.NextInsert(rows); });
 }
 
 }  // namespace kalamdb::postgres

@@ -610,6 +610,14 @@ class TestValues(PgTest):
         self.assertRaises(psycopg.Error, load, lines + "too few\n")
         self.assertGreater(self.value("SELECT count(*) FROM many"), 19000)
 
+    def test_the_parts_of_an_ordinary_account_s_copy_leave_room_for_indexes(self):
+        ann = self.session("ann")
+        ann.execute("CREATE USER TABLE indexed (id INT PRIMARY KEY, a INT UNIQUE, b INT UNIQUE, c INT UNIQUE, d INT UNIQUE)")
+        ann.execute("SET copy_in_parts = on")
+        with ann.cursor().copy("COPY indexed FROM STDIN") as copy:
+            copy.write("".join("\t".join([str(i)] * 5) + "\n" for i in range(3000)))
+        self.assertEqual(ann.execute("SELECT count(*) FROM indexed").fetchone()[0], 3000)
+
 
 class TestNotifications(PgTest):
     def heard(self, db, count):
