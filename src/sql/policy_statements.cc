@@ -4,6 +4,7 @@
 
 #include <array>
 
+#include "sql/names.h"
 #include "sql/own_statements.h"
 
 namespace kalamdb::sql {
@@ -48,11 +49,13 @@ Status ParseConditions(TokenCursor* cursor, CreatePolicy* policy) {
 Status ParseRoles(TokenCursor* cursor, CreatePolicy* policy) {
   policy->for_users = policy->for_services = false;
   const auto role = [&]() -> Status {
-    if (cursor->Accept("PUBLIC")) {
+    const Result<std::string> read = cursor->Name("a role");  // a dump quotes "user"
+    const std::string name = read.ok() ? FoldCase(*read) : "";
+    if (name == "public") {
       policy->for_users = policy->for_services = true;
-    } else if (cursor->Accept("USER")) {
+    } else if (name == "user") {
       policy->for_users = true;
-    } else if (cursor->Accept("SERVICE")) {
+    } else if (name == "service") {
       policy->for_services = true;
     } else {
       return InvalidSql("A policy is TO PUBLIC, user or service: the roles that are subject to it");

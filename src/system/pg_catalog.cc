@@ -265,6 +265,13 @@ std::string_view PgCommandOf(catalog::PolicyInfo::Command command) {
   return "d";
 }
 
+// The two roles that a policy can name. They are no accounts, and cannot log in.
+struct PolicyRole {
+  int64_t oid;
+  std::string_view name;
+};
+constexpr PolicyRole kUserRole{20, "user"}, kServiceRole{21, "service"};
+
 Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
     // Their conditions name tables that not everybody may know of.
@@ -272,7 +279,10 @@ Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
     int64_t number = 0;
     for (const catalog::PolicyInfo& policy : r.table->policies) {
       rows.Number(r.oid + ++number).Text(policy.name).Number(r.oid);
-      rows.Text(PgCommandOf(policy.command)).Bool(true).Text("[0]");
+      const int64_t role = policy.for_users == policy.for_services ? 0  // PUBLIC
+                           : policy.for_users                      ? kUserRole.oid
+                                                                   : kServiceRole.oid;
+      rows.Text(PgCommandOf(policy.command)).Bool(true).Owned(fmt::format("[{}]", role));
       if (!rows.TextOrNull(policy.using_text).TextOrNull(policy.check_text).Emit()) return false;
     }
     return true;
@@ -333,17 +343,16 @@ Status ForEachRole(const ScanContext& context,
 }
 
 Status FillPgRoles(const ScanContext& context, RowWriter& rows) {
+  const auto emit = [&](int64_t oid, std::string_view name, bool admin, bool logs_in) {
+    rows.Number(oid).Text(name).Bool(admin).Bool(true).Bool(logs_in).Number(-1);
+    return rows.Bool(admin).Bool(admin).Rest().Emit();
+  };
+  // Only administrators see policies.
+  for (const PolicyRole& role : {kUserRole, kServiceRole}) {
+    if (IsAdmin(context.role) && !emit(role.oid, role.name, false, false)) return {};
+  }
   return ForEachRole(context, [&](std::string_view name, bool admin) {
-    return rows.Number(PgRoleOid(name))
-        .Text(name)
-        .Bool(admin)
-        .Bool(true)
-        .Bool(true)
-        .Number(-1)
-        .Bool(admin)
-        .Bool(admin)
-        .Rest()
-        .Emit();
+    return emit(PgRoleOid(name), name, admin, true);
   });
 }
 

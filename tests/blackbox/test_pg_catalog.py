@@ -11,16 +11,17 @@ SCHEMA = ["CREATE TABLE authors (id INT PRIMARY KEY, name TEXT NOT NULL UNIQUE)"
           "CREATE TABLE books (id BIGINT PRIMARY KEY, author INT REFERENCES authors ON DELETE CASCADE, "
           "price NUMERIC(8, 2) DEFAULT 0 CHECK (price >= 0), sold TIMESTAMPTZ)",
           "CREATE INDEX by_price ON books (price, sold)", "CREATE POLICY cheap ON books FOR SELECT USING (price < 10)",
+          'CREATE POLICY all_books ON books TO service USING (true)', 'CREATE POLICY no_books ON books TO "user" USING (false)',
           "CREATE VIEW titles AS SELECT id FROM books", "INSERT INTO books (id, price, sold) VALUES (1, 5, '2024-01-01 00:07:00+00')"]
 
 # A command, and parts of what it shows.
 PSQL = {
     r"\d": ["public|books|table|root", "public|titles|view"], r"\dt": ["authors"], r"\dt+": ["authors"], r"\dt dba.*": ["dba|stats"],
     r"\di": ["by_price|index|root|books"], r"\dv": ["titles"], r"\dn": ["public|root"], r"\dn+": ["public"], r"\l": ["kalam|root|UTF8"],
-    r"\du": ["ann|", "root|Superuser"], r"\df": [], r"\ds": [], r"\dT": [], r"\dx": [], r"\dp": ["cheap"],
+    r"\du": ["ann|", "root|Superuser"], r"\df": [], r"\ds": [], r"\dT": [], r"\dx": [], r"\dp": ["cheap", "to: service"],
     r"\d books": ["id|bigint||not null", "price|numeric(8,2)", "sold|timestamp with time zone", '"books_pkey" PRIMARY KEY, btree (id)',
                   '"by_price" btree (price, sold)', "price >= 0", "FOREIGN KEY (author) REFERENCES authors(id) ON DELETE CASCADE",
-                  'POLICY "cheap" FOR SELECT'],
+                  'POLICY "cheap" FOR SELECT', "TO service", "TO user"],
     r"\d+ authors": ["UNIQUE CONSTRAINT, btree (name)", 'TABLE "books" CONSTRAINT'], r"\d by_price": ["price|numeric(8,2)|yes|price"],
     r"\d+ titles": ["id|bigint", "SELECT id FROM books"],
 }
