@@ -124,8 +124,8 @@ Status TransactionTables::Hold(uint64_t more) {
   if (bytes <= most && memory_.Hold(bytes)) return {};
   if (presented_bytes_ > 0) {
     return LimitExceeded(
-        "the rows for new indexes and FOREIGN KEYs do not fit the transaction's memory: make each "
-        "in a statement of its own, outside of transactions");
+        "the rows for new indexes and FOREIGN KEYs do not fit the transaction's memory: add new "
+        "columns first, and make each in a statement of its own, outside of transactions");
   }
   if (bytes <= most) return memory_.Refusal(bytes);
   return InvalidOperation(

@@ -168,10 +168,12 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
   if (table.stale.load(std::memory_order_acquire))
     return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
   if (rows->watched != 0 && rows->watched != table.watch.WatchAndCount()) {
-    return {ErrorCode::kConflict,
-            fmt::format(
-                "rows of {} were written while its new indexes and constraints were checked; retry",
-                table.qualified())};
+    return {
+        ErrorCode::kConflict,
+        fmt::format(
+            "rows of {} were written while its new indexes and constraints were checked; retry, "
+            "or add each in a statement of its own, outside of transactions",
+            table.qualified())};
   }
   if (!fenced_owners_.empty()) KDB_RETURN_IF_ERROR(CheckNotFenced(*rows));
   table.watch.NoteWrite();
