@@ -203,7 +203,9 @@ Status RegisterIntervals(const DuckDbApi& api, duckdb_connection connection) {
        Binary<MoveDateEarlier>::Callback}};
   for (const Function& f : functions) {
     Registration function(api, f.name.data(), f.result, f.body);
-    KDB_RETURN_IF_ERROR(function.Parameter(f.value).Parameter(f.operand).Register(connection));
+    function.Parameter(f.value).Parameter(f.operand);
+    // The last one is a tag: see SqlWriter::WriteIntervals.
+    KDB_RETURN_IF_ERROR(function.Parameter(DUCKDB_TYPE_BIGINT).Register(connection));
   }
   return Status::Ok();
 }

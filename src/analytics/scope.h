@@ -76,10 +76,11 @@ struct TableCount {
 struct LevelState;
 
 struct CommonTableInfo {
-  std::string sql;                   // its quoted name, or its text if it is correlated
-  std::vector<ScopeColumn> columns;  // sql: the quoted name alone
-  TableCount tables;                 // each time it is named
+  std::string sql;                                // its quoted name
+  std::vector<ScopeColumn> columns;               // sql: the quoted name alone
+  TableCount tables;                              // each time it is named
   std::vector<LevelState*> correlated_with = {};  // the queries around it whose columns it uses
+  std::string written_out = {};                   // as a derived table; only if it is correlated
 };
 
 // What is true for one SELECT and everything of its level.

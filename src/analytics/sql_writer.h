@@ -267,8 +267,8 @@ class SqlWriter {
   Result<Fragment> WriteParam(const sql::Expr& e);
   Result<Fragment> WriteColumn(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteOperator(const sql::Expr& e, const Scope& scope);
-  static Fragment WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
-                                const Scope& scope);
+  Fragment WriteJunction(bool conjunction, const sql::Expr& e, const Args& args,
+                         const Scope& scope);
   void WidenDecimals(std::string_view op, Args* args);
   Result<Fragment> WriteArithmetic(std::string_view op, const sql::Expr& e, Args args);
   Result<Fragment> WriteIntervalCast(const sql::Expr& e, const Scope& scope);

@@ -4,6 +4,7 @@
 
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
+#include "base/bytes.h"
 #include "binder/expr_binder.h"
 #include "expr/node.h"
 #include "types/convert.h"
@@ -164,23 +165,27 @@ Result<Fragment> SqlWriter::WriteIntervalCast(const sql::Expr& e, const Scope& s
 Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args) {
   const Fragment &interval = args[args[0].interval ? 0 : 1],
                  &other = args[args[0].interval ? 1 : 0];
+  // To DuckDB a month equals 30 days, so it would compute two calls that differ only in this once.
+  // A further argument, which the functions ignore, tells them apart.
+  const auto call = [tag = Fnv1a64(interval.sql) >> 1](std::string_view function,
+                                                       std::string_view first,
+                                                       std::string_view second) {
+    return fmt::format("{}({}, {}, {})", function, first, second, tag);
+  };
   if (op == "*" || (op == "/" && args[0].interval)) {
-    return Fragment::Interval(fmt::format(
-        "{}({}, CAST({} AS DOUBLE))",
-        op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction, interval.sql, other.sql));
+    return Fragment::Interval(call(op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction,
+                                   interval.sql, fmt::format("CAST({} AS DOUBLE)", other.sql)));
   }
   if (IsKnownInstant(other) && (op == "+" || (op == "-" && args[1].interval))) {
     // A shifted timestamp keeps its type; a date becomes a timestamp.
     if (other.Is(TypeKind::kDate)) {
-      return Fragment::Of(
-          fmt::format("{}({}, {})", op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,
-                      other.sql, interval.sql),
-          DataType::Of(TypeKind::kTimestamp));
+      return Fragment::Of(call(op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,
+                               other.sql, interval.sql),
+                          DataType::Of(TypeKind::kTimestamp));
     }
-    return Fragment::Of(
-        fmt::format("{}(CAST({} AS TIMESTAMP), {})", op == "+" ? kLaterFunction : kEarlierFunction,
-                    other.sql, interval.sql),
-        other.type);
+    return Fragment::Of(call(op == "+" ? kLaterFunction : kEarlierFunction,
+                             fmt::format("CAST({} AS TIMESTAMP)", other.sql), interval.sql),
+                        other.type);
   }
   std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
   if (other.interval || other.Is(TypeKind::kNull)) return Fragment::Interval(std::move(sql));

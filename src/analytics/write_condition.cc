@@ -79,8 +79,15 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
   RepeatedOperands operands(e, scope);
   std::string sql;
   bool fails = false;  // what is in `sql`
+  // DuckDB takes `a = b OR (a IS NULL AND b IS NULL)` for IS NOT DISTINCT FROM, which is false where
+  // that is NULL (duckdb#23685). In a filter it may, and then joins by it.
+  const auto is_null_test = [](const sql::ExprPtr& arg) {
+    return arg->kind == sql::ExprKind::kOperator && arg->name == "is null";
+  };
+  const bool has_pair = conjunction && std::ranges::count_if(e.args, is_null_test) > 1;
   for (size_t i = args.size(); i-- > 0;) {
-    const std::string& one = args[i].sql;
+    const bool hidden = has_pair && is_null_test(e.args[i]) && !filters_.contains(e.args[i].get());
+    const std::string one = hidden ? "(" + args[i].sql + " IS TRUE)" : args[i].sql;
     if (sql.empty()) {
       sql = one;
     } else if (!fails) {

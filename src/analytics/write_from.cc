@@ -137,8 +137,14 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
       relation.columns = common->columns;
       relation.table = table.table;
       for (LevelState* level : common->correlated_with) ++level->column_uses;
-      expressions_ += common->sql.size() / kBytesPerExpression;
-      return AddRelation(std::move(relation), table, common->sql, common->tables);
+      // If a further subquery names a correlated WITH query, DuckDB gives it the rows for any outer
+      // row (duckdb#24921).
+      const bool is_own =
+          visible.parent != nullptr && visible.parent->common_tables.contains(table.table);
+      const std::string& sql =
+          is_own || common->written_out.empty() ? common->sql : common->written_out;
+      expressions_ += sql.size() / kBytesPerExpression;
+      return AddRelation(std::move(relation), table, sql, common->tables);
     }
   }
   ScanSource source;

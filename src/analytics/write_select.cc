@@ -346,6 +346,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
 
 Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const Scope& outer,
                                                 Rows rows) {
+  const CorrelationWatch watch(&outer);
   LevelState level;
   level.windows = select.windows;
   level.reads_sorted_subquery = ReadsSortedSubquery(select);
@@ -414,12 +415,16 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
   const size_t behind_groups = query.sql.size();
   level.outputs = &outputs;
+  std::string having;
   if (select.having != nullptr) {
-    KDB_ASSIGN_OR_RETURN(Fragment having, WriteExpr(*select.having, scope));
-    // Without an aggregate, DuckDB loses the one group of a correlated subquery that has no rows.
-    query.sql += level.groups ? " HAVING " + having.sql
-                              : fmt::format(" HAVING ({}) AND count(*) >= 0", having.sql);
+    KDB_ASSIGN_OR_RETURN(const Fragment written, WriteExpr(*select.having, scope));
+    having = written.sql;
   }
+  // Without count(*), DuckDB may lose the one group of a correlated subquery that has no rows.
+  if (!level.groups && (level.aggregates || !having.empty()) && !watch.UsedLevels().empty()) {
+    having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
+  }
+  if (!having.empty()) query.sql += " HAVING " + having;
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
   KDB_RETURN_IF_ERROR(CheckSize());
   query.sql.insert(behind_groups, DependentGroups(select, scope, items));

@@ -15,6 +15,7 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "sql/expr_children.h"
+#include "types/interval_text.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -79,6 +80,16 @@ bool Ranks(const sql::Expr& call) {
 // Whether DuckDB certainly computes the call row by row if the window has no keys, and does it
 // right. Its lead() repeats rows when the input has several parts (duckdb#25995).
 bool Streams(const sql::Expr& call, const sql::Window* frame) {
+  if (call.name == "lag") {
+    constexpr int64_t kMostOffset = 2047;
+    const auto is_number = [](const sql::ExprPtr& arg) {
+      return arg->kind == sql::ExprKind::kLiteral && IsNumeric(arg->value.datum().kind);
+    };
+    if (!std::all_of(call.args.begin() + 1, call.args.end(), is_number)) return false;
+    if (call.args.size() == 1) return true;
+    const Datum& offset = call.args[1]->value.datum();
+    return IsInteger(offset.kind) && offset.i >= 0 && offset.i <= kMostOffset;
+  }
   if (frame == nullptr)
     return call.name == "first_value" || (Ranks(call) && call.name != "cume_dist");
   return IsOneOf(call.name, {"count", "sum", "avg"}) && call.order_by.empty() &&
@@ -102,6 +113,13 @@ std::optional<int64_t> WholeNumberOf(const sql::Expr& e) {
   const Datum literal = e.value.datum();
   if (e.kind != sql::ExprKind::kLiteral || literal.null || !IsInteger(literal.kind)) return {};
   return literal.i;
+}
+
+// Whether it is a literal number or interval of no size.
+bool IsWrittenZero(const sql::Expr& e) {
+  if (e.kind != sql::ExprKind::kInterval) return IsZeroLiteral(e);
+  int64_t micros = 0;
+  return e.args.empty() && ParseFixedInterval(e.text, &micros) && micros == 0;
 }
 
 // DuckDB takes whatever lies in its memory for an offset that is NULL, also values of other
@@ -221,7 +239,7 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool avo
     return InvalidSql(
         "the offset of a frame must not contain columns, subqueries or volatile functions");
   }
-  if (avoids_zero && WholeNumberOf(*bound.offset) == 0) return std::string("CURRENT ROW");
+  if (avoids_zero && IsWrittenZero(*bound.offset)) return std::string("CURRENT ROW");
   KDB_ASSIGN_OR_RETURN(Fragment offset, WriteExpr(*bound.offset, scope));
   if (unit.interval || unit.Is(TypeKind::kTime) || (unit.type && IsInstant(unit.type->kind))) {
     offset = AsInterval(std::move(offset));

@@ -44,14 +44,13 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
     }
     definition += ") AS (" + query.sql + ")";
     info.correlated_with = watch.UsedLevels();
-    if (info.correlated_with.empty()) {
-      *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
-      *sql += definition;
-    } else {
-      // DuckDB gives a further subquery that names it the rows for any outer row (duckdb#24921).
-      info.sql = recursive ? fmt::format("(WITH RECURSIVE {} SELECT * FROM {})", definition, name)
-                           : "(" + query.sql + ")";
+    if (!info.correlated_with.empty()) {
+      info.written_out = recursive
+                             ? fmt::format("(WITH RECURSIVE {} SELECT * FROM {})", definition, name)
+                             : "(" + query.sql + ")";
     }
+    *sql += sql->empty() ? (select.recursive ? "WITH RECURSIVE " : "WITH ") : ", ";
+    *sql += definition;
     scope->common_tables[table.name] = std::make_shared<CommonTableInfo>(std::move(info));
   }
   if (!sql->empty()) sql->push_back(' ');

@@ -106,3 +106,38 @@ query
 SELECT count(*) FROM a, LATERAL (SELECT y FROM b WHERE b.x <= a.x ORDER BY y LIMIT 9223372036854775807 OFFSET 1) l
 ----
 6
+
+query
+SELECT (WITH w AS (SELECT gen_random_uuid() r, a.x) SELECT count(*) FROM w p JOIN w q USING (r)) FROM a WHERE id = 1
+----
+1
+
+query
+SELECT count(*) OVER (ORDER BY TIMESTAMP '2024-01-01' + x * INTERVAL '1 day' RANGE BETWEEN INTERVAL '1 day' PRECEDING AND INTERVAL '0 day' PRECEDING) FROM a ORDER BY id
+----
+2
+4
+3
+1
+4
+2
+
+query
+SELECT max(d + INTERVAL '1 month')::date::text, max(d + INTERVAL '30 days')::date::text FROM (SELECT DATE '2023-12-31' + id d FROM a) q
+----
+2024-02-06|2024-02-05
+
+query
+SELECT count(*) FROM a, a c WHERE a.id = c.id AND NOT (a.x = c.y OR (a.x IS NULL AND c.y IS NULL))
+----
+2
+
+query
+SELECT count(*) FROM a, LATERAL (SELECT max(y) FROM b WHERE b.x = a.x UNION ALL SELECT min(y) FROM b WHERE b.x = a.x) q WHERE id = 3
+----
+2
+
+query
+SELECT count(*) FROM a, LATERAL (SELECT DISTINCT max(y) FROM b WHERE b.x = a.x) q
+----
+6
