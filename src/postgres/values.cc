@@ -163,6 +163,14 @@ void AppendListText(std::string* out, std::string_view list, const DataType& typ
   out->push_back('}');
 }
 
+// A FILE column is announced as jsonb, but holds any text that a client has written.
+void AppendTextOf(std::string* out, const Datum& d, const DataType& type) {
+  std::string_view value;
+  const bool no_json =
+      type.kind == TypeKind::kFile && d.has_bytes() && !ParseJson(d.text(), &value);
+  no_json ? AppendJsonString(out, d.text()) : AppendText(out, d);
+}
+
 void AppendBinaryScalar(std::string* out, const Datum& d, const DataType& type) {
   switch (d.kind) {
     case TypeKind::kBoolean:
@@ -193,7 +201,7 @@ void AppendBinaryScalar(std::string* out, const Datum& d, const DataType& type) 
       return;
     default:
       if (WireTypeOf(type).oid == kJsonbOid) out->push_back('\1');  // the version of its format
-      AppendText(out, d);
+      AppendTextOf(out, d, type);
   }
 }
 
@@ -329,7 +337,7 @@ void AppendCellText(std::string* out, const Datum& cell, const DataType& type) {
     const bool before_christ = out->ends_with(" BC");
     out->insert(out->size() - (before_christ ? 3 : 0), "+00");
   } else {
-    AppendText(out, cell);
+    AppendTextOf(out, cell, type);
   }
 }
 

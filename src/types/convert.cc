@@ -176,14 +176,11 @@ Result<Datum> ToDecimal(const Conversion& c) {
 }
 
 // Any value converts to TEXT. JSON is made only from values whose text is valid JSON, and FILE only
-// from textual values that are.
+// from textual values.
 Result<Datum> ToTextual(const Conversion& c) {
   if (IsTextual(c.from.kind)) {
     std::string_view value;
-    // Older versions have stored any text as a FILE.
-    const bool becomes_file = c.to.kind == TypeKind::kFile && c.from.kind != TypeKind::kFile;
-    if ((becomes_file || c.to.kind == TypeKind::kJson) && !ParseJson(c.from.text(), &value))
-      return c.Malformed();
+    if (c.to.kind == TypeKind::kJson && !ParseJson(c.from.text(), &value)) return c.Malformed();
     return Datum::Bytes(c.to.kind, c.from.text());
   }
   if (c.to.kind == TypeKind::kFile) return c.NoSuchCast();

@@ -361,7 +361,7 @@ class Rights(FilesCase):
 
 class Lives(FilesCase):
     def test_a_file_goes_with_its_row_by_every_path(self):
-        ways = ["DELETE FROM {t} WHERE id = 1", "DELETE FROM {t} WHERE f IS NOT NULL", "UPDATE {t} SET f = NULL WHERE id = 1", "UPDATE {t} SET f = '[]' WHERE id > 0",
+        ways = ["DELETE FROM {t} WHERE id = 1", "DELETE FROM {t} WHERE f IS NOT NULL", "UPDATE {t} SET f = NULL WHERE id = 1", "UPDATE {t} SET f = 'text' WHERE id > 0",
                 "INSERT INTO {t} VALUES (1, NULL, 1) ON CONFLICT (id) DO UPDATE SET f = EXCLUDED.f", "DELETE FROM {t}_above WHERE id = 1",
                 "BEGIN; UPDATE {t} SET f = NULL WHERE id > 0; DELETE FROM {t} WHERE id > 0; COMMIT", "BEGIN; DELETE FROM {t} WHERE id = 1; INSERT INTO {t} VALUES (1, NULL, 1); COMMIT",
                 "ALTER TABLE {t} DROP COLUMN f", "ALTER TABLE {t} DROP COLUMN f; ALTER TABLE {t} ADD COLUMN f FILE",

@@ -610,6 +610,11 @@ class TestValues(PgTest):
         self.assertRaises(psycopg.Error, load, lines + "too few\n")
         self.assertGreater(self.value("SELECT count(*) FROM many"), 19000)
 
+    def test_a_file_cell_that_is_no_json_arrives_as_a_string(self):
+        self.db.execute("CREATE TABLE attached (id INT PRIMARY KEY, f FILE); INSERT INTO attached VALUES (1, 'junk'), (2, '{}')")
+        for binary in (False, True):
+            self.assertEqual(self.db.execute("SELECT f FROM attached ORDER BY id", binary=binary).fetchall(), [("junk",), ({},)])
+
     def test_the_parts_of_an_ordinary_account_s_copy_leave_room_for_indexes(self):
         ann = self.session("ann")
         ann.execute("CREATE USER TABLE indexed (id INT PRIMARY KEY, a INT UNIQUE, b INT UNIQUE, c INT UNIQUE, d INT UNIQUE)")

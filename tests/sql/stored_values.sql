@@ -141,10 +141,3 @@ SELECT sum(6 / (count(*) - 1)) FILTER (WHERE count(*) > 1) OVER () FROM generate
 ----
 6
 6
-
-# Drivers of PostgreSQL parse a FILE as JSON.
-statement ok
-CREATE TABLE attached (id INT PRIMARY KEY, f FILE)
-
-statement error junk
-INSERT INTO attached VALUES (1, 'junk')
