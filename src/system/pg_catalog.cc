@@ -265,12 +265,8 @@ std::string_view PgCommandOf(catalog::PolicyInfo::Command command) {
   return "d";
 }
 
-// The two roles that a policy can name. They are no accounts, and cannot log in.
-struct PolicyRole {
-  int64_t oid;
-  std::string_view name;
-};
-constexpr PolicyRole kUserRole{20, "user"}, kServiceRole{21, "service"};
+// The two roles that a policy can name. pg_roles lists them, unless an account has the same name.
+constexpr std::string_view kUserRole = "user", kServiceRole = "service";
 
 Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
@@ -280,8 +276,8 @@ Status FillPgPolicies(const ScanContext& context, RowWriter& rows) {
     for (const catalog::PolicyInfo& policy : r.table->policies) {
       rows.Number(r.oid + ++number).Text(policy.name).Number(r.oid);
       const int64_t role = policy.for_users == policy.for_services ? 0  // PUBLIC
-                           : policy.for_users                      ? kUserRole.oid
-                                                                   : kServiceRole.oid;
+                           : policy.for_users                      ? PgRoleOid(kUserRole)
+                                                                   : PgRoleOid(kServiceRole);
       rows.Text(PgCommandOf(policy.command)).Bool(true).Owned(fmt::format("[{}]", role));
       if (!rows.TextOrNull(policy.using_text).TextOrNull(policy.check_text).Emit()) return false;
     }
@@ -343,17 +339,21 @@ Status ForEachRole(const ScanContext& context,
 }
 
 Status FillPgRoles(const ScanContext& context, RowWriter& rows) {
-  const auto emit = [&](int64_t oid, std::string_view name, bool admin, bool logs_in) {
-    rows.Number(oid).Text(name).Bool(admin).Bool(true).Bool(logs_in).Number(-1);
-    return rows.Bool(admin).Bool(admin).Rest().Emit();
+  bool more = true;
+  const auto emit = [&](std::string_view name, bool admin, bool logs_in) {
+    rows.Number(PgRoleOid(name)).Text(name).Bool(admin).Bool(true).Bool(logs_in).Number(-1);
+    return more = rows.Bool(admin).Bool(admin).Rest().Emit();
   };
-  // Only administrators see policies.
-  for (const PolicyRole& role : {kUserRole, kServiceRole}) {
-    if (IsAdmin(context.role) && !emit(role.oid, role.name, false, false)) return {};
+  std::vector<std::string_view> of_policies;  // which only administrators see
+  if (IsAdmin(context.role)) of_policies = {kUserRole, kServiceRole};
+  KDB_RETURN_IF_ERROR(ForEachRole(context, [&](std::string_view name, bool admin) {
+    std::erase(of_policies, name);
+    return emit(name, admin, true);
+  }));
+  for (const std::string_view name : of_policies) {
+    if (more) emit(name, false, false);
   }
-  return ForEachRole(context, [&](std::string_view name, bool admin) {
-    return emit(PgRoleOid(name), name, admin, true);
-  });
+  return {};
 }
 
 constexpr ColumnSpec kPgUserColumns[] = {{"usename", T},
