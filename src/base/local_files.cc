@@ -108,6 +108,7 @@ Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem:
     directories.pop_back();
     for (fs::directory_iterator it(directory, error), end; !error && it != end;
          it.increment(error)) {
+      if (IsLostAndFound(it->path())) continue;
       const fs::file_status own = it->symlink_status(error);
       const fs::file_status target = fs::is_symlink(own) ? it->status(error) : own;
       if (has_failed()) return FileError("read", it->path(), error);

@@ -304,12 +304,14 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
-  if (!InDirectory(storage))
-    KDB_RETURN_IF_ERROR(cache_.RemoveAll(CacheName(storage_id, directory)));
+  // Reported last, so that a failing cache keeps no file in the storage.
+  const Status uncached =
+      InDirectory(storage) ? Status() : cache_.RemoveAll(CacheName(storage_id, directory));
   KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, directory));
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
-  return files->RemoveAll(directory, stop);
+  KDB_RETURN_IF_ERROR(files->RemoveAll(directory, stop));
+  return uncached;
 }
 
 Status Storages::CheckOwner(const catalog::StorageInfo& storage, const StopToken* stop) {
