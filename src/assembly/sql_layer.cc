@@ -189,11 +189,11 @@ Status SqlLayer::Open() {
 
   OpenLive();
   data_.catalog->set_on_table_changed(
-      [this](const catalog::TableInfo& old, const catalog::TablePtr& current) {
+      [this](const catalog::Catalog::FormerTable& old, const catalog::TablePtr& current) {
         if (current == nullptr || current->id != old.id) data_.row_counts->Forget(old.id);
-        if (old.schema->has_files()) services_.uploads->CollectSoon();  // such a column may be gone
+        if (old.has_files) services_.uploads->CollectSoon();  // such a column may be gone
 #if KDB_LIVE
-        hub->OnTableChanged(old, current);
+        hub->OnTableChanged(old.id, current);
 #endif
       });
 

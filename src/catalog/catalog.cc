@@ -53,12 +53,14 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
     impl_->cache.Replace(current->emptied_id, nullptr);
   }
   impl_->cache.Replace(id, current);
-  if (old != nullptr) impl_->unreported.emplace_back(std::move(old), std::move(current));
+  if (old != nullptr)
+    impl_->unreported.emplace_back(FormerTable{old->id, old->schema->has_files()},
+                                   std::move(current));
 }
 
 void Catalog::ReportChanges() {
   for (const auto& [old, current] : std::exchange(impl_->unreported, {})) {
-    if (impl_->on_changed) impl_->on_changed(*old, current);
+    if (impl_->on_changed) impl_->on_changed(old, current);
   }
   if (std::exchange(impl_->unreported_view, false) && impl_->on_view_changed) {
     impl_->on_view_changed();
@@ -160,7 +162,7 @@ uint64_t Catalog::views_version() const {
 std::mutex& Catalog::ddl_lock() { return impl_->ddl; }
 
 void Catalog::set_on_table_changed(
-    std::function<void(const TableInfo& old, const TablePtr& current)> f) {
+    std::function<void(const FormerTable& old, const TablePtr& current)> f) {
   impl_->on_changed = std::move(f);
 }
 

@@ -182,10 +182,15 @@ class Catalog : public MetaListener {
   // Deletes the rows of a table that is in no catalog any more.
   static MetaChange PrepareDeleteRows(const TablePtr& table);
 
+  // What is told of a version that has gone. One commit may drop more definitions than fit the memory.
+  struct FormerTable {
+    TableId id;
+    bool has_files;
+  };
   // Called with every table whose version was replaced (`current` is the new one) or that was
   // dropped (`current` null); on the commit thread. A table that was emptied has another id. Set
   // once, before the server runs.
-  void set_on_table_changed(std::function<void(const TableInfo& old, const TablePtr& current)> f);
+  void set_on_table_changed(std::function<void(const FormerTable& old, const TablePtr& current)> f);
   // Likewise, after views_version has risen.
   void set_on_view_changed(std::function<void()> f);
 

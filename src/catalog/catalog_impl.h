@@ -34,14 +34,14 @@ struct Catalog::Impl {
   SchemaInterner interner;
   TableCache cache;
   std::mutex ddl;
-  std::function<void(const TableInfo&, const TablePtr&)> on_changed;
+  std::function<void(const FormerTable&, const TablePtr&)> on_changed;
   std::function<void()> on_view_changed;
   TermBinder bind_terms;
   std::atomic<uint64_t> views_version{0};
   // Commit thread only: the table that the last reported table replaced; 0: none.
   TableId emptied = 0;
   // Likewise: what ReportChanges has to tell. Tables are pairs of the old and the current one.
-  std::vector<std::pair<TablePtr, TablePtr>> unreported;
+  std::vector<std::pair<FormerTable, TablePtr>> unreported;
   bool unreported_view = false;
 
   PreparedTables prepared{4 * kMaxTableRecordBytes};

@@ -56,14 +56,14 @@ void Hub::OnLost(TableId table, std::string_view owner) {
   }
 }
 
-void Hub::OnTableChanged(const catalog::TableInfo& old, const catalog::TablePtr& current) {
+void Hub::OnTableChanged(TableId old, const catalog::TablePtr& current) {
   // The rows of an emptied table are deleted after this.
-  const bool emptied = current != nullptr && current->id != old.id;
+  const bool emptied = current != nullptr && current->id != old;
   const storage::SnapshotPtr rows = emptied ? deps_.sources.store->GetSnapshot() : nullptr;
   const int64_t now = deps_.clock->MonotonicMicros();
   std::lock_guard lock(loops_mutex_);
   for (const auto& loop : loops_) {
-    if (loop != nullptr) loop->Enqueue(Inbox::TableChange{old.id, current, rows, now});
+    if (loop != nullptr) loop->Enqueue(Inbox::TableChange{old, current, rows, now});
   }
 }
 

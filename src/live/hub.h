@@ -76,7 +76,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   void OnCommit(const shard::ChangeSetPtr& changes) override;
   void OnLost(TableId table, std::string_view owner) override;
   // Commit thread, after a DDL statement: `current` null when the table was dropped.
-  void OnTableChanged(const catalog::TableInfo& old, const catalog::TablePtr& current);
+  void OnTableChanged(TableId old, const catalog::TablePtr& current);
   // Commit thread: a view was made, changed or dropped.
   void OnViewChanged();
   // Any thread: a user was dropped or has another role. Their connections end with 1008.

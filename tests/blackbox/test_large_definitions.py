@@ -172,20 +172,25 @@ class TablesInUse(unittest.TestCase):
         for statement in ("INSERT INTO t%d VALUES (1, 'a')", "DROP INDEX i%d", "DROP TABLE t%d", "ALTER TABLE t%d ADD w INT", "CREATE USER TABLE n%%d (id INT PRIMARY KEY CHECK (%s))" % check):
             self.assertIn(self.REFUSAL, self.in_transaction(statement), statement)
 
-    def test_a_live_answer_is_refused_before_it_has_loaded_all_its_tables(self):
-        self.create(self.ann)
-        with self.assertRaisesRegex(SqlError, self.REFUSAL):
-            self.connect().subscribe("SELECT t0.id FROM " + ", ".join("default.t%d" % i for i in range(self.TABLES)))
-
-    def test_dropping_a_namespace_keeps_no_definition_whole(self):
-        self.root.sql("CREATE NAMESPACE wide")
-        for i in range(12):
-            self.root.sql("CREATE TABLE wide.t%d (id INT PRIMARY KEY, %s);" % (i, ", ".join("c%d INT" % c for c in range(1500))) +
-                          "".join("ALTER TABLE wide.t%d ALTER c0 SET DEFAULT %d;" % (i, v) for v in range(20)))
+    def peak_after_start(self, work):
+        """The most resident KiB of a server that has done nothing but `work`."""
         self.server.stop()
-        self.server.start().login().sql("DROP NAMESPACE wide CASCADE")
+        self.server.start()
+        work()
         with open("/proc/%d/status" % self.server.process.pid) as status:
-            self.assertLess(int(status.read().split("VmHWM:")[1].split()[0]), 70_000)
+            return int(status.read().split("VmHWM:")[1].split()[0])
+
+    def test_no_statement_loads_all_the_tables_that_it_names_at_once(self):
+        names = ["wide.t%d" % i for i in range(24)]
+        self.root.sql("CREATE NAMESPACE wide")
+        for i, name in enumerate(names):
+            self.ann.sql("CREATE USER TABLE %s (id INT PRIMARY KEY, %s);" % (name, ", ".join("c%d_%d INT" % (i, c) for c in range(1500))) +
+                         "".join("ALTER TABLE %s ALTER c%d_0 SET DEFAULT %d;" % (name, i, v) for v in range(20)))
+
+        def subscribe():
+            self.assertRaisesRegex(SqlError, self.REFUSAL, self.connect().subscribe, "SELECT t0.id FROM " + ", ".join(names))
+        self.assertLess(self.peak_after_start(subscribe), 110_000)
+        self.assertLess(self.peak_after_start(lambda: self.server.login().sql("DROP NAMESPACE wide CASCADE")), 50_000)
 
     def test_what_only_caches_hold_does_not_count(self):
         self.create(self.ann)

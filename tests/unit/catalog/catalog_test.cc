@@ -129,8 +129,8 @@ TEST_F(CatalogTest, DropRemovesTheRowsOfThatTableOnly) {
 TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
   const TablePtr old = Create("default", "t");
   std::vector<std::pair<uint32_t, uint32_t>> told;
-  catalog_->set_on_table_changed([&](const TableInfo& before, const TablePtr& current) {
-    told.emplace_back(before.schema->version(), current ? current->schema->version() : 0);
+  catalog_->set_on_table_changed([&](const Catalog::FormerTable& before, const TablePtr& current) {
+    told.emplace_back(before.id, current ? current->schema->version() : 0);
   });
   TablePtr altered;
   Commit(
@@ -147,7 +147,7 @@ TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
             ErrorCode::kRetry);
   EXPECT_EQ(catalog_->PrepareDropTable(old).code(), ErrorCode::kRetry);
   Commit(catalog_->PrepareDropTable(Find("default", "t")));
-  const std::vector<std::pair<uint32_t, uint32_t>> expected = {{1, 2}, {2, 0}};
+  const std::vector<std::pair<uint32_t, uint32_t>> expected = {{old->id, 2}, {old->id, 0}};
   EXPECT_EQ(told, expected);
 }
 

@@ -135,8 +135,8 @@ class LiveTest : public query::QueryTest {
     hub_ = std::make_unique<Hub>(deps);
     executor_->set_listener(hub_.get());
     catalog_->set_on_table_changed(
-        [this](const catalog::TableInfo& old, const catalog::TablePtr& current) {
-          hub_->OnTableChanged(old, current);
+        [this](const catalog::Catalog::FormerTable& old, const catalog::TablePtr& current) {
+          hub_->OnTableChanged(old.id, current);
         });
     Create(
         "CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT, n INT) WITH (TYPE = 'SHARED', "

@@ -107,7 +107,7 @@ TEST_F(TruncateTest, PagesRestUntilTheStatementArrivesAndThenGoOnOneSliceATurn) 
   EXPECT_EQ(outbox_.Take(), Texts{});
 
   session_->Unsubscribe("b");
-  hub_->OnTableChanged(*old, Table("t"));
+  hub_->OnTableChanged(old->id, Table("t"));
   outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
   for (int turn = 0; turn < 2; ++turn) {
     loop_.Turn();
