@@ -59,7 +59,9 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   WorkMeter unlimited(nullptr);
   if (work == nullptr) work = &unlimited;
   // A page with deletes also reports rows that have left the filter.
-  if (!include_deleted) spec.narrowing = [&] { return NarrowingOf(q, work, snapshot); };
+  if (!include_deleted) {
+    spec.narrowing = [&](query::Effort effort) { return NarrowingOf(q, effort, work, snapshot); };
+  }
   if (q.guard == nullptr) return query::Scan(sources, spec, context, visit);
   const auto visit_seen = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
     KDB_ASSIGN_OR_RETURN(const bool seen, MaySee(q, row, work, snapshot));

@@ -280,12 +280,13 @@ std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
   return shown;
 }
 
-Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, WorkMeter* work,
-                                  storage::SnapshotPtr snapshot) {
+Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, query::Effort effort,
+                                  WorkMeter* work, storage::SnapshotPtr snapshot) {
   if (query.guard == nullptr) return query.filter;
   const query::RunContext context = ContextOf(*query.guard, work, std::move(snapshot));
   KDB_ASSIGN_OR_RETURN(expr::ExprPtr seen,
-                       query::RowGate(query.guard->sources, *query.table, context).Narrowing());
+                       query::RowGate(query.guard->sources, *query.table, context)
+                           .Narrowing(query::RowAction::kSelect, effort));
   const Result<expr::ExprPtr> both = query::Both(query.filter, seen);
   return both.ok() ? *both : seen;  // a filter may be as deep as expressions get
 }

@@ -79,8 +79,8 @@ inline constexpr uint64_t kLateChangeUnits = 2 * kInlineFilterUnits, kFreeFilter
 Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
                     storage::SnapshotPtr snapshot = nullptr);
 // For query::ScanSpec::narrowing: what the filter and the policies say about the subscriber's rows.
-Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, WorkMeter* work,
-                                  storage::SnapshotPtr snapshot);
+Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, query::Effort effort,
+                                  WorkMeter* work, storage::SnapshotPtr snapshot);
 // Whether a row that the subscriber may see passes its filter. kLimit when the filter takes
 // more than kFilterUnits, which ends the subscription, or evaluation fails. `run`, which may be
 // null, pays as well.

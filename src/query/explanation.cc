@@ -48,7 +48,7 @@ std::string IndexText(const catalog::TableInfo& table, const AccessPath& path) {
 
 std::string ProbesText(const catalog::TableInfo& table, const ScanSpec& scan) {
   std::string text;
-  for (const ProbeSet& probes : ChooseProbes(table, scan.predicate)) {
+  for (const ProbeSet& probes : ChooseProbes(table, scan.predicate, scan.path)) {
     for (const Probe& probe : probes) {
       if (!text.empty()) text += &probe == &probes.front() ? "; or instead " : "; ";
       text += probe.of_index() ? IndexText(table, probe.path) : "key look-ups";

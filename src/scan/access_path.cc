@@ -18,7 +18,8 @@ using expr::Node;
 constexpr size_t kMaxKeys = 32 << 10;
 // The search for probes compares the indexes at most so often.
 constexpr size_t kMaxProbeSearches = 32;
-constexpr size_t kMaxProbeSets = 3;
+// Of lists and alternatives; of single values and ranges.
+constexpr size_t kMaxProbeSets = 3, kMaxProbedIndexes = 2;
 
 // The operand of a cast that loses nothing; null: `e` is something else.
 const Expr* UnderCast(const Expr& e) {
@@ -189,14 +190,25 @@ class PathChooser {
     return path;
   }
 
-  std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate) {
-    if (predicate != nullptr) Read(predicate);
-    if (const Bounds* const key = pk_ ? Find(*pk_) : nullptr; key && key->equal)
-      keys_ = {key->equal};
+  std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate, const AccessPath& walked) {
+    if (predicate == nullptr || !pk_) return {};
+    Read(predicate);
+    if (const Bounds* const key = Find(*pk_); key && key->equal) keys_ = {key->equal};
     if (!keys_.empty()) return {{Probe{{.kind = AccessPath::Kind::kKeys}, std::move(keys_)}}};
-    // Folding has turned an array of one element into an equality.
-    if (AccessPath path; pk_ && FindIndex(Find(*pk_), &path)) return {{Probe{std::move(path)}}};
-    return FindProbeSets(kMaxProbeSets);
+    std::vector<AccessPath> paths;
+    for (size_t i = 0; i < table_.indexes.size(); ++i) {
+      AccessPath path;
+      if (!FindIndex(Find(*pk_), &path, i)) continue;
+      const bool is_walked =
+          walked.kind == path.kind && walked.index == i && walked.keys.size() >= path.keys.size();
+      if (!is_walked) paths.push_back(std::move(path));
+    }
+    std::ranges::stable_sort(paths, std::greater(),
+                             [](const AccessPath& p) { return p.keys.size(); });
+    paths.resize(std::min(paths.size(), kMaxProbedIndexes));
+    std::vector<ProbeSet> sets = FindProbeSets(kMaxProbeSets);
+    for (AccessPath& path : paths) sets.push_back({Probe{std::move(path)}});
+    return sets;
   }
 
   std::optional<Probe> ListOf(const ExprPtr& predicate, const AccessPath& path) {
@@ -501,8 +513,9 @@ AccessPath ChooseAccessPath(const catalog::TableInfo& table, const ExprPtr& pred
   return predicate == nullptr ? AccessPath() : PathChooser(table, with_deleted).Choose(predicate);
 }
 
-std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const ExprPtr& predicate) {
-  return PathChooser(table, false).ProbeSetsOf(predicate);
+std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const ExprPtr& predicate,
+                                   const AccessPath& walked) {
+  return PathChooser(table, false).ProbeSetsOf(predicate, walked);
 }
 
 std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,

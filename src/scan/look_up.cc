@@ -13,6 +13,7 @@
 #include "expr/user_functions.h"
 #include "scan/index_range.h"
 #include "scan/scan_cursor.h"
+#include "scan/visibility.h"
 #include "shard/staged_references.h"
 #include "sql/expr_children.h"
 
@@ -88,15 +89,24 @@ class LookUpExpr final : public expr::Expr {
   }
 
   // `outer IN (values)`, which is true wherever the look-up is. Null: there is no short list.
-  Result<ExprPtr> AsList(const RunContext& context, WorkMeter* work) const {
-    constexpr size_t kMostRows = 2000, kMostBytes = 256 << 10;
+  Result<ExprPtr> AsList(const RunContext& context, Effort effort, WorkMeter* work) const {
+    constexpr size_t kFewRows = 256, kMostRows = 2000, kMostBytes = 256 << 10;
     if (!listing_) return ExprPtr();
+    if (effort == Effort::kLow) {
+      std::string scope;
+      AppendVisiblePrefix(*scan_.table, context, &scope);
+      KDB_ASSIGN_OR_RETURN(const bool cold,
+                           sources_.store->HasColdRows(context.view.snapshot(), scope));
+      if (cold) return ExprPtr();
+    }
     KDB_ASSIGN_OR_RETURN(const RunContext inner, InnerContext(context, {}, work));
     ScanCursor cursor(sources_, listing_->rows, inner);
-    cursor.LimitRows(kMostRows);
+    cursor.LimitRows(effort == Effort::kLow ? kFewRows : kMostRows);
     std::vector<ExprPtr> operands = {listing_->outer};
     for (size_t bytes = 0; bytes <= kMostBytes;) {
-      KDB_ASSIGN_OR_RETURN(const bool found, cursor.Next());
+      Result<bool> next = cursor.Next();
+      if (next.code() == ErrorCode::kLimit && work->status().ok()) break;
+      KDB_ASSIGN_OR_RETURN(const bool found, std::move(next));
       if (!found && operands.size() == 1)
         return expr::MakeConstant(Value(Datum::Bool(false)), type_);
       if (!found) return expr::MakeCall("in", std::move(operands));
@@ -169,18 +179,23 @@ void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals) {
   }
 }
 
-Result<ExprPtr> WithoutLookUps(const ExprPtr& condition, const RunContext& context,
+Result<ExprPtr> WithoutLookUps(const ExprPtr& condition, const RunContext& context, Effort effort,
                                expr::EvalFrame& frame) {
   const auto is_look_up = [](const expr::Expr& e) { return e.node() == expr::Node::kLookUp; };
-  if (is_look_up(*condition)) {
-    return static_cast<const LookUpExpr&>(*condition).AsList(context, frame.work);
-  }
   if (!expr::HasNode(*condition, is_look_up)) return condition;
+  if (condition->same_for_all_rows()) {
+    const bool holds = expr::EvalPaidPredicate(*condition, frame);
+    if (!frame.error.ok()) return frame.error;
+    return expr::MakeConstant(Value(Datum::Bool(holds)), condition->type());
+  }
+  if (is_look_up(*condition)) {
+    return static_cast<const LookUpExpr&>(*condition).AsList(context, effort, frame.work);
+  }
   const std::string_view op = condition->node() == expr::Node::kCall ? condition->name() : "";
   if (op != "and" && op != "or") return ExprPtr();
   std::vector<ExprPtr> operands;
   for (const ExprPtr& arg : condition->args()) {
-    KDB_ASSIGN_OR_RETURN(ExprPtr wider, WithoutLookUps(arg, context, frame));
+    KDB_ASSIGN_OR_RETURN(ExprPtr wider, WithoutLookUps(arg, context, effort, frame));
     if (wider == nullptr && op == "or") return wider;
     // An empty list in an OR would hide the other sides from the indexes.
     const bool adds_nothing = wider == nullptr || (op == "or" && IsNeverTrue(*wider));

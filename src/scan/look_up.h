@@ -20,9 +20,9 @@ namespace kalamdb::query {
 void AppendColumns(const expr::Expr& e, std::vector<size_t>* ordinals);
 
 // A condition without look-ups that is true for at least the rows for which `condition` is. It has
-// lists of values in their place. Null: none is known. kLimit: a list takes too many rows.
+// lists of values in their place. `frame` is one in which look-ups can run. Null: none is known.
 Result<expr::ExprPtr> WithoutLookUps(const expr::ExprPtr& condition, const RunContext& context,
-                                     expr::EvalFrame& frame);
+                                     Effort effort, expr::EvalFrame& frame);
 inline bool IsNeverTrue(const expr::Expr& condition) {
   if (condition.node() != expr::Node::kConstant) return false;
   const Datum d = condition.constant().datum();

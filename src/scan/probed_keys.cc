@@ -16,14 +16,14 @@ constexpr uint64_t kUnitsPerProbe = 4 * kUnitsPerRow, kUnitsPerProbedKey = kUnit
 }  // namespace
 
 ProbedKeys::ProbedKeys(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
-                       const RunContext& context, expr::EvalFrame& frame)
+                       const AccessPath& walked, const RunContext& context, expr::EvalFrame& frame)
     : table_(table), context_(context), frame_(frame), memory_(frame.arena->budget()) {
   AppendVisiblePrefix(table, context, &prefix_);
   const auto can_run = [&](const Probe& probe) {
     return !probe.awaits_array &&
            (!probe.of_index() || IsComplete(table.indexes[probe.path.index], context.view));
   };
-  for (ProbeSet& probes : ChooseProbes(table, predicate)) {
+  for (ProbeSet& probes : ChooseProbes(table, predicate, walked)) {
     if (std::ranges::all_of(probes, can_run)) searches_.emplace_back().probes = std::move(probes);
   }
 }
@@ -110,8 +110,9 @@ Result<bool> LeadsToFew(const Sources& sources, const ScanSpec& scan, const RunC
   if (!scan.path.has_probes) return false;
   RunContext fixed = context;
   fixed.view = context.view.Fixed();
-  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
-                       ProbedKeys(*scan.table, predicate, fixed, frame).Advance(kFewRowsToFetch));
+  KDB_ASSIGN_OR_RETURN(
+      const ProbedKeys::Progress progress,
+      ProbedKeys(*scan.table, predicate, scan.path, fixed, frame).Advance(kFewRowsToFetch));
   return progress == ProbedKeys::Progress::kComplete;
 }
 

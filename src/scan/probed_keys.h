@@ -18,9 +18,9 @@ namespace kalamdb::query {
 class ProbedKeys {
  public:
   // `predicate` is folded. The view of `context` has a snapshot and `frame` has a meter; both
-  // outlive this object, as `table` does.
+  // outlive this object, as `table` does. `walked`: see ChooseProbes.
   ProbedKeys(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
-             const RunContext& context, expr::EvalFrame& frame);
+             const AccessPath& walked, const RunContext& context, expr::EvalFrame& frame);
 
   // kGaveUp: no index can serve this run, a value fails, or the keys need too much memory.
   enum class Progress : uint8_t { kUnfinished, kComplete, kGaveUp };

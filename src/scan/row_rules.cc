@@ -284,13 +284,19 @@ Result<bool> RowGate::Sees(RowAction action, const expr::ColumnSource& row) {
   return Passes(policies_->old_row[static_cast<size_t>(action)], row);
 }
 
-Result<ExprPtr> RowGate::Narrowing() {
+Result<ExprPtr> RowGate::Narrowing(RowAction action, Effort effort) {
   if (policies_ == nullptr) return ExprPtr();
   const ExprPtr& reads = policies_->old_row[static_cast<size_t>(RowAction::kSelect)];
-  if (reads == nullptr) return reads;
-  Result<ExprPtr> plain = WithoutLookUps(reads, context_, frame_);
+  const ExprPtr& writes = policies_->old_row[static_cast<size_t>(action)];
+  Result<ExprPtr> plain = Both(reads, action == RowAction::kSelect ? nullptr : writes);
+  if (plain.ok() && *plain != nullptr) plain = WithoutLookUps(*plain, context_, effort, frame_);
   if (plain.ok() && *plain != nullptr) plain = expr::Fold(*plain, frame_, false);
-  if (plain.ok()) return plain;
+  // Folding keeps a part that fails. Its CURRENT_USER would mean somebody else in another frame.
+  const auto is_unfolded = [](const expr::Expr& e) {
+    return !e.uses_columns() && e.node() != expr::Node::kConstant;
+  };
+  if (plain.ok())
+    return *plain != nullptr && expr::HasNode(**plain, is_unfolded) ? nullptr : *plain;
   KDB_RETURN_IF_ERROR(frame_.work->status());
   // Sees reports a failure if a row needs what has failed.
   frame_.error = Status();

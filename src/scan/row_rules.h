@@ -87,7 +87,7 @@ class RowGate {
   Result<bool> Sees(RowAction action, const expr::ColumnSource& row);
   // A folded condition without look-ups that every row passes which the run sees; null: none is
   // known. It only serves to choose an index: Sees still decides. The context must have a meter.
-  Result<expr::ExprPtr> Narrowing();
+  Result<expr::ExprPtr> Narrowing(RowAction action, Effort effort);
   // The error for a write that the policies forbid.
   static Status Violation(const catalog::TableInfo& table);
   // Returns Violation if the run may not write this row, or else the result of CheckNamedFiles.

@@ -63,8 +63,10 @@ struct Probe {
 };
 // Probes that together reach every live row that a predicate accepts.
 using ProbeSet = std::vector<Probe>;
-// One set for each of the first few conditions that have one. Any of the sets is enough.
-std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::ExprPtr& predicate);
+// One set for each of the first few conditions that have one. Any of the sets is enough. `walked`: the
+// path that the scan follows anyway, which no probe repeats.
+std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
+                                   const AccessPath& walked);
 // The probe of the index of `path` for a list of values of its next column, if there is a list.
 std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
                                 const expr::ExprPtr& predicate);
@@ -77,6 +79,10 @@ bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& in
                    const expr::ExprPtr& predicate);
 
 struct Ranking;
+
+// What a scan may spend on learning which rows it can skip; it grows with the rows that it has
+// read. Only kHigh reads cold rows, or more than a few hundred.
+enum class Effort : uint8_t { kLow, kHigh };
 
 struct ScanSpec {
   catalog::TablePtr table;
@@ -92,7 +98,7 @@ struct ScanSpec {
   std::shared_ptr<const Ranking> ranking;
   // For a caller that tests the rows itself: gives a folded condition that all its rows pass, or
   // null. A long walk asks for it, and may then skip other rows by an index.
-  std::function<Result<expr::ExprPtr>()> narrowing;
+  std::function<Result<expr::ExprPtr>(Effort)> narrowing;
 
   // Whether the scan fetches its rows by their keys. It then gains nothing from DuckDB, even if the
   // rows are cold.

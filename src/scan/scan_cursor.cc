@@ -15,6 +15,9 @@ namespace kalamdb::query {
 
 using storage::Family;
 
+// A scan narrows when it has looked at so many rows, which have cost more than that takes.
+constexpr size_t kRowsForLowEffort = 128, kRowsForHighEffort = 4096;
+
 ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunContext& context)
     : sources_(&sources),
       spec_(&spec),
@@ -201,16 +204,15 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
     }
   }
   probes_ = spec_->path.has_probes;
-  walks_by_seq_ = range.by_seq;
+  // The plan of any other walk has already looked for probes of the predicate.
+  const bool knows_more =
+      gate_ != nullptr || spec_->narrowing || (range.by_index && predicate_ != nullptr);
   // Indexes have no deleted rows, and a transaction's own rows have no _seq yet.
-  may_narrow_ = (gate_ != nullptr || spec_->narrowing) &&
-                spec_->table->kind != TableKind::kStream &&
-                spec_->path.kind != AccessPath::Kind::kIndex && spec_->ranking == nullptr &&
-                !spec_->include_deleted && !(range.by_seq && context_.view.of_transaction());
+  may_narrow_ = knows_more && spec_->table->kind != TableKind::kStream && !spec_->include_deleted &&
+                !(range.by_seq && context_.view.of_transaction());
   if (probes_ || may_narrow_) {
     context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
-    lower_ = range.lower;
-    upper_ = range.upper;
+    rest_.emplace(*spec_, context_, range);
   }
   if (probes_ && spec_->wants_one) {
     // The first cold row costs more than all probes.
@@ -222,102 +224,96 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
   return {};
 }
 
-Status ScanCursor::Narrow() {
+Status ScanCursor::Narrow(Effort effort) {
   expr::ExprPtr more;
   if (gate_ != nullptr) {
-    KDB_ASSIGN_OR_RETURN(more, gate_->Narrowing());
+    KDB_ASSIGN_OR_RETURN(more, gate_->Narrowing(spec_->action, effort));
   }
   if (spec_->narrowing) {
-    KDB_ASSIGN_OR_RETURN(expr::ExprPtr of_caller, spec_->narrowing());
+    KDB_ASSIGN_OR_RETURN(expr::ExprPtr of_caller, spec_->narrowing(effort));
     KDB_ASSIGN_OR_RETURN(more, Both(std::move(more), std::move(of_caller)));
   }
-  if (more == nullptr) return {};
-  const Result<expr::ExprPtr> all = Both(predicate_, more);
-  if (!all.ok()) return {};  // too deep; the walk goes on
   std::vector<expr::ExprPtr> conjuncts;
-  expr::SplitConjuncts(more, &conjuncts);
+  if (more != nullptr) expr::SplitConjuncts(more, &conjuncts);
   nothing_ = std::ranges::any_of(conjuncts, [](const expr::ExprPtr& c) { return IsNeverTrue(*c); });
-  narrowed_ = *all;
-  probed_.reset();
-  probes_ = !nothing_;
+  const Result<expr::ExprPtr> all = Both(predicate_, more);
+  narrowed_ = all.ok() ? *all : predicate_;  // a predicate may be as deep as expressions get
   return {};
 }
 
 Status ScanCursor::AdvanceProbes() {
-  // A row costs about kRowsPerStep times as much by its key as in a walk. So neither way spends
-  // much more than the one that wins. A walk by _seq reads each row by its key too.
-  constexpr size_t kFirstSteps = 256, kRowsPerStep = 8, kRowsForOne = 32;
-  if ((!walks_by_seq_ && walked_ % kRowsPerStep != 0) || (walks_first_ && walked_ < kRowsForOne))
-    return {};
+  // A row costs about 8 times as much by its key as in a walk of keys. After any other walk it is
+  // fetched twice. So neither way spends much more than the one that wins.
+  constexpr size_t kFirstSteps = 256, kRowsForOne = 32;
+  const size_t rows_per_step = rest_->fetches_rows() ? 4 : 8;
+  if (walked_ % rows_per_step != 0 || (walks_first_ && walked_ < kRowsForOne)) return {};
   const bool first = probed_ == nullptr;
   if (first) {
     probed_ = std::make_unique<ProbedKeys>(*spec_->table, narrowed_ ? narrowed_ : predicate_,
-                                           context_, frame_);
+                                           spec_->path, context_, frame_);
   }
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
                        probed_->Advance(first ? kFirstSteps : 1));
   probes_ = progress == ProbedKeys::Progress::kUnfinished;
-  if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
-  if (progress != ProbedKeys::Progress::kComplete) return {};
-  keys_ = probed_->Take();
-  KDB_RETURN_IF_ERROR(KeepKeysAhead());
-  walk_.reset();
-  by_key_ = true;
+  if (probes_) return {};
+  if (progress == ProbedKeys::Progress::kComplete) {
+    keys_ = probed_->Take();
+    if (walked_ != 0) KDB_RETURN_IF_ERROR(rest_->Pass(walk_->key(), row_));
+    KDB_ASSIGN_OR_RETURN(by_key_, rest_->Arrange(&keys_, context_.view, frame_.work));
+  }
+  by_key_ ? walk_.reset() : probed_.reset();
   return {};
 }
 
-Status ScanCursor::KeepKeysAhead() {
-  // A place is a key of the family that is walked.
-  const auto place_of = [this](int64_t seq) {
-    std::string place = prefix_;
-    storage::AppendSeqKey(&place, seq);
-    return place;
-  };
-  if (walked_ != 0) {
-    std::string last =
-        walks_by_seq_ ? place_of(row_.view().seq()) : prefix_ + std::string(walk_->key());
-    spec_->reverse ? upper_ = std::move(last) : lower_ = std::move(last) + '\0';
+Status ScanCursor::FindCandidates() {
+  if (std::exchange(ranked_->probed, true)) return {};
+  KDB_RETURN_IF_ERROR(Narrow(Effort::kHigh));
+  probed_ = std::make_unique<ProbedKeys>(*spec_->table, narrowed_, AccessPath(), context_, frame_);
+  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress, probed_->Advance(kFewRowsToFetch));
+  if (nothing_) {
+    ranked_->candidates.emplace();
+  } else if (progress == ProbedKeys::Progress::kComplete) {
+    ranked_->candidates = probed_->Take();
   }
-  const auto is_outside = [this](const std::string& place) {
-    return place < lower_ || (!upper_.empty() && place >= upper_);
-  };
-  if (walks_by_seq_) {
-    std::vector<std::pair<int64_t, std::string>> by_seq;
-    for (std::string& key : keys_) {
-      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_, frame_.work));
-      if (!frame_.Spend(kUnitsPerRow)) return frame_.error;
-      if (!found) continue;
-      KDB_ASSIGN_OR_RETURN(const RowView header, RowView::Parse(value_));
-      if (!is_outside(place_of(header.seq()))) by_seq.emplace_back(header.seq(), std::move(key));
-    }
-    std::ranges::sort(by_seq);
-    keys_.clear();
-    for (auto& [seq, key] : by_seq) keys_.push_back(std::move(key));
-  } else {
-    std::erase_if(keys_, is_outside);
-  }
-  if (spec_->reverse) std::reverse(keys_.begin(), keys_.end());
   return {};
 }
 
 Result<bool> ScanCursor::NextRanked() {
-  while (!walk_) {
+  using Step = RankedKeys::Step;
+  Ranked& ranked = *ranked_;
+  while (!ranked.gave_up) {
     KDB_ASSIGN_OR_RETURN(const bool found, NextKey());
     if (found) {
-      KDB_RETURN_IF_ERROR(ranked_->keys->Accept(row_));
+      --ranked.refused;
+      KDB_RETURN_IF_ERROR(ranked.keys->Accept(row_));
       return true;
     }
     keys_.clear();
     next_key_ = 0;
-    KDB_ASSIGN_OR_RETURN(const RankedKeys::Step step, ranked_->keys->Next(&keys_));
-    if (step == RankedKeys::Step::kDone) return false;
-    if (step == RankedKeys::Step::kGaveUp) {
-      walk_.emplace(context_.view, std::move(ranked_->range), frame_.work);
+    if (ranked.refused >= kRowsForLowEffort) KDB_RETURN_IF_ERROR(FindCandidates());
+    if (nothing_) return false;
+    // The postings of words are cheaper than stemming. A few distances are cheaper than a search.
+    Step step = Step::kGaveUp;
+    if (!ranked.candidates || spec_->path.kind == AccessPath::Kind::kWords) {
+      KDB_ASSIGN_OR_RETURN(step, ranked.keys->Next(&keys_));
     }
+    if (step == Step::kDone) return false;
+    ranked.gave_up = step == Step::kGaveUp;
+    if (ranked.gave_up) KDB_RETURN_IF_ERROR(FindCandidates());
+    if (ranked.gave_up && ranked.candidates) {
+      keys_ = std::move(*ranked.candidates);
+    } else if (ranked.gave_up) {
+      walk_.emplace(context_.view, std::move(ranked.range), frame_.work);
+    } else if (ranked.candidates) {
+      std::erase_if(keys_, [&](const std::string& key) {
+        return !std::ranges::binary_search(*ranked.candidates, key);
+      });
+    }
+    ranked.refused += keys_.size();
   }
   while (true) {
-    KDB_ASSIGN_OR_RETURN(const bool found, NextInOrder());
-    if (!found || !ranked_->keys->HasReturned(prefix_ + std::string(key_), row_.view().seq()))
+    KDB_ASSIGN_OR_RETURN(const bool found, walk_ ? NextInOrder() : NextKey());
+    if (!found || !ranked.keys->HasReturned(prefix_ + std::string(key_), row_.view().seq()))
       return found;
   }
 }
@@ -356,7 +352,7 @@ Result<bool> ScanCursor::NextKey() {
       const storage::Keep keep = one_row ? storage::Keep::kYes : storage::Keep::kNo;
       // Accept pays for it.
       KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, nullptr, keep));
-      if (!found && spec_->path.kind == AccessPath::Kind::kIndex) {
+      if (!found && spec_->path.kind == AccessPath::Kind::kIndex && probed_ == nullptr) {
         return Corruption("a row named by an index is missing");
       }
       if (!found) continue;
@@ -366,7 +362,7 @@ Result<bool> ScanCursor::NextKey() {
       }
       row = value_;
     }
-    if (ranked_ != nullptr && !ranked_->keys->StillNeeds(*key)) continue;
+    if (ranked_ != nullptr && !ranked_->gave_up && !ranked_->keys->StillNeeds(*key)) continue;
     KDB_ASSIGN_OR_RETURN(const bool seen, Accept(row));
     if (!seen) continue;
     key_ = std::string_view(*key).substr(prefix_.size());
@@ -388,12 +384,12 @@ Status ScanCursor::ReadTogether(const std::string& first) {
 }
 
 Result<bool> ScanCursor::NextInOrder() {
-  // A multiple of the rows for one step of the probes. Shorter walks do not pay for narrowing.
-  constexpr size_t kRowsBeforeNarrowing = 128;
   while (true) {
-    if (may_narrow_ && walked_ == kRowsBeforeNarrowing) {
-      KDB_RETURN_IF_ERROR(Narrow());
+    if (may_narrow_ && (walked_ == kRowsForLowEffort || walked_ == kRowsForHighEffort)) {
+      KDB_RETURN_IF_ERROR(Narrow(walked_ == kRowsForLowEffort ? Effort::kLow : Effort::kHigh));
       if (nothing_) return false;
+      probed_.reset();
+      probes_ = narrowed_ != nullptr;
     }
     if (probes_) {
       KDB_RETURN_IF_ERROR(AdvanceProbes());

@@ -13,6 +13,7 @@
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "scan/visibility.h"
+#include "scan/walk_rest.h"
 #include "storage/read_view.h"
 
 namespace kalamdb::query {
@@ -57,10 +58,10 @@ class ScanCursor {
   // Gives the probes their share of the work. When they have all keys, those that the walk has not
   // passed replace it.
   Status AdvanceProbes();
-  // Begins probes anew, with what the policies and the caller say about the rows as well.
-  Status Narrow();
-  // Keeps those of `keys_` that the walk would still reach, in its order.
-  Status KeepKeysAhead();
+  // Lets probes search for what the policies and the caller say about the rows as well.
+  Status Narrow(Effort effort);
+  // Tries once to find all keys of a ranked scan's rows by a few probes.
+  Status FindCandidates();
   // Whether the encoded row is seen by this scan.
   Result<bool> Accept(std::string_view encoded);
 
@@ -97,12 +98,15 @@ class ScanCursor {
   bool may_narrow_ = false;             // a long walk calls Narrow
   expr::ExprPtr narrowed_;              // what probes then search for
   size_t walked_ = 0;                   // rows
-  bool walks_by_seq_ = false;
-  std::string lower_, upper_;  // of the walk, if probes may replace it
+  std::optional<WalkRest> rest_;        // none: no probes replace the walk
 
   struct Ranked {
     std::unique_ptr<RankedKeys> keys;
     storage::RowRange range;  // of the walk that follows when they give up
+    bool gave_up = false, probed = false;
+    size_t refused = 0;  // keys whose rows the scan did not return
+    // Ascending; the scan returns no other rows. None: they are unknown, or many.
+    std::optional<std::vector<std::string>> candidates = {};
   };
   std::unique_ptr<Ranked> ranked_;  // null: no index names the keys
 };

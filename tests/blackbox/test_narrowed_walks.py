@@ -45,6 +45,7 @@ class NarrowedWalks(unittest.TestCase):
                                  (MEMBER + " OR author = CURRENT_USER", "room IN (7, 8) OR author = 'ann'"),
                                  ("EXISTS (SELECT 1 FROM members m WHERE m.room = t.room AND m.who = CURRENT_USER AND m.id < t.id % 3)",
                                   "room = 7 AND id % 3 = 2"),
+                                 (MEMBER + " OR EXISTS (SELECT 1 FROM members WHERE who = CURRENT_USER AND room = 0)", "room IN (7, 8)"),
                                  ("id IN (SELECT id FROM members WHERE who = CURRENT_USER)", "id <= 3"),
                                  ("room IN (SELECT room FROM members WHERE who = 'nobody')", "false")):
                 self.allow(policy)
@@ -54,6 +55,43 @@ class NarrowedWalks(unittest.TestCase):
                                  [[i] for i in reversed(wanted) if 150 < i < 5000], policy)
                 self.assertEqual(int(self.ann.value("SELECT count(DISTINCT id) FROM t")), len(wanted), policy)
                 self.assertEqual(self.snapshot(self.ann, "true", {}), self.ids(same, "_seq"), policy)
+
+    def test_a_walk_of_an_index_gives_way_to_another_and_keeps_its_order(self):
+        self.root.sql("ALTER TABLE t ADD at INT; UPDATE t SET at = NULLIF(id / 250, 3) WHERE 1 = 1; CREATE INDEX ON t (at); CREATE INDEX ON t ((-at), n) WHERE at > 0")
+        self.allow(MEMBER)
+        for _ in self.hot_and_cold():
+            for where, order in (("true", "at"), ("at > 1", "at DESC"), ("at BETWEEN 2 AND 20", "at"), ("at > 0 AND -at < -1", "id")):
+                tie = "id DESC" if "DESC" in order else "id"
+                wanted = [[i] for i in self.ids("room + 0 IN (7, 8) AND " + where, "%s + 0 %s, %s" % (*(order + " ").split(" ")[:2], tie))]
+                rest = "" if where == "true" else "WHERE " + where
+                self.assertEqual(self.ann.rows("SELECT id FROM t %s ORDER BY %s LIMIT 500" % (rest, order)), wanted, where)
+            self.assertEqual(self.root.rows("SELECT id FROM t WHERE 1 / n >= 0 AND at >= 0 AND room IN (7, 8) ORDER BY at, id"),
+                             [[i] for i in self.ids("room + 0 IN (7, 8) AND at + 0 >= 0")])
+
+    def test_the_policy_of_a_write_narrows_it(self):
+        self.root.sql("CREATE POLICY r ON t FOR SELECT USING (true); CREATE POLICY d ON t FOR DELETE USING (1 / n >= 0 AND %s)" % MEMBER)
+        self.ann.sql("DELETE FROM t WHERE id > 0")
+        self.assertEqual((len(self.ids("true")), self.ids("room IN (7, 8)")), (ROWS - 120, []))
+
+    def test_searches_for_words_and_vectors_skip_hidden_rows(self):
+        self.root.sql("ALTER TABLE t ADD body TEXT; ALTER TABLE t ADD e EMBEDDING(2); UPDATE t SET body = 'word', e = ('[' || id || ', 0]')::EMBEDDING(2) WHERE 1 = 1;"
+                      "CREATE INDEX ON t USING gin (to_tsvector('simple', body)); ALTER TABLE t CREATE VECTOR INDEX e USING L2")
+        self.allow(MEMBER)
+        wanted = [[i] for i in self.ids("room IN (7, 8)")]
+        self.assertEqual(self.ann.rows("SELECT id FROM t WHERE to_tsvector('simple', body) @@ to_tsquery('simple', 'word') ORDER BY id"), wanted)
+        self.assertEqual(self.ann.rows("SELECT id FROM t ORDER BY L2_DISTANCE(e, '[0, 0]') LIMIT 100"), wanted[:100])
+
+    def test_flushed_memberships_narrow_a_longer_walk(self):
+        self.root.sql("UPDATE t SET n = (id <> 5050)::int WHERE id IN (3050, 5050)")
+        flush(self.root, "default.members")
+        self.root.sql("CREATE INDEX ON members (who, room)")
+        self.allow(MEMBER)
+        self.assertEqual(self.ann.rows("SELECT id FROM t"), [[i] for i in self.ids("room IN (7, 8)")])
+
+    def test_a_snapshot_takes_no_other_user_for_a_part_of_a_policy_that_cannot_be_folded(self):
+        self.root.sql("ALTER TABLE t ADD g INT;"
+                      "CREATE POLICY p ON t USING (id = 5 OR ((g = CURRENT_USER::int OR g IS NULL) AND author = CURRENT_USER))")
+        self.assertEqual(self.snapshot(self.ann, "true", {}), self.ids("id = 5 OR author = 'ann'", "_seq"))
 
     def test_a_policy_that_no_list_can_stand_for_reads_all_rows(self):
         for policy, same in (("NOT EXISTS (SELECT 1 FROM members m WHERE m.room = t.room)", "room NOT IN (7, 8, 9)"),
