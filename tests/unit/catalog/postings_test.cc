@@ -13,11 +13,11 @@ using storage::BatchedWrite;
 using storage::Family;
 using storage::WriteKind;
 
-TablePtr TableWithIndexIn(TableId id, Family family) {
+TableExtent TableWithIndexIn(TableId id, Family family) {
   auto table = std::make_shared<TableInfo>();
   table->id = id;
   table->indexes.emplace_back().family = family;
-  return table;
+  return TableExtent(*table);
 }
 
 TEST(DeleteRows, NamesThePostingsFamilyOnlyForTablesThatUseIt) {
