@@ -88,6 +88,7 @@ struct LevelState {
   bool in_where = false;                 // WHERE or ON: `_deleted` named here shows deleted rows
   bool in_select_list = false;           // set-returning functions are allowed
   bool aggregates = false;               // one was seen outside a window
+  bool own_aggregates = false;           // one of these does not belong to an outer query
   bool groups = false;                   // it has GROUP BY
   bool used_from_inside = false;         // a subquery has named one of its columns or tables
   bool declared_columns = false;         // * leaves out what the server adds to each row

@@ -28,9 +28,13 @@ std::string OnlyIf(std::string_view condition, const Fragment& value) {
 
 // An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves
 // only a plain call there safely. `before`: the uses before the call was written.
-Status CheckLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& before) {
+Status AssignToLevel(const sql::Expr& call, const Scope& scope, const ColumnUses& before) {
+  if (call.over != nullptr) return {};
   const ColumnUses after = CountColumnUses(scope);
-  if (call.over != nullptr || after.own != before.own || after.outer == before.outer) return {};
+  if (after.own != before.own || after.outer == before.outer) {
+    if (scope.level != nullptr) scope.level->own_aggregates = true;
+    return {};
+  }
   if (call.filter == nullptr && call.order_by.empty() && !HasSubquery(call)) return {};
   return NotImplemented(
       "an aggregate over columns of an outer query takes no FILTER, ORDER BY or subquery");
@@ -187,7 +191,7 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
   KDB_ASSIGN_OR_RETURN(std::vector<OrderKey> order,
                        percentile ? WritePercentileOrder(e, scope, guard, &args[0])
                                   : WriteOrderKeys(e.order_by, scope, guard));
-  KDB_RETURN_IF_ERROR(CheckLevel(e, scope, uses));
+  KDB_RETURN_IF_ERROR(AssignToLevel(e, scope, uses));
   // The key that WriteOver adds counts only for a call without an order of its own.
   if (!order.empty() && !e.within_group && JoinsWholePartition(e, scope))
     order.push_back({.sql = fmt::format("{}()", kPositionFunction)});

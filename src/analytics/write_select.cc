@@ -420,14 +420,14 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     KDB_ASSIGN_OR_RETURN(const Fragment written, WriteExpr(*select.having, scope));
     having = written.sql;
   }
-  // Without count(*), DuckDB may lose the one group of a correlated subquery that has no rows.
-  if (!level.groups && (level.aggregates || !having.empty()) && !watch.UsedLevels().empty()) {
-    having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
-  }
-  if (!having.empty()) query.sql += " HAVING " + having;
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
   KDB_RETURN_IF_ERROR(CheckSize());
-  query.sql.insert(behind_groups, DependentGroups(select, scope, items));
+  // Without count(*), DuckDB may lose the one group of a correlated subquery that has no rows.
+  if (!level.groups && (level.own_aggregates || !having.empty()) && !watch.UsedLevels().empty()) {
+    having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
+  }
+  if (!having.empty()) having.insert(0, " HAVING ");
+  query.sql.insert(behind_groups, DependentGroups(select, scope, items) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
   if (select.items.size() == 1) {

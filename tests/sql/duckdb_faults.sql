@@ -141,3 +141,14 @@ query
 SELECT count(*) FROM a, LATERAL (SELECT DISTINCT max(y) FROM b WHERE b.x = a.x) q
 ----
 6
+
+query
+SELECT count((SELECT 1 FROM b WHERE b.x = a.x ORDER BY max(y))) FROM a
+----
+6
+
+# This aggregate belongs to the outer query, so the subquery has no group.
+query
+SELECT (SELECT max(a.x) FROM b WHERE b.id = 9) FROM a
+----
+NULL
