@@ -255,12 +255,17 @@ Status ScanCursor::AdvanceProbes() {
   KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
                        probed_->Advance(first ? kFirstSteps : 1));
   probes_ = progress == ProbedKeys::Progress::kUnfinished;
-  if (probes_) return {};
-  if (progress == ProbedKeys::Progress::kComplete) {
-    keys_ = probed_->Take();
-    if (walked_ != 0) KDB_RETURN_IF_ERROR(rest_->Pass(walk_->key(), row_));
-    KDB_ASSIGN_OR_RETURN(by_key_, rest_->Arrange(&keys_, context_.view, frame_.work));
-  }
+  if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
+  if (progress != ProbedKeys::Progress::kComplete) return {};
+  keys_ = probed_->Take();
+  KDB_ASSIGN_OR_RETURN(switch_at_, rest_->CostOf(keys_, context_.view, frame_.work));
+  return {};
+}
+
+Status ScanCursor::SwitchToKeys() {
+  switch_at_.reset();
+  if (walked_ != 0) KDB_RETURN_IF_ERROR(rest_->Pass(walk_->key(), row_));
+  KDB_ASSIGN_OR_RETURN(by_key_, rest_->Arrange(&keys_, context_.view, frame_.work));
   by_key_ ? walk_.reset() : probed_.reset();
   return {};
 }
@@ -389,10 +394,12 @@ Result<bool> ScanCursor::NextInOrder() {
       KDB_RETURN_IF_ERROR(Narrow(walked_ == kRowsForLowEffort ? Effort::kLow : Effort::kHigh));
       if (nothing_) return false;
       probed_.reset();
+      switch_at_.reset();
       probes_ = narrowed_ != nullptr;
     }
-    if (probes_) {
-      KDB_RETURN_IF_ERROR(AdvanceProbes());
+    if (probes_) KDB_RETURN_IF_ERROR(AdvanceProbes());
+    if (switch_at_ && (walked_ >= *switch_at_ || walk_->among_cold_rows())) {
+      KDB_RETURN_IF_ERROR(SwitchToKeys());
       if (by_key_) return NextKey();
     }
     KDB_ASSIGN_OR_RETURN(const bool found, walk_->Next());

@@ -55,9 +55,10 @@ class ScanCursor {
   // Reads the rows of the next keys, `first` among them.
   Status ReadTogether(const std::string& first);
   Result<bool> NextInOrder();
-  // Gives the probes their share of the work. When they have all keys, those that the walk has not
-  // passed replace it.
+  // Gives the probes their share of the work, until they have all keys.
   Status AdvanceProbes();
+  // Replaces the walk by the probed keys that it has not passed.
+  Status SwitchToKeys();
   // Lets probes search for what the policies and the caller say about the rows as well.
   Status Narrow(Effort effort);
   // Tries once to find all keys of a ranked scan's rows by a few probes.
@@ -98,7 +99,9 @@ class ScanCursor {
   bool may_narrow_ = false;             // a long walk calls Narrow
   expr::ExprPtr narrowed_;              // what probes then search for
   size_t walked_ = 0;                   // rows
-  std::optional<WalkRest> rest_;        // none: no probes replace the walk
+  // Once `keys_` has all probed keys: how many rows of the walk cost as much as the switch to them.
+  std::optional<size_t> switch_at_;
+  std::optional<WalkRest> rest_;  // none: no probes replace the walk
 
   struct Ranked {
     std::unique_ptr<RankedKeys> keys;

@@ -43,6 +43,19 @@ Status WalkRest::Pass(std::string_view key, const StoredRow& row) {
   return {};
 }
 
+Result<size_t> WalkRest::CostOf(const std::vector<std::string>& keys, const storage::ReadView& view,
+                                WorkMeter* work) const {
+  constexpr size_t kHotRowsOfColdRow = 100;  // if the cold rows are scattered
+  if (index_ == nullptr) return by_seq_ ? keys.size() : 0;
+  size_t cost = 0;
+  std::string stored;
+  for (const std::string& key : keys) {
+    KDB_ASSIGN_OR_RETURN(const bool found, view.GetHeader(key, &stored, work));
+    cost += found && IsColdHeader(stored) ? kHotRowsOfColdRow : 1;
+  }
+  return cost;
+}
+
 Result<bool> WalkRest::Arrange(std::vector<std::string>* keys, const storage::ReadView& view,
                                WorkMeter* work) const {
   if (!fetches_rows()) {

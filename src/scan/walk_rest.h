@@ -21,6 +21,9 @@ class WalkRest {
   [[nodiscard]] bool fetches_rows() const { return by_seq_ || index_ != nullptr; }
   // Ends the passed part at this row. `key`: as RowVisitor gets it.
   Status Pass(std::string_view key, const StoredRow& row);
+  // What Arrange would cost for these keys, as a number of hot rows of the walk.
+  Result<size_t> CostOf(const std::vector<std::string>& keys, const storage::ReadView& view,
+                        WorkMeter* work) const;
   // Takes ascending storage keys. Keeps those that the walk would still reach, in its order. `work`
   // pays for the rows that this has to read. False: sorting takes too much memory, and the keys are lost.
   Result<bool> Arrange(std::vector<std::string>* keys, const storage::ReadView& view,

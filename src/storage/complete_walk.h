@@ -42,6 +42,8 @@ class CompleteWalk {
   [[nodiscard]] std::string_view row() const {
     return ahead_ == nullptr ? walk_.row() : std::string_view(ahead_->rows[ahead_->at].row);
   }
+  // Whether the row at hand was read together with cold rows.
+  [[nodiscard]] bool among_cold_rows() const { return ahead_ != nullptr; }
 
  private:
   struct Ahead {

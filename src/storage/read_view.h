@@ -112,6 +112,7 @@ class ViewWalk {
   Result<bool> Next();
   [[nodiscard]] std::string_view key() const { return own_ ? key_ : stored_.key(); }
   [[nodiscard]] std::string_view row() const { return own_ ? row_ : stored_.row(); }
+  [[nodiscard]] bool among_cold_rows() const { return stored_.among_cold_rows(); }
 
  private:
   static CompleteWalk WalkStored(const ReadView& view, RowRange range, WorkMeter* work);

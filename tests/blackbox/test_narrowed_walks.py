@@ -2,6 +2,8 @@
 
 A row with n = 0 lies far from both ends of the table, and is in nobody's room. A scan that divides by its n has not skipped it.
 """
+import glob
+import os
 import unittest
 
 from kalamdb import Live, Server
@@ -67,6 +69,16 @@ class NarrowedWalks(unittest.TestCase):
                 self.assertEqual(self.ann.rows("SELECT id FROM t %s ORDER BY %s LIMIT 500" % (rest, order)), wanted, where)
             self.assertEqual(self.root.rows("SELECT id FROM t WHERE 1 / n >= 0 AND at >= 0 AND room IN (7, 8) ORDER BY at, id"),
                              [[i] for i in self.ids("room + 0 IN (7, 8) AND at + 0 >= 0")])
+
+    def test_a_short_walk_of_hot_rows_reads_no_flushed_ones(self):
+        flush(self.root, "default.t")
+        self.root.sql("INSERT INTO t SELECT i, 500, CASE WHEN i = 7150 THEN 'ann' END, 1 FROM generate_series(7001, 7200) i")
+        self.server.stop()
+        for path in glob.glob(self.server.directory + "/data/**/*.parquet", recursive=True):
+            os.remove(path)
+        self.root = self.server.start().login()
+        self.assertEqual(self.root.rows("SELECT id FROM t WHERE room = 500 AND author = 'ann'"), [[7150]])
+        self.root.error("SELECT id, n FROM t WHERE author = 'ann'")
 
     def test_the_policy_of_a_write_narrows_it(self):
         self.root.sql("CREATE POLICY r ON t FOR SELECT USING (true); CREATE POLICY d ON t FOR DELETE USING (1 / n >= 0 AND %s)" % MEMBER)
