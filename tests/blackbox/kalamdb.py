@@ -321,7 +321,8 @@ class Live:
     def __init__(self, server, token, header=False, options="?compress=false", protocol=None):
         headers = ["Authorization: Bearer " + token] if header else []
         url = "%s://%s:%d/v1/ws%s" % ("wss" if server.tls else "ws", server.host, server.port, options)
-        self.ws = websocket.create_connection(url, header=headers, timeout=30, sslopt={"context": server.tls})
+        # The library would check UTF-8 byte by byte in Python; `decode` checks it.
+        self.ws = websocket.create_connection(url, header=headers, timeout=30, sslopt={"context": server.tls}, skip_utf8_validation=True)
         if not header:
             self.send({"type": "authenticate", "method": "jwt", "token": token,
                        "protocol": protocol or {"serialization": "json", "compression": "none"}})
@@ -350,7 +351,7 @@ class Live:
         if compressed:
             data = gzip.decompress(data)
         packed = self.packed and opcode == websocket.ABNF.OPCODE_BINARY
-        message = msgpack.unpackb(data) if packed else json.loads(data)
+        message = msgpack.unpackb(data) if packed else json.loads(data.decode())
         self.frames[opcode, compressed] += 1
         return message
 

@@ -1,4 +1,5 @@
 """Runs the test classes of a folder and prints one line a case; the last line is "N passed, N failed"."""
+import contextlib
 import glob
 import importlib
 import multiprocessing
@@ -43,15 +44,18 @@ def run_module(name):
     return result.passed, result.failed
 
 
-def run_together(names, lanes):
-    with multiprocessing.get_context("fork").Pool(lanes, maxtasksperchild=1) as pool:
-        return pool.map(run_module, names, chunksize=1)
+def run_together(*groups):
+    """Each group is a list of modules and its number of lanes. The groups run at the same time."""
+    with contextlib.ExitStack() as stack:
+        pools = [stack.enter_context(multiprocessing.get_context("fork").Pool(lanes, maxtasksperchild=1)) for _, lanes in groups]
+        results = [pool.map_async(run_module, names, chunksize=1) for pool, (names, _) in zip(pools, groups)]
+        return [counts for result in results for counts in result.get()]
 
 
 def run(folder, wanted, lanes=1):
     """The modules test_*.py of the folder, or those whose names hold one of `wanted`, as many at once as there are lanes. A module
-    with MEASURES = True runs when nothing else does, which is the default with one lane. Those that also have WAITS = True
-    leave the machine almost idle, and run beside each other.
+    with MEASURES = True runs when nothing else does, which is the default with one lane. A module with WAITS = True
+    leaves the machine almost idle: it runs beside others of its kind if it measures, and in an extra lane if not.
     --measuring and --not-measuring choose one kind."""
     kinds = [w for w in wanted if w in ("--measuring", "--not-measuring")]
     wanted = [w for w in wanted if w not in kinds]
@@ -64,10 +68,11 @@ def run(folder, wanted, lanes=1):
         names = alone
     if "--not-measuring" in kinds:
         names, alone = [name for name in names if name not in alone], []
-    waiting = [name for name in alone if getattr(importlib.import_module(name), "WAITS", False)]
-    counts = run_together([name for name in names if name not in alone], lanes)
-    counts += run_together(waiting, lanes)
-    counts += map(run_module, [name for name in alone if name not in waiting])
+    waiting = [name for name in names if getattr(importlib.import_module(name), "WAITS", False)]
+    busy = [name for name in names if name not in waiting]
+    counts = run_together(([name for name in busy if name not in alone], lanes), ([name for name in waiting if name not in alone], 1))
+    counts += run_together(([name for name in waiting if name in alone], lanes))
+    counts += map(run_module, [name for name in busy if name in alone])
     passed, failed = (sum(column) for column in zip((0, 0), *counts))
     print("%d passed, %d failed" % (passed, failed))
     return 1 if failed or not passed else 0

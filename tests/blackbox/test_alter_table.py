@@ -54,8 +54,8 @@ class AlterTable(unittest.TestCase):
         table(self.root, "busy")
         stop = threading.Event()
         failures, written = [], [[] for _ in range(8)]
-        # Each ALTER lets 8 rows be written beside it. Without a bound, a slow machine would get more rows to check.
-        permits = threading.Semaphore(0)
+        # Each ALTER lets 8 rows be written and read beside it. Without a bound, a slow machine would get more work.
+        permits, reads = threading.Semaphore(0), threading.Semaphore(0)
 
         def write(k):
             client = self.root.clone()
@@ -73,7 +73,7 @@ class AlterTable(unittest.TestCase):
         def read():
             client = self.root.clone()
             try:
-                while not stop.is_set():
+                while reads.acquire() and not stop.is_set():
                     k = next((w for w in written if w), None)
                     if k is not None:
                         i = k[-1]
@@ -106,10 +106,12 @@ class AlterTable(unittest.TestCase):
                 for operation in ("ADD COLUMN c%d INT DEFAULT %d" % (i, i), "RENAME COLUMN c%d TO d%d" % (i, i),
                                   "ALTER COLUMN d%d TYPE BIGINT" % i, "DROP COLUMN d%d" % i):
                     permits.release(8)
+                    reads.release(8)
                     self.root.sql("ALTER TABLE n.busy " + operation)
         finally:
             stop.set()
-            permits.release(len(written))
+            permits.release(len(threads))
+            reads.release(len(threads))
             for t in threads:
                 t.join()
         self.assertEqual(failures, [])
