@@ -29,10 +29,8 @@ Result<std::string> NameArgument(const sql::Expr& e, std::string_view what) {
 
 Status CheckNearestCount(const sql::Expr& e) {
   if (e.kind == sql::ExprKind::kParam) return {};
-  if (e.kind != sql::ExprKind::kLiteral || e.value.null() || !IsInteger(e.value.datum().kind)) {
-    return SearchError("top_k must be an integer literal");
-  }
-  return e.value.datum().i > 0 ? Status() : SearchError("top_k must be > 0");
+  if (!e.whole_number()) return SearchError("top_k must be an integer literal");
+  return e.whole_number() > 0 ? Status() : SearchError("top_k must be > 0");
 }
 
 // What is no literal is checked by the distance.

@@ -33,9 +33,8 @@ bool MayReadWholeText(std::string_view name, const std::vector<const sql::Expr*>
   if (name != "left" && !name.starts_with("substr")) return name == "right";
   constexpr int64_t kFewCharacters = 32 << 10;
   return std::any_of(args.begin() + 1, args.end(), [](const sql::Expr* position) {
-    const Datum& d = position->value.datum();
-    return position->kind != sql::ExprKind::kLiteral || !IsInteger(d.kind) || d.i < 0 ||
-           d.i > kFewCharacters;
+    const int64_t number = position->whole_number().value_or(-1);
+    return number < 0 || number > kFewCharacters;
   });
 }
 

@@ -68,9 +68,8 @@ bool MixesLargeAndFloating(const std::vector<const sql::Expr*>& asts,
   constexpr int64_t kExactInDouble = int64_t{1} << 53;
   bool floating = false, large = false;
   for (size_t i = 1; i < args.size(); ++i) {
-    const bool is_small =
-        asts[i]->kind == sql::ExprKind::kLiteral && IsInteger(asts[i]->value.datum().kind) &&
-        asts[i]->value.datum().i > -kExactInDouble && asts[i]->value.datum().i < kExactInDouble;
+    const std::optional<int64_t> number = asts[i]->whole_number();
+    const bool is_small = number > -kExactInDouble && number < kExactInDouble;
     floating |= args[i].type && IsFloating(args[i].type->kind);
     large |= !is_small && (args[i].Is(TypeKind::kBigInt) || args[i].text_value);
   }
@@ -197,10 +196,9 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
       if (args.size() != 2) return InvalidSql("array slices are not supported");
       KDB_RETURN_IF_ERROR(CheckIsNoText(args[0]));
-      // DuckDB counts negative places from the end; here there is nothing.
       const sql::Expr& place = *e.args[1];
-      const bool counted = place.kind == sql::ExprKind::kLiteral && !place.value.null() &&
-                           IsInteger(place.value.datum().kind) && place.value.datum().i > 0;
+      // DuckDB counts negative places from the end; here there is nothing.
+      const bool counted = e.args[1]->whole_number() > 0;
       std::string index = args[1].sql;
       if (!counted) {
         RepeatedOperands operands(place, scope);

@@ -15,12 +15,11 @@ std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& sco
   for (const sql::GroupItem& group : select.group_by) {
     if (group.kind != sql::GroupItem::Kind::kExpr) return {};
     const sql::Expr& e = *group.expr;
-    const Datum& position = e.value.datum();
     if (e.kind == sql::ExprKind::kColumn) {
       const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
       if (found.ok() && found->local) columns.insert(found->column.sql);
-    } else if (e.kind == sql::ExprKind::kLiteral && !position.null && IsInteger(position.kind)) {
-      const size_t item = static_cast<size_t>(position.i) - 1;
+    } else if (const std::optional<int64_t> position = e.whole_number()) {
+      const size_t item = static_cast<size_t>(*position) - 1;
       if (item < items.size()) columns.insert(items[item].sql);
     }
   }

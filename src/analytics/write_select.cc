@@ -30,10 +30,6 @@ constexpr int kMaxQueryDepth = 512;
 // A larger LIMIT or OFFSET has the same effect.
 constexpr int64_t kMostRows = int64_t{1} << 60;
 
-bool IsWholeNumber(const sql::Expr& e) {
-  return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsInteger(e.value.datum().kind);
-}
-
 std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(item).Direction(); }
 
 // The one output of that name, as a position from 1; 0 when there is none, or there are several
@@ -390,7 +386,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     for (size_t i = 0; i < select.distinct_on.size(); ++i) {
       const sql::Expr& on = *select.distinct_on[i];
       std::string text;
-      if (IsWholeNumber(on)) {
+      if (on.whole_number()) {
         KDB_ASSIGN_OR_RETURN(size_t ordinal, Ordinal(on, items.size(), "SELECT DISTINCT ON"));
         text = NoPosition(items[ordinal - 1].sql);
       } else if (const size_t output = OutputPosition(on, outputs); output != 0) {
@@ -472,7 +468,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
   if (select.group_by.empty()) return Status::Ok();
   // An input column of the name goes before an output, a position stands for the output.
   auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
-    if (IsWholeNumber(e)) return Ordinal(e, items.size(), "GROUP BY");
+    if (e.whole_number()) return Ordinal(e, items.size(), "GROUP BY");
     const size_t position = OutputPosition(e, columns);
     if (position != 0) {
       Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
@@ -528,7 +524,7 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
     ordered_ = true;
     *sql += i > 0 ? ", " : " ORDER BY ";
     size_t position = OutputPosition(*item.expr, outputs);
-    if (IsWholeNumber(*item.expr)) {
+    if (item.expr->whole_number()) {
       KDB_ASSIGN_OR_RETURN(position, Ordinal(*item.expr, columns.size(), "ORDER BY"));
     } else if (item.expr->kind == sql::ExprKind::kLiteral) {
       return InvalidSql("non-integer constant in ORDER BY");
@@ -557,7 +553,7 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
        {std::pair{" LIMIT ", &select.limit}, {" OFFSET ", &select.offset}}) {
     if (*expr == nullptr) continue;
     // DuckDB adds the two in a correlated subquery, and gives no rows if that overflows.
-    if (IsWholeNumber(**expr) && (*expr)->value.datum().i > kMostRows) {
+    if ((*expr)->whole_number() > kMostRows) {
       *sql += fmt::format("{}{}", word, kMostRows);
       continue;
     }

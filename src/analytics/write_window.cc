@@ -109,12 +109,6 @@ bool Varies(const sql::Expr& e) {
 }
 
 // None: it is no literal of an integer.
-std::optional<int64_t> WholeNumberOf(const sql::Expr& e) {
-  const Datum literal = e.value.datum();
-  if (e.kind != sql::ExprKind::kLiteral || literal.null || !IsInteger(literal.kind)) return {};
-  return literal.i;
-}
-
 // Whether it is a literal number or interval of no size.
 bool IsWrittenZero(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kInterval) return IsZeroLiteral(e);
@@ -125,7 +119,7 @@ bool IsWrittenZero(const sql::Expr& e) {
 // DuckDB takes whatever lies in its memory for an offset that is NULL, also values of other
 // accounts' queries. A negative one gives a frame of a negative size.
 std::string CheckedOffset(const Fragment& offset, const sql::Expr& written, bool refuses_zero) {
-  if (WholeNumberOf(written) >= 0) return offset.sql;
+  if (written.whole_number() >= 0) return offset.sql;
   const std::string_view zero = offset.interval ? "INTERVAL '0 seconds'" : "0";
   const std::string at_zero =
       refuses_zero ? "error('write CURRENT ROW for an offset of 0 in a RANGE frame')" : offset.sql;

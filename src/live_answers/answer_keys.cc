@@ -177,9 +177,7 @@ class KeyFinder {
   [[nodiscard]] bool OrdersBehindOutputs() const {
     return placed_ == select_.items.size() &&
            std::ranges::any_of(select_.order_by, [&](const sql::OrderItem& order) {
-             const Datum& d = order.expr->value.datum();
-             return order.expr->kind == sql::ExprKind::kLiteral && !d.null && IsInteger(d.kind) &&
-                    d.i > std::ssize(select_.items);
+             return order.expr->whole_number() > std::ssize(select_.items);
            });
   }
 

@@ -13,14 +13,6 @@ constexpr uint64_t kUnitsToBindGrouping = 16 << 20;
 
 Status NotKept() { return NeedsAnalytics("groups that cannot be kept"); }
 
-std::optional<uint64_t> WrittenCount(const sql::Expr& e) {
-  const Datum& d = e.value.datum();
-  if (e.kind != sql::ExprKind::kLiteral || d.null || !IsInteger(d.kind) || d.i < 0) {
-    return std::nullopt;
-  }
-  return static_cast<uint64_t>(d.i);
-}
-
 class GroupingPlanner final : public AggregateCollector {
  public:
   GroupingPlanner(const sql::Select& select, const Sources& sources, const PlanOptions& options)
@@ -123,9 +115,9 @@ class GroupingPlanner final : public AggregateCollector {
 
   static Status BindCount(const sql::Expr* ast, uint64_t* count) {
     if (ast == nullptr) return {};
-    const std::optional<uint64_t> written = WrittenCount(*ast);
-    if (!written) return NotKept();
-    *count = *written;
+    const int64_t written = ast->whole_number().value_or(-1);
+    if (written < 0) return NotKept();
+    *count = static_cast<uint64_t>(written);
     return {};
   }
 

@@ -51,9 +51,8 @@ std::string OutputName(const sql::SelectItem& item) {
 
 Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultColumn>& columns,
                                 const std::function<ExprPtr(size_t)>& output) {
-  if (ast.kind == sql::ExprKind::kLiteral && !ast.value.null() &&
-      IsInteger(ast.value.datum().kind)) {
-    const int64_t position = ast.value.datum().i;
+  if (const std::optional<int64_t> number = ast.whole_number()) {
+    const int64_t position = *number;
     if (position < 1 || static_cast<uint64_t>(position) > columns.size()) {
       return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position),
                         Reason::kPositionNotInSelectList)

@@ -81,6 +81,13 @@ struct Expr {
   Expr& operator=(Expr&&) noexcept;
   ~Expr();
 
+  // Its value, if it is a literal of an integer type.
+  [[nodiscard]] std::optional<int64_t> whole_number() const {
+    const Datum& d = value.datum();
+    if (kind != ExprKind::kLiteral || d.null || !IsInteger(d.kind)) return std::nullopt;
+    return d.i;
+  }
+
   ExprKind kind = ExprKind::kLiteral;
   std::string name;
   std::string text;
