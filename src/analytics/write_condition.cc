@@ -203,13 +203,9 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return false;
   // With segments DuckDB tests the condition too, and random() would choose twice.
   if (source.cold && (*bound)->changes_per_row()) return false;
-  expr::ExprPtr predicate = bound.Take();
-  if (source.spec.predicate != nullptr) {
-    Result<expr::ExprPtr> both = expr::MakeCall("and", {source.spec.predicate, predicate});
-    if (!both.ok()) return false;
-    predicate = both.Take();
-  }
-  source.spec.predicate = std::move(predicate);
+  Result<expr::ExprPtr> both = expr::Both(source.spec.predicate, bound.Take());
+  if (!both.ok()) return false;
+  source.spec.predicate = both.Take();
   source.spec.include_deleted |= mentions_deleted;
   return !source.cold;
 }

@@ -196,6 +196,11 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
   return MakeFunction(name, std::move(args));
 }
 
+Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
+  if (a == nullptr || b == nullptr) return a == nullptr ? b : a;
+  return MakeCall("and", {std::move(a), std::move(b)});
+}
+
 void SplitConjuncts(const ExprPtr& expr, std::vector<ExprPtr>* out) {
   if (expr->node() == Node::kCall && expr->name() == "and") {
     for (const ExprPtr& arg : expr->args()) SplitConjuncts(arg, out);

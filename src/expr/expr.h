@@ -186,6 +186,8 @@ std::string FingerprintOf(const Expr& expr);
 bool HasNode(const Expr& expr, const std::function<bool(const Expr&)>& is_wanted);
 // Expr::bytes, or 0 for null.
 inline size_t BytesOf(const ExprPtr& expr) { return expr == nullptr ? 0 : expr->bytes(); }
+// `a AND b`. Null stands for a condition that is always true.
+Result<ExprPtr> Both(ExprPtr a, ExprPtr b);
 // The conjuncts of a chain of "and", left to right.
 void SplitConjuncts(const ExprPtr& expr, std::vector<ExprPtr>* out);
 // TRUE as a WHERE sees it: not NULL, not FALSE. Check frame.error afterwards.

@@ -287,7 +287,7 @@ Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, query::Effort 
   KDB_ASSIGN_OR_RETURN(expr::ExprPtr seen,
                        query::RowGate(query.guard->sources, *query.table, context)
                            .Narrowing(query::RowAction::kSelect, effort));
-  const Result<expr::ExprPtr> both = query::Both(query.filter, seen);
+  const Result<expr::ExprPtr> both = expr::Both(query.filter, seen);
   return both.ok() ? *both : seen;  // a filter may be as deep as expressions get
 }
 

@@ -529,11 +529,6 @@ AccessPath Probe::PathOf(size_t search) const {
   return one;
 }
 
-Result<ExprPtr> Both(ExprPtr a, ExprPtr b) {
-  if (a == nullptr || b == nullptr) return a == nullptr ? b : a;
-  return expr::MakeCall("and", {std::move(a), std::move(b)});
-}
-
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                    const ExprPtr& predicate) {
   return PathChooser(table, false).HasAllOf(predicate, index);

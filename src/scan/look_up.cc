@@ -307,7 +307,7 @@ Result<std::optional<LookUpExpr::Listing>> ListingOf(const ScanSpec& scan,
   listing.rows.table = scan.table;
   for (const ExprPtr& c : conjuncts) {
     if (!expr::HasNode(*c, is_outer)) {
-      KDB_ASSIGN_OR_RETURN(listing.rows.predicate, Both(listing.rows.predicate, c));
+      KDB_ASSIGN_OR_RETURN(listing.rows.predicate, expr::Both(listing.rows.predicate, c));
       continue;
     }
     if (listing.inner != nullptr || c->node() != expr::Node::kCall || c->name() != "=") continue;
@@ -365,11 +365,11 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     if (!null_is_false_.contains(&ast)) {
       unknown = scan;
       KDB_ASSIGN_OR_RETURN(ExprPtr nobody_knows, Unknown(column, value));
-      KDB_ASSIGN_OR_RETURN(unknown->predicate, Both(scan.predicate, std::move(nobody_knows)));
+      KDB_ASSIGN_OR_RETURN(unknown->predicate, expr::Both(scan.predicate, std::move(nobody_knows)));
       unknown->path = ChooseAccessPath(*scan.table, unknown->predicate, false);
     }
     KDB_ASSIGN_OR_RETURN(ExprPtr equal, expr::MakeCall("=", {std::move(column), value}));
-    KDB_ASSIGN_OR_RETURN(scan.predicate, Both(std::move(scan.predicate), std::move(equal)));
+    KDB_ASSIGN_OR_RETURN(scan.predicate, expr::Both(std::move(scan.predicate), std::move(equal)));
   }
   scan.path = ChooseAccessPath(*scan.table, scan.predicate, false);
   if ((scan.path.kind == AccessPath::Kind::kOwner && !scan.path.has_probes) ||

@@ -288,7 +288,7 @@ Result<ExprPtr> RowGate::Narrowing(RowAction action, Effort effort) {
   if (policies_ == nullptr) return ExprPtr();
   const ExprPtr& reads = policies_->old_row[static_cast<size_t>(RowAction::kSelect)];
   const ExprPtr& writes = policies_->old_row[static_cast<size_t>(action)];
-  Result<ExprPtr> plain = Both(reads, action == RowAction::kSelect ? nullptr : writes);
+  Result<ExprPtr> plain = expr::Both(reads, action == RowAction::kSelect ? nullptr : writes);
   if (plain.ok() && *plain != nullptr) plain = WithoutLookUps(*plain, context_, effort, frame_);
   if (plain.ok() && *plain != nullptr) plain = expr::Fold(*plain, frame_, false);
   // Folding keeps a part that fails. Its CURRENT_USER would mean somebody else in another frame.

@@ -71,9 +71,6 @@ std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::
 std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
                                 const expr::ExprPtr& predicate);
 
-// `a AND b`. Null stands for all rows.
-Result<expr::ExprPtr> Both(expr::ExprPtr a, expr::ExprPtr b);
-
 // Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
 bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                    const expr::ExprPtr& predicate);

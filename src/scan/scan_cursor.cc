@@ -231,12 +231,12 @@ Status ScanCursor::Narrow(Effort effort) {
   }
   if (spec_->narrowing) {
     KDB_ASSIGN_OR_RETURN(expr::ExprPtr of_caller, spec_->narrowing(effort));
-    KDB_ASSIGN_OR_RETURN(more, Both(std::move(more), std::move(of_caller)));
+    KDB_ASSIGN_OR_RETURN(more, expr::Both(std::move(more), std::move(of_caller)));
   }
   std::vector<expr::ExprPtr> conjuncts;
   if (more != nullptr) expr::SplitConjuncts(more, &conjuncts);
   nothing_ = std::ranges::any_of(conjuncts, [](const expr::ExprPtr& c) { return IsNeverTrue(*c); });
-  const Result<expr::ExprPtr> all = Both(predicate_, more);
+  const Result<expr::ExprPtr> all = expr::Both(predicate_, more);
   narrowed_ = all.ok() ? *all : predicate_;  // a predicate may be as deep as expressions get
   return {};
 }
