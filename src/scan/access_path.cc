@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "scan/bounds.h"
 #include "scan/index_range.h"
 #include "scan/matching_rows.h"
 #include "scan/scan.h"
@@ -20,49 +21,6 @@ constexpr size_t kMaxKeys = 32 << 10;
 constexpr size_t kMaxProbeSearches = 32;
 // Of lists and alternatives; of single values and ranges.
 constexpr size_t kMaxProbeSets = 3, kMaxProbedIndexes = 2;
-
-// The operand of a cast that loses nothing; null: `e` is something else.
-const Expr* UnderCast(const Expr& e) {
-  if (e.node() != Node::kCast || e.args().empty()) return nullptr;
-  const Expr* const inner = e.args()[0].get();
-  const TypeKind to = e.type().kind, from = inner->type().kind;
-  const bool widens = IsInteger(to) && IsInteger(from) && IntegerBytes(to) >= IntegerBytes(from);
-  return widens || e.type() == inner->type() ? inner : nullptr;
-}
-
-// Whether values of kind `value` have keys that order like the column's own.
-bool SameKeyForm(const DataType& column, const DataType& value) {
-  if (IsInteger(column.kind)) return IsInteger(value.kind);
-  if (IsTextual(column.kind)) return IsTextual(value.kind);
-  if (IsDateTimeKind(column.kind)) return IsDateTimeKind(value.kind);
-  if (IsFloating(column.kind)) return IsFloating(value.kind);
-  if (column.kind == TypeKind::kDecimal) {
-    return value.kind == TypeKind::kDecimal && value.scale == column.scale;
-  }
-  return column.kind == value.kind;
-}
-
-// The type of the column's keys, if values of `value` can be cast to it without loss.
-std::optional<DataType> WiderKey(const DataType& column, const DataType& value) {
-  if (IsDateTimeKind(column.kind) && value.kind == TypeKind::kDate) return column;
-  const bool exact = IsInteger(value.kind) || (value.kind == TypeKind::kDecimal &&
-                                               value.precision > 0 && value.scale < column.scale);
-  constexpr int kBigIntDigits = 19;
-  const int whole = IsInteger(value.kind) ? kBigIntDigits : value.precision - value.scale;
-  if (column.kind != TypeKind::kDecimal || !exact || whole + column.scale > kMaxDecimalPrecision)
-    return std::nullopt;
-  return DataType::Decimal(kMaxDecimalPrecision, column.scale);
-}
-
-// `e` as a key or bound of the column; null if it cannot be one.
-ExprPtr AsKey(const DataType& column, const ExprPtr& e) {
-  if (!e->same_for_all_rows()) return nullptr;
-  if (SameKeyForm(column, e->type())) return e;
-  const std::optional<DataType> wider = WiderKey(column, e->type());
-  if (!wider) return nullptr;
-  Result<ExprPtr> cast = expr::MakeCast(e, *wider);
-  return cast.ok() ? cast.Take() : nullptr;
-}
 
 bool IsCallOf(const Expr& e, std::string_view name) {
   return e.node() == Node::kCall && e.name() == name;
@@ -92,51 +50,6 @@ std::string_view Mirrored(std::string_view op) {
   if (op == ">=") return "<=";
   return op;
 }
-
-// What the conjuncts say about one column or one index expression. Index expressions are numbered
-// after the columns.
-struct Bounds {
-  size_t ordinal;
-  ExprPtr equal;  // its only value; null: there may be others
-  ExprPtr lower, upper;
-  bool lower_inclusive = true, upper_inclusive = true;
-
-  void Lower(const ExprPtr& bound, bool inclusive) {
-    Tighten("greatest", bound, inclusive, &lower, &lower_inclusive);
-  }
-  void Upper(const ExprPtr& bound, bool inclusive) {
-    Tighten("least", bound, inclusive, &upper, &upper_inclusive);
-  }
-  // Which of two bounds is the tighter one is known only when the statement runs. If one of them
-  // includes its value, both do: the predicate still tests each row.
-  static void Tighten(std::string_view tighter, const ExprPtr& bound, bool inclusive, ExprPtr* side,
-                      bool* side_inclusive) {
-    if (*side == nullptr) {
-      *side = bound;
-      *side_inclusive = inclusive;
-      return;
-    }
-    Result<ExprPtr> both = expr::MakeCall(tighter, {*side, bound});
-    if (!both.ok() || (*both)->type().kind != (*side)->type().kind ||
-        !SameKeyForm((*side)->type(), (*both)->type())) {
-      return;
-    }
-    *side = both.Take();
-    *side_inclusive = *side_inclusive || inclusive;
-  }
-  void Add(const Comparison& c) {
-    if (c.op == "=" && equal == nullptr) equal = c.value;
-    if (c.op == "=" || c.op == ">" || c.op == ">=") Lower(c.value, c.op != ">");
-    if (c.op == "=" || c.op == "<" || c.op == "<=") Upper(c.value, c.op != "<");
-  }
-  [[nodiscard]] bool bounded() const { return lower != nullptr || upper != nullptr; }
-  void SetRange(AccessPath* path) const {
-    path->lower = lower;
-    path->upper = upper;
-    path->lower_inclusive = lower_inclusive;
-    path->upper_inclusive = upper_inclusive;
-  }
-};
 
 class PathChooser {
  public:
@@ -267,7 +180,7 @@ class PathChooser {
       if (c->value == nullptr) return;
       Bounds& bounds = Of(c->column);
       if (c->op == "=" && bounds.equal == nullptr) ++equalities_;
-      bounds.Add(*c);
+      bounds.Add(c->op, c->value);
       return;
     }
     if (e.node() != Node::kCall || e.args().size() < 2) return;
@@ -282,8 +195,8 @@ class PathChooser {
     const ExprPtr lower = AsKey(TypeOf(*subject), e.args()[1]);
     const ExprPtr upper = AsKey(TypeOf(*subject), e.args()[2]);
     if (lower == nullptr || upper == nullptr) return;
-    Of(*subject).Lower(lower, true);
-    Of(*subject).Upper(upper, true);
+    Of(*subject).Add(">=", lower);
+    Of(*subject).Add("<=", upper);
   }
 
   // Whether `e` allows listed values only (=, IN, and these joined by OR), and for the list's

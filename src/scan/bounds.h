@@ -1,0 +1,28 @@
+// The values that conditions allow for one column or index expression, as keys can express them.
+#pragma once
+
+#include <string_view>
+
+#include "scan/scan.h"
+
+namespace kalamdb::query {
+
+// The operand of a cast that loses nothing; null: `e` is something else.
+const expr::Expr* UnderCast(const expr::Expr& e);
+// `e` as a key or bound of the column; null if it cannot be one.
+expr::ExprPtr AsKey(const DataType& column, const expr::ExprPtr& e);
+
+// The bounds may allow more values than the conditions do.
+struct Bounds {
+  size_t ordinal;       // index expressions are numbered after the columns
+  expr::ExprPtr equal;  // its only value; null: there may be others
+  expr::ExprPtr lower, upper;
+  bool lower_inclusive = true, upper_inclusive = true;
+
+  // `op` is =, <, <=, > or >=, with the column on its left. `value` comes from AsKey.
+  void Add(std::string_view op, const expr::ExprPtr& value);
+  [[nodiscard]] bool bounded() const { return lower != nullptr || upper != nullptr; }
+  void SetRange(AccessPath* path) const;
+};
+
+}  // namespace kalamdb::query
