@@ -17,6 +17,8 @@ using storage::Family;
 
 // A scan narrows when it has looked at so many rows, which have cost more than that takes.
 constexpr size_t kRowsForLowEffort = 128, kRowsForHighEffort = 4096;
+// A scan that wants one row walks so many before its probes begin.
+constexpr size_t kRowsForOne = 32;
 
 ScanCursor::ScanCursor(const Sources& sources, const ScanSpec& spec, const RunContext& context)
     : sources_(&sources),
@@ -203,28 +205,31 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
-  probes_ = spec_->path.has_probes;
   // The plan of any other walk has already looked for probes of the predicate.
   const bool knows_more =
       gate_ != nullptr || spec_->narrowing || (range.by_index && predicate_ != nullptr);
   // Indexes have no deleted rows, and a transaction's own rows have no _seq yet.
   may_narrow_ = knows_more && spec_->table->kind != TableKind::kStream && !spec_->include_deleted &&
                 !(range.by_seq && context_.view.of_transaction());
-  if (probes_ || may_narrow_) {
+  if (spec_->path.has_probes || may_narrow_) {
     context_.view = context_.view.Fixed();  // the entries and the rows are of one moment
-    rest_.emplace(*spec_, context_, range);
+    race_.emplace(*spec_, context_, frame_, range);
   }
-  if (probes_ && spec_->wants_one) {
-    // The first cold row costs more than all probes.
-    KDB_ASSIGN_OR_RETURN(const bool cold,
-                         sources_->store->HasColdRows(context_.view.snapshot(), prefix_));
-    walks_first_ = !cold;
+  if (spec_->path.has_probes) {
+    bool walks_first = false;
+    if (spec_->wants_one) {
+      // The first cold row costs more than all probes.
+      KDB_ASSIGN_OR_RETURN(const bool cold,
+                           sources_->store->HasColdRows(context_.view.snapshot(), prefix_));
+      walks_first = !cold;
+    }
+    race_->Search(predicate_, walks_first ? kRowsForOne : 0);
   }
   walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
 }
 
-Status ScanCursor::Narrow(Effort effort) {
+Result<expr::ExprPtr> ScanCursor::Narrowing(Effort effort) {
   expr::ExprPtr more;
   if (gate_ != nullptr) {
     KDB_ASSIGN_OR_RETURN(more, gate_->Narrowing(spec_->action, effort));
@@ -236,49 +241,42 @@ Status ScanCursor::Narrow(Effort effort) {
   std::vector<expr::ExprPtr> conjuncts;
   if (more != nullptr) expr::SplitConjuncts(more, &conjuncts);
   nothing_ = std::ranges::any_of(conjuncts, [](const expr::ExprPtr& c) { return IsNeverTrue(*c); });
-  const Result<expr::ExprPtr> all = expr::Both(predicate_, more);
-  narrowed_ = all.ok() ? *all : predicate_;  // a predicate may be as deep as expressions get
-  return {};
+  return more;
 }
 
-Status ScanCursor::AdvanceProbes() {
-  // A row costs about 8 times as much by its key as in a walk of keys. After any other walk it is
-  // fetched twice. So neither way spends much more than the one that wins.
-  constexpr size_t kFirstSteps = 256, kRowsForOne = 32;
-  const size_t rows_per_step = rest_->fetches_rows() ? 4 : 8;
-  if (walked_ % rows_per_step != 0 || (walks_first_ && walked_ < kRowsForOne)) return {};
-  const bool first = probed_ == nullptr;
-  if (first) {
-    probed_ = std::make_unique<ProbedKeys>(*spec_->table, narrowed_ ? narrowed_ : predicate_,
-                                           spec_->path, context_, frame_);
+expr::ExprPtr ScanCursor::Narrowed(const expr::ExprPtr& narrowing) const {
+  const Result<expr::ExprPtr> all = expr::Both(predicate_, narrowing);
+  return all.ok() ? *all : predicate_;  // a predicate may be as deep as expressions get
+}
+
+Status ScanCursor::AdvanceRace() {
+  if (may_narrow_ && (walked_ == kRowsForLowEffort || walked_ == kRowsForHighEffort)) {
+    KDB_ASSIGN_OR_RETURN(const expr::ExprPtr more,
+                         Narrowing(walked_ == kRowsForLowEffort ? Effort::kLow : Effort::kHigh));
+    if (nothing_) return {};
+    if (more != nullptr || !race_->started()) race_->Search(Narrowed(more));
   }
-  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
-                       probed_->Advance(first ? kFirstSteps : 1));
-  probes_ = progress == ProbedKeys::Progress::kUnfinished;
-  if (progress == ProbedKeys::Progress::kGaveUp) probed_.reset();
-  if (progress != ProbedKeys::Progress::kComplete) return {};
-  keys_ = probed_->Take();
-  KDB_ASSIGN_OR_RETURN(switch_at_, rest_->CostOf(keys_, context_.view, frame_.work));
-  return {};
-}
-
-Status ScanCursor::SwitchToKeys() {
-  switch_at_.reset();
-  if (walked_ != 0) KDB_RETURN_IF_ERROR(rest_->Pass(walk_->key(), row_));
-  KDB_ASSIGN_OR_RETURN(by_key_, rest_->Arrange(&keys_, context_.view, frame_.work));
-  by_key_ ? walk_.reset() : probed_.reset();
+  KDB_ASSIGN_OR_RETURN(const bool won, race_->Advance(walked_, *walk_));
+  if (!won) return {};
+  KDB_ASSIGN_OR_RETURN(auto keys, race_->Finish(*walk_, walked_ == 0 ? nullptr : &row_));
+  if (!keys) return {};
+  by_key_ = true;
+  keys_ = std::move(*keys);
+  walk_.reset();
   return {};
 }
 
 Status ScanCursor::FindCandidates() {
-  if (std::exchange(ranked_->probed, true)) return {};
-  KDB_RETURN_IF_ERROR(Narrow(Effort::kHigh));
-  probed_ = std::make_unique<ProbedKeys>(*spec_->table, narrowed_, AccessPath(), context_, frame_);
-  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress, probed_->Advance(kFewRowsToFetch));
+  std::unique_ptr<ProbedKeys>& probes = ranked_->probes;
+  if (probes != nullptr) return {};
+  KDB_ASSIGN_OR_RETURN(const expr::ExprPtr more, Narrowing(Effort::kHigh));
+  probes =
+      std::make_unique<ProbedKeys>(*spec_->table, Narrowed(more), AccessPath(), context_, frame_);
+  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress, probes->Advance(kFewRowsToFetch));
   if (nothing_) {
     ranked_->candidates.emplace();
   } else if (progress == ProbedKeys::Progress::kComplete) {
-    ranked_->candidates = probed_->Take();
+    ranked_->candidates = probes->Take();
   }
   return {};
 }
@@ -357,7 +355,8 @@ Result<bool> ScanCursor::NextKey() {
       const storage::Keep keep = one_row ? storage::Keep::kYes : storage::Keep::kNo;
       // Accept pays for it.
       KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(*key, &value_, nullptr, keep));
-      if (!found && spec_->path.kind == AccessPath::Kind::kIndex && probed_ == nullptr) {
+      const bool probed = race_ || (ranked_ != nullptr && ranked_->probes != nullptr);
+      if (!found && spec_->path.kind == AccessPath::Kind::kIndex && !probed) {
         return Corruption("a row named by an index is missing");
       }
       if (!found) continue;
@@ -390,16 +389,9 @@ Status ScanCursor::ReadTogether(const std::string& first) {
 
 Result<bool> ScanCursor::NextInOrder() {
   while (true) {
-    if (may_narrow_ && (walked_ == kRowsForLowEffort || walked_ == kRowsForHighEffort)) {
-      KDB_RETURN_IF_ERROR(Narrow(walked_ == kRowsForLowEffort ? Effort::kLow : Effort::kHigh));
+    if (race_) {
+      KDB_RETURN_IF_ERROR(AdvanceRace());
       if (nothing_) return false;
-      probed_.reset();
-      switch_at_.reset();
-      probes_ = narrowed_ != nullptr;
-    }
-    if (probes_) KDB_RETURN_IF_ERROR(AdvanceProbes());
-    if (switch_at_ && (walked_ >= *switch_at_ || walk_->among_cold_rows())) {
-      KDB_RETURN_IF_ERROR(SwitchToKeys());
       if (by_key_) return NextKey();
     }
     KDB_ASSIGN_OR_RETURN(const bool found, walk_->Next());

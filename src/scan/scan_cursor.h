@@ -8,12 +8,12 @@
 #include <string_view>
 #include <vector>
 
+#include "scan/probe_race.h"
 #include "scan/probed_keys.h"
 #include "scan/ranking.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "scan/visibility.h"
-#include "scan/walk_rest.h"
 #include "storage/read_view.h"
 
 namespace kalamdb::query {
@@ -55,12 +55,13 @@ class ScanCursor {
   // Reads the rows of the next keys, `first` among them.
   Status ReadTogether(const std::string& first);
   Result<bool> NextInOrder();
-  // Gives the probes their share of the work, until they have all keys.
-  Status AdvanceProbes();
-  // Replaces the walk by the probed keys that it has not passed.
-  Status SwitchToKeys();
-  // Lets probes search for what the policies and the caller say about the rows as well.
-  Status Narrow(Effort effort);
+  // Before each row of the walk. Probed keys may replace the rest of it.
+  Status AdvanceRace();
+  // What the policies and the caller say about the wanted rows; null: nothing. Sets `nothing_` if
+  // there are no such rows.
+  Result<expr::ExprPtr> Narrowing(Effort effort);
+  // The predicate and `narrowing`, for probes.
+  [[nodiscard]] expr::ExprPtr Narrowed(const expr::ExprPtr& narrowing) const;
   // Tries once to find all keys of a ranked scan's rows by a few probes.
   Status FindCandidates();
   // Whether the encoded row is seen by this scan.
@@ -93,23 +94,18 @@ class ScanCursor {
   std::optional<storage::ViewWalk> walk_;  // all other paths
   std::string_view key_;
 
-  bool probes_ = false;                 // they run beside the walk
-  bool walks_first_ = false;            // they begin only after some rows
-  std::unique_ptr<ProbedKeys> probed_;  // null until they begin
-  bool may_narrow_ = false;             // a long walk calls Narrow
-  expr::ExprPtr narrowed_;              // what probes then search for
-  size_t walked_ = 0;                   // rows
-  // Once `keys_` has all probed keys: how many rows of the walk cost as much as the switch to them.
-  std::optional<size_t> switch_at_;
-  std::optional<WalkRest> rest_;  // none: no probes replace the walk
+  size_t walked_ = 0;              // rows
+  std::optional<ProbeRace> race_;  // none: no probes can replace the walk
+  bool may_narrow_ = false;        // a long walk starts probes, or starts them again
 
   struct Ranked {
     std::unique_ptr<RankedKeys> keys;
     storage::RowRange range;  // of the walk that follows when they give up
-    bool gave_up = false, probed = false;
+    bool gave_up = false;
     size_t refused = 0;  // keys whose rows the scan did not return
     // Ascending; the scan returns no other rows. None: they are unknown, or many.
     std::optional<std::vector<std::string>> candidates = {};
+    std::unique_ptr<ProbedKeys> probes = {};  // claims their memory
   };
   std::unique_ptr<Ranked> ranked_;  // null: no index names the keys
 };
