@@ -190,6 +190,9 @@ inline size_t BytesOf(const ExprPtr& expr) { return expr == nullptr ? 0 : expr->
 Result<ExprPtr> Both(ExprPtr a, ExprPtr b);
 // The conjuncts of a chain of "and", left to right.
 void SplitConjuncts(const ExprPtr& expr, std::vector<ExprPtr>* out);
+// The bytes that the first operand must begin with, if `condition` is LIKE or starts_with and its
+// other operands are constants. Empty otherwise. Valid as long as `condition`.
+std::string_view RequiredPrefix(const Expr& condition);
 // TRUE as a WHERE sees it: not NULL, not FALSE. Check frame.error afterwards.
 bool EvalPredicate(const Expr& expr, EvalFrame& frame);
 // The WorkMeter units that one evaluation of one node costs.

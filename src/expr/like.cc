@@ -175,6 +175,10 @@ class LikeNode final : public Operation {
     return std::move(*made);
   }
 
+  [[nodiscard]] std::string_view prefix() const {
+    return compiled_ == nullptr || fold_case_ ? std::string_view() : compiled_->prefix();
+  }
+
   static Result<ExprPtr> Make(std::string_view name, std::vector<ExprPtr> args) {
     std::unique_ptr<const LikePattern> compiled;
     const bool constant =
@@ -206,6 +210,15 @@ class LikeNode final : public Operation {
 };
 
 }  // namespace
+
+std::string_view RequiredPrefix(const Expr& condition) {
+  if (const auto* const like = dynamic_cast<const LikeNode*>(&condition)) return like->prefix();
+  if (condition.node() != Node::kCall || condition.name() != "starts_with") return {};
+  const Expr& prefix = *condition.args()[1];
+  const bool known =
+      IsConstant(prefix) && !prefix.constant().null() && prefix.type().kind == TypeKind::kText;
+  return known ? prefix.constant().datum().text() : std::string_view();
+}
 
 Result<ExprPtr> MakeLike(std::string_view name, std::vector<ExprPtr> args) {
   for (ExprPtr& arg : args) {

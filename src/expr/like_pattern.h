@@ -21,6 +21,12 @@ class LikePattern {
   // character at the end of the pattern.
   bool Matches(std::string_view text, EvalFrame& frame) const;
 
+  // The bytes that all matching texts begin with.
+  [[nodiscard]] std::string_view prefix() const {
+    if (open_start_ || pieces_.empty() || pieces_[0].items[0].skip != 0) return {};
+    return pieces_[0].items[0].bytes;
+  }
+
   // A compiled wildcard takes about a hundred bytes of memory.
   static constexpr size_t kMaxWildcards = 16384;
   [[nodiscard]] size_t memory_bytes() const;

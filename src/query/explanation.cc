@@ -37,9 +37,10 @@ std::string IndexText(const catalog::TableInfo& table, const AccessPath& path) {
   std::vector<std::string> parts = catalog::IndexParts(table, index);
   parts.push_back(schema.column(*schema.primary_key()).name);  // behind all others
   for (size_t i = 0; i < path.keys.size(); ++i) {
-    text += fmt::format(
-        "{}{} = {}", i == 0 ? ": " : " AND ", parts[i],
-        path.keys[i] == nullptr ? "each listed value" : ExprText(*path.keys[i], &schema));
+    text += (i == 0 ? ": " : " AND ") + parts[i];
+    text += path.IsNullKey(i)         ? " IS NULL"
+            : path.keys[i] == nullptr ? " = each listed value"
+                                      : " = " + ExprText(*path.keys[i], &schema);
   }
   const std::string range = RangeText(parts[path.keys.size()], path, schema);
   if (!range.empty()) text += (path.keys.empty() ? ": " : " AND ") + range;

@@ -84,7 +84,12 @@ class PathChooser {
       path.exact = conjuncts_.size() == 1;
       return path;
     }
-    const bool ordered = FindIndex(key, &path);
+    // A range of keys needs no look-up for each row, and IS NULL often holds for most rows. Such
+    // indexes are left to the probes of a long walk.
+    const bool key_range = key != nullptr && key->bounded();
+    const bool ordered = FindIndex(key, &path) &&
+                         (path.equalities() != 0 || (!key_range && (path.lower || path.upper)));
+    if (!ordered) path = {};
     const bool one_row = ordered && NamesOneEntry(table_, path);
     if (!one_row && key_array_) return {.kind = AccessPath::Kind::kKeyArray};
     if (!one_row && FindWords(&path)) return path;
@@ -94,12 +99,14 @@ class PathChooser {
       return path;
     }
     const Bounds* const seq = Find(schema_.seq_ordinal());
-    const Bounds* const range = key != nullptr && key->bounded() ? key : seq;
+    const Bounds* const range = key_range ? key : seq;
     if (range != nullptr && range->bounded()) {
       path.kind = range == key ? AccessPath::Kind::kKeyRange : AccessPath::Kind::kSeqRange;
       range->SetRange(&path);
     }
-    path.has_probes = path.kind != AccessPath::Kind::kSeqRange && !FindProbeSets(1).empty();
+    if (path.kind == AccessPath::Kind::kSeqRange) return path;
+    path.has_probes = !FindProbeSets(1).empty();
+    path.awaits_prefix = key_pattern_;
     return path;
   }
 
@@ -117,7 +124,7 @@ class PathChooser {
       if (!is_walked) paths.push_back(std::move(path));
     }
     std::ranges::stable_sort(paths, std::greater(),
-                             [](const AccessPath& p) { return p.keys.size(); });
+                             [](const AccessPath& p) { return p.equalities(); });
     paths.resize(std::min(paths.size(), kMaxProbedIndexes));
     std::vector<ProbeSet> sets = FindProbeSets(kMaxProbeSets);
     for (AccessPath& path : paths) sets.push_back({Probe{std::move(path)}});
@@ -183,20 +190,33 @@ class PathChooser {
       bounds.Add(c->op, c->value);
       return;
     }
-    if (e.node() != Node::kCall || e.args().size() < 2) return;
+    if (e.node() != Node::kCall || e.args().empty()) return;
     if (e.name() == "in" || e.name() == "or") {
+      if (e.args().size() < 2) return;
       List keys{pk_};
       if (pk_ && keys_.empty() && AddToList(e, &keys)) keys_ = std::move(keys.values);
       return;
     }
     const std::optional<size_t> subject = Subject(*e.args()[0]);
-    if (subject && subject == pk_ && IsInArray(e)) key_array_ = true;
-    if (!subject || e.name() != "between" || e.args().size() != 3) return;
+    if (!subject) return;
+    if (subject == pk_ && IsInArray(e)) key_array_ = true;
+    if (e.name() == "is null") Of(*subject).is_null = true;
+    if (e.name() == "like" || e.name() == "starts_with") AddPattern(e, *subject);
+    if (e.name() != "between" || e.args().size() != 3) return;
     const ExprPtr lower = AsKey(TypeOf(*subject), e.args()[1]);
     const ExprPtr upper = AsKey(TypeOf(*subject), e.args()[2]);
     if (lower == nullptr || upper == nullptr) return;
     Of(*subject).Add(">=", lower);
     Of(*subject).Add("<=", upper);
+  }
+
+  void AddPattern(const Expr& e, size_t subject) {
+    if (TypeOf(subject).kind != TypeKind::kText) return;
+    const Expr& pattern = *e.args()[1];
+    if (subject == pk_ && pattern.same_for_all_rows() && pattern.node() != Node::kConstant)
+      key_pattern_ = true;
+    const std::string_view prefix = expr::RequiredPrefix(e);
+    if (!prefix.empty()) Of(subject).AddPrefix(prefix);
   }
 
   // Whether `e` allows listed values only (=, IN, and these joined by OR), and for the list's
@@ -341,26 +361,26 @@ class PathChooser {
       for (const uint32_t id : index.columns) {
         const std::optional<size_t> subject = id == 0 ? Same(term++) : schema_.FindById(id);
         next = subject ? Find(*subject) : nullptr;
-        if (next == nullptr || next->equal == nullptr) break;
-        found.keys.push_back(next->equal);
+        if (next == nullptr || (next->equal == nullptr && !next->is_null)) break;
+        if (next->equal == nullptr) found.null_keys |= 1U << found.keys.size();
+        const DataType& type = TypeOf(*subject);
+        found.keys.push_back(next->equal != nullptr
+                                 ? next->equal
+                                 : expr::MakeConstant(Value(Datum::Null(type.kind)), type));
         next = nullptr;
       }
-      const bool whole = found.keys.size() == index.columns.size();
-      if (whole && !index.unique) next = key;
+      if (found.keys.size() == index.columns.size() && !index.unique) next = key;
       const bool ranged = next != nullptr && next->bounded();
       if (ranged) next->SetRange(&found);
-      const size_t worth = 4 * found.keys.size() + (whole && index.unique ? 2 : 0) + ranged;
+      // Columns that are NULL count only if there is nothing else.
+      const size_t worth =
+          std::max<size_t>(8 * found.equalities() + 4 * NamesOneEntry(table_, found) + 2 * ranged,
+                           found.null_keys != 0);
       if (worth <= best) continue;
       best = worth;
       *path = std::move(found);
     }
-    // A range of keys needs no look-up for each row.
-    const bool key_range = key != nullptr && key->bounded();
-    if (best == 0 || (path->keys.empty() && key_range)) {
-      *path = {};
-      return false;
-    }
-    return true;
+    return best != 0;
   }
 
   // On any other path each row would have to be stemmed.
@@ -415,6 +435,7 @@ class PathChooser {
   std::vector<Bounds> bounds_;
   std::vector<ExprPtr> keys_;  // the only ones that a conjunct allows
   bool key_array_ = false;     // a conjunct compares the key with the elements of an array
+  bool key_pattern_ = false;   // a conjunct matches the key with a pattern that a run computes
   size_t equalities_ = 0;      // conjuncts that give a column its value
   size_t searches_ = 0;        // for probes
 };

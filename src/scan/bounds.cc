@@ -77,6 +77,22 @@ void Bounds::Add(std::string_view op, const ExprPtr& value) {
   if (op[0] != '>') Tighten("least", value, op != "<", &upper, &upper_inclusive);
 }
 
+void Bounds::AddPrefix(std::string_view prefix) {
+  const auto constant = [](std::string_view text) {
+    return expr::MakeConstant(Value(Datum::Text(text)), DataType::Of(TypeKind::kText));
+  };
+  Add(">=", constant(prefix));
+  // The upper bound must be UTF-8 too. So it ends before characters whose last byte cannot grow.
+  std::string end(prefix);
+  while (!end.empty() && (end.back() == '\x7f' || end.back() == '\xbf')) {
+    while (end.size() > 1 && (end.back() & 0xc0) == 0x80) end.pop_back();
+    end.pop_back();
+  }
+  if (end.empty()) return;
+  ++end.back();
+  Add("<", constant(end));
+}
+
 void Bounds::SetRange(AccessPath* path) const {
   path->lower = lower;
   path->upper = upper;

@@ -18,9 +18,12 @@ struct Bounds {
   expr::ExprPtr equal;  // its only value; null: there may be others
   expr::ExprPtr lower, upper;
   bool lower_inclusive = true, upper_inclusive = true;
+  bool is_null = false;  // IS NULL
 
   // `op` is =, <, <=, > or >=, with the column on its left. `value` comes from AsKey.
   void Add(std::string_view op, const expr::ExprPtr& value);
+  // For a column of text. `prefix` is UTF-8, and not empty.
+  void AddPrefix(std::string_view prefix);
   [[nodiscard]] bool bounded() const { return lower != nullptr || upper != nullptr; }
   void SetRange(AccessPath* path) const;
 };

@@ -39,10 +39,11 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   range.by_index = true;
   AppendVisiblePrefix(table, context, &range.prefix);
   AppendVisibleEntries(table, index, context, &range.lower);
-  for (const expr::ExprPtr& key : path.keys) {
-    KDB_ASSIGN_OR_RETURN(const Datum d, evaluate(*key));
+  for (size_t i = 0; i < path.keys.size(); ++i) {
+    KDB_ASSIGN_OR_RETURN(const Datum d, evaluate(*path.keys[i]));
     // Nothing equals NULL, and no row has a value that is too long for the index.
-    if (d.null || !catalog::AppendIndexValue(d, &range.lower).ok()) return nothing;
+    if (d.null && !path.IsNullKey(i)) return nothing;
+    if (!catalog::AppendIndexValue(d, &range.lower).ok()) return nothing;
   }
   const std::string first = range.lower;
   range.upper = storage::PrefixEnd(first);
@@ -115,7 +116,7 @@ Result<std::optional<storage::RowRange>> ListedIndexRange(const catalog::TableIn
 
 bool NamesOneEntry(const catalog::TableInfo& table, const AccessPath& path) {
   const catalog::IndexInfo& index = table.indexes[path.index];
-  return index.unique && path.keys.size() == index.columns.size() && path.lower == nullptr &&
+  return index.unique && path.equalities() == index.columns.size() && path.lower == nullptr &&
          path.upper == nullptr;
 }
 

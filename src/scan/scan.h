@@ -3,6 +3,7 @@
 // predicate allows.
 #pragma once
 
+#include <bit>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -31,6 +32,7 @@ struct AccessPath {
   } kind = Kind::kOwner;
   // kPoint: one, kKeys: several; kIndex: the values of its first columns; kWords: the query.
   std::vector<expr::ExprPtr> keys;
+  uint32_t null_keys = 0;  // kIndex: a bit for each of `keys` that stands for IS NULL
   // The bounds of kKeyRange and kSeqRange; for kIndex, of the column after those of `keys`. Null:
   // open.
   expr::ExprPtr lower, upper;
@@ -40,7 +42,14 @@ struct AccessPath {
   // kOwner, kKeyRange: probes of indexes may find the rows sooner than the walk, in the same order.
   bool has_probes = false;
   bool has_list = false;  // kIndex: a list names the values of the column after those of `keys`
+  // kOwner, kKeyRange: the key must match a pattern, whose prefix only a run knows.
+  bool awaits_prefix = false;
 
+  [[nodiscard]] bool IsNullKey(size_t key) const { return (null_keys >> key & 1) != 0; }
+  // kIndex: how many columns have one value that is not NULL.
+  [[nodiscard]] size_t equalities() const {
+    return keys.size() - static_cast<size_t>(std::popcount(null_keys));
+  }
   // Whether the statement names the primary keys of its rows.
   [[nodiscard]] bool NamesKeys() const {
     return kind == Kind::kPoint || kind == Kind::kKeys || kind == Kind::kKeyArray;

@@ -50,6 +50,7 @@ Status ScanCursor::Start() {
   if (nothing_) return Status::Ok();
   const AccessPath& path = spec_->path;
   const bool stream = spec_->table->kind == TableKind::kStream;
+  if (path.awaits_prefix && !spec_->by_seq) return StartPrefix();
   switch (path.kind) {
     case AccessPath::Kind::kPoint:
     case AccessPath::Kind::kKeys:
@@ -57,15 +58,14 @@ Status ScanCursor::Start() {
     case AccessPath::Kind::kKeyArray:
       return StartKeyArray();
     case AccessPath::Kind::kKeyRange:
-      return StartRange(Family::kRows, path.lower, path.upper, false);
+      return StartRange(Family::kRows, path);
     case AccessPath::Kind::kIndex:
       return StartIndex();
     case AccessPath::Kind::kSeqRange:
-      return StartRange(stream ? Family::kRows : Family::kSeqs, path.lower, path.upper, true);
+      return StartRange(stream ? Family::kRows : Family::kSeqs, path);
     case AccessPath::Kind::kWords:
     case AccessPath::Kind::kOwner:
-      return StartRange(spec_->by_seq && !stream ? Family::kSeqs : Family::kRows, nullptr, nullptr,
-                        false);
+      return StartRange(spec_->by_seq && !stream ? Family::kSeqs : Family::kRows, path);
   }
   return InternalError("unknown access path");
 }
@@ -92,8 +92,7 @@ Result<Datum> ScanCursor::Evaluate(const expr::Expr& key) {
 // walk that is left for these reports that, or gives rows in the same order.
 Status ScanCursor::StartKeyArray() {
   const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
-  if (known.keys.empty() || !known.NamesKeys())
-    return StartRange(Family::kRows, nullptr, nullptr, false);
+  if (known.keys.empty() || !known.NamesKeys()) return StartRange(Family::kRows, spec_->path);
   if (known.exact) {
     predicate_ = nullptr;
     units_per_row_ = kUnitsPerRow;
@@ -134,25 +133,31 @@ Status ScanCursor::Bound(const expr::Expr& bound, bool seq, std::string* out, bo
   return Status::Ok();
 }
 
-Status ScanCursor::StartRange(Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
-                              bool seq_bounds) {
+// Folding has made the pattern a constant.
+Status ScanCursor::StartPrefix() {
+  const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
+  return StartRange(Family::kRows, known.kind == AccessPath::Kind::kKeyRange ? known : spec_->path);
+}
+
+Status ScanCursor::StartRange(Family family, const AccessPath& path) {
+  const bool seq_bounds = path.kind == AccessPath::Kind::kSeqRange;
   std::string from = prefix_;
   std::string to = storage::PrefixEnd(prefix_);
-  if (lower != nullptr) {
+  if (path.lower != nullptr) {
     std::string bound;
-    KDB_RETURN_IF_ERROR(Bound(*lower, seq_bounds, &bound, &nothing_));
+    KDB_RETURN_IF_ERROR(Bound(*path.lower, seq_bounds, &bound, &nothing_));
     if (!bound.empty()) {
       // No key is a prefix of another, so that this skips the bound's own row and nothing else.
-      if (!spec_->path.lower_inclusive) bound.push_back('\0');
+      if (!path.lower_inclusive) bound.push_back('\0');
       from = std::move(bound);
     }
   }
-  if (upper != nullptr && !nothing_) {
+  if (path.upper != nullptr && !nothing_) {
     std::string bound;
-    KDB_RETURN_IF_ERROR(Bound(*upper, seq_bounds, &bound, &nothing_));
+    KDB_RETURN_IF_ERROR(Bound(*path.upper, seq_bounds, &bound, &nothing_));
     if (!bound.empty()) {
       // The first key behind it. A negative _seq bound was raised to 0, where no row is.
-      if (spec_->path.upper_inclusive) bound.push_back('\0');
+      if (path.upper_inclusive) bound.push_back('\0');
       to = std::move(bound);
     }
   }
@@ -205,9 +210,9 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
-  // The plan of any other walk has already looked for probes of the predicate.
-  const bool knows_more =
-      gate_ != nullptr || spec_->narrowing || (range.by_index && predicate_ != nullptr);
+  // An index may serve the folded predicate, also if the plan did not choose it.
+  const bool knows_more = gate_ != nullptr || spec_->narrowing ||
+                          (predicate_ != nullptr && !spec_->table->indexes.empty());
   // Indexes have no deleted rows, and a transaction's own rows have no _seq yet.
   may_narrow_ = knows_more && spec_->table->kind != TableKind::kStream && !spec_->include_deleted &&
                 !(range.by_seq && context_.view.of_transaction());

@@ -43,8 +43,9 @@ class ScanCursor {
   Status StartKeys(const std::vector<expr::ExprPtr>& keys);
   Status StartKeyArray();
   Status StartIndex();
-  Status StartRange(storage::Family family, const expr::ExprPtr& lower, const expr::ExprPtr& upper,
-                    bool seq_bounds);
+  // `path` has the bounds: of _seq for kSeqRange, else of the key.
+  Status StartRange(storage::Family family, const AccessPath& path);
+  Status StartPrefix();
   // Encodes the bound as the key bytes after the owner's prefix. A NULL bound matches nothing.
   Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
   Result<Datum> Evaluate(const expr::Expr& key);
