@@ -141,6 +141,11 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan,
   return Rows(table, scan);
 }
 
+void Explanation::FirstRows(const ScanSpec& walk) {
+  Line(depth_,
+       fmt::format("First rows of {}, {}", walk.table->qualified(), PathText(*walk.table, walk)));
+}
+
 Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,
                                           const std::string& prefix,
                                           const std::string& open) const {

@@ -38,6 +38,8 @@ class Explanation {
   // `written`: the part of the scan's predicate that the statement has. The rest comes from joins,
   // and is not shown: it holds values of rows, which do not belong into a log of slow statements.
   Status Table(const TableLookup& from, const ScanSpec& scan, const expr::ExprPtr& written);
+  // An ordered walk that is tried before the scan. A leaf.
+  void FirstRows(const ScanSpec& walk);
   void AddPart(std::string type, std::string text) {
     others_.push_back({std::move(type), std::move(text)});
   }

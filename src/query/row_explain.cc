@@ -24,7 +24,7 @@ std::string LimitText(const RowLimit& limit) {
 Status RowPlan::Explain(Explanation* out) const {
   KDB_ASSIGN_OR_RETURN(const RowLimit limit, EvalLimit(out->context()));
   KDB_ASSIGN_OR_RETURN(const bool analytical, IsForAnalytics(out->context(), limit));
-  if (analytical) return NeedsAnalytics("rows in segments");
+  if (analytical && !TriesWalks(limit)) return NeedsAnalytics("rows in segments");
   out->Step("Row engine");
   if (const std::string text = LimitText(limit); !text.empty()) out->Step(text);
   const Schema* schema = from_.table != nullptr           ? from_.table->schema.get()
@@ -49,6 +49,11 @@ Status RowPlan::Explain(Explanation* out) const {
   if (schema == nullptr) {
     out->Step("One row, without a table");
     return {};
+  }
+  if (TriesWalks(limit)) {
+    for (const Walk& walk : walks_) out->FirstRows(walk.scan);
+    out->Step(analytical ? "If few of these match, the analytical engine reads instead"
+                         : "If few of these match");
   }
   return out->Table(from_, scan_);
 }

@@ -1,6 +1,7 @@
 // Running a row engine plan.
 #include "query/row_plan.h"
 
+#include "scan/ordered_walk.h"
 #include "scan/probed_keys.h"
 #include "scan/visibility.h"
 
@@ -11,6 +12,8 @@ namespace {
 
 // Text that expressions computed for rows already emitted.
 constexpr size_t kArenaBytes = 64 << 10;
+// The row engine finds so many rows sooner than the analytical engine, also if they are cold.
+constexpr uint64_t kFewRows = 1000;
 
 // Cells of one row. Up to kInline of them need no memory of their own.
 class CellBuffer {
@@ -142,14 +145,61 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   }
   KDB_ASSIGN_OR_RETURN(RowLimit limit, EvalLimit(context));
   if (limit.limit == 0) return sink.Begin(columns_);
+  if (TriesWalks(limit)) {
+    KDB_ASSIGN_OR_RETURN(const bool done, RunWalks(context, limit, sink, truncated));
+    if (done) return {};
+  }
   KDB_ASSIGN_OR_RETURN(const bool analytical, IsForAnalytics(context, limit));
   if (analytical) {
     return {ErrorCode::kNeedsAnalytics, "rows in segments",
             IsPage() ? Reason::kPageOfSegments : Reason::kNone};
   }
-  if (aggregated_) return RunAggregated(context, limit, sink, truncated);
-  if (!sort_exprs_.empty()) return RunSorted(context, limit, sink, truncated);
+  const auto read_all = [&](const auto& visit) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(ForEachRow(context, visit));
+    return true;
+  };
+  if (aggregated_) return RunAggregated(context, limit, read_all, sink, truncated).status();
+  if (!sort_exprs_.empty())
+    return RunSorted(context, limit, read_all, {}, sink, truncated).status();
   return RunStreamed(context, limit, sink, truncated);
+}
+
+bool RowPlan::TriesWalks(const RowLimit& limit) const {
+  return !walks_.empty() && (aggregated_ || limit.wanted() <= kFewRows);
+}
+
+Result<bool> RowPlan::RunWalks(const RunContext& context, const RowLimit& limit, ResultSink& sink,
+                               bool* truncated) const {
+  // Each aggregate also gets the rows of the other walks, which changes no minimum or maximum.
+  const auto read_extremes = [&](const auto& visit) -> Result<bool> {
+    for (const Walk& walk : walks_) {
+      const auto first = [&](std::string_view, const StoredRow& row) -> Result<bool> {
+        KDB_RETURN_IF_ERROR(visit(&row).status());
+        return row.Column(walk.ordinal).null;
+      };
+      KDB_ASSIGN_OR_RETURN(const bool done, TryWalk(sources_, walk.scan, context, 1, first));
+      if (!done) return false;
+    }
+    return true;
+  };
+  if (aggregated_) return RunAggregated(context, limit, read_extremes, sink, truncated);
+  // Other columns order the rows that have the same value as the last wanted one. So all of these
+  // are read.
+  const auto read_page = [&](const auto& visit) {
+    uint64_t rows = 0;
+    Value last;
+    const auto next = [&](std::string_view, const StoredRow& row) -> Result<bool> {
+      const Datum value = row.Column(walks_[0].ordinal);
+      if (++rows == limit.wanted()) last = Value(value);
+      if (rows <= limit.wanted()) return visit(&row);
+      const bool same = value.null || last.null() ? value.null == last.null()
+                                                  : CompareDatums(value, last.datum()) == 0;
+      return same ? visit(&row) : Result<bool>(false);
+    };
+    return TryWalk(sources_, walks_[0].scan, context, limit.wanted(), next);
+  };
+  // The pages of one query must fit together, whether the walk or the scan finds them.
+  return RunSorted(context, limit, read_page, OrderOfTies(), sink, truncated);
 }
 
 std::vector<size_t> RowPlan::OrderOfTies() const {
@@ -165,22 +215,29 @@ std::vector<size_t> RowPlan::OrderOfTies() const {
   return order;
 }
 
+bool RowPlan::HasRowExpr(bool (*is_wanted)(const expr::Expr&)) const {
+  const auto is = [is_wanted](const expr::ExprPtr& e) { return e != nullptr && is_wanted(*e); };
+  // The outputs over aggregates are computed once, in either engine.
+  return is(scan_.predicate) ||
+         (!aggregated_ && std::ranges::any_of(outputs_, is, &OutputExpr::expr)) ||
+         std::ranges::any_of(sort_exprs_, is, &OutputExpr::expr) ||
+         std::ranges::any_of(aggregates_,
+                             [&](const Aggregate& a) { return is(a.arg) || is(a.filter); });
+}
+
+bool RowPlan::ChangesPerRow() const {
+  return HasRowExpr([](const expr::Expr& e) { return e.changes_per_row(); });
+}
+
 bool RowPlan::ChangesSequences() const {
-  const auto changes = [](const expr::ExprPtr& e) {
-    return e != nullptr && e->changes_per_row() && expr::HasNode(*e, [](const expr::Expr& node) {
+  return HasRowExpr([](const expr::Expr& e) {
+    return e.changes_per_row() && expr::HasNode(e, [](const expr::Expr& node) {
              return node.name() == "nextval" || node.name() == "setval";
            });
-  };
-  // The outputs over aggregates are computed once, in either engine.
-  return changes(scan_.predicate) ||
-         (!aggregated_ && std::ranges::any_of(outputs_, changes, &OutputExpr::expr)) ||
-         std::ranges::any_of(sort_exprs_, changes, &OutputExpr::expr) ||
-         std::ranges::any_of(
-             aggregates_, [&](const Aggregate& a) { return changes(a.arg) || changes(a.filter); });
+  });
 }
 
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
-  constexpr uint64_t kFewRows = 1000;
   if (scan_.table == nullptr || scan_.FetchesByKey() || context.walks_segments) return false;
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
                    (scan_.predicate == nullptr || scan_.path.kind != AccessPath::Kind::kOwner);
@@ -215,19 +272,25 @@ Status RowPlan::RunStreamed(const RunContext& context, const RowLimit& limit, Re
   });
 }
 
-Status RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, ResultSink& sink,
-                          bool* truncated) const {
-  RowSorter sorter(sort_keys_, limit.wanted(), sources_.memory);
+template <typename Read>
+Result<bool> RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, const Read& read,
+                                const std::vector<size_t>& ties, ResultSink& sink,
+                                bool* truncated) const {
+  std::vector<SortKey> sort_keys = sort_keys_;
+  sort_keys.resize(sort_keys.size() + ties.size());
+  RowSorter sorter(std::move(sort_keys), limit.wanted(), sources_.memory);
   {
     Arena arena;
     expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
     std::vector<OutputExpr> folded_keys, folded_outputs;
     const std::vector<OutputExpr>& sort_exprs = Folded(sort_exprs_, frame, &folded_keys);
     const std::vector<OutputExpr>& outputs = Folded(outputs_, frame, &folded_outputs);
-    CellBuffer keys(sort_exprs_.size());
+    CellBuffer keys(sort_exprs_.size() + ties.size());
     CellBuffer cells(outputs_.size());
-    KDB_RETURN_IF_ERROR(ForEachRow(context, [&](const expr::ColumnSource* row) -> Result<bool> {
+    const auto add = [&](const expr::ColumnSource* row) -> Result<bool> {
       KDB_RETURN_IF_ERROR(EvalCells(sort_exprs, row, frame, &keys));
+      for (size_t i = 0; i < ties.size(); ++i)
+        keys.Set(sort_exprs.size() + i, row->Column(ties[i]));
       if (sorter.Wants(keys.cells())) {
         if (!frame.Spend(units_per_row_)) return frame.error;
         KDB_RETURN_IF_ERROR(EvalCells(outputs, row, frame, &cells));
@@ -235,7 +298,9 @@ Status RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, Resu
       }
       if (arena.bytes() > kArenaBytes) arena.Reset();
       return true;
-    }));
+    };
+    KDB_ASSIGN_OR_RETURN(const bool complete, read(add));
+    if (!complete) return false;
   }
   sorter.Finish();
   KDB_RETURN_IF_ERROR(sink.Begin(columns_));
@@ -247,28 +312,31 @@ Status RowPlan::RunSorted(const RunContext& context, const RowLimit& limit, Resu
     KDB_ASSIGN_OR_RETURN(bool more, out.Emit(sorter.cells(i)));
     if (!more) break;
   }
-  return Status::Ok();
+  return true;
 }
 
-Status RowPlan::RunAggregated(const RunContext& context, const RowLimit& limit, ResultSink& sink,
-                              bool* truncated) const {
+template <typename Read>
+Result<bool> RowPlan::RunAggregated(const RunContext& context, const RowLimit& limit,
+                                    const Read& read, ResultSink& sink, bool* truncated) const {
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
   AggregateRun run(aggregates_, sources_.memory);
-  KDB_RETURN_IF_ERROR(ForEachRow(context, [&](const expr::ColumnSource* row) -> Result<bool> {
+  const auto step = [&](const expr::ColumnSource* row) -> Result<bool> {
     frame.row = row;
     if (!frame.Spend(aggregates_.size() * expr::kUnitsPerNode)) return frame.error;
     KDB_RETURN_IF_ERROR(run.Step(frame));
     if (arena.bytes() > kArenaBytes) arena.Reset();
     return true;
-  }));
+  };
+  KDB_ASSIGN_OR_RETURN(const bool complete, read(step));
+  if (!complete) return false;
   KDB_RETURN_IF_ERROR(run.Finish());
   CellBuffer cells(outputs_.size());
   KDB_RETURN_IF_ERROR(EvalCells(outputs_, &run, frame, &cells));
   KDB_RETURN_IF_ERROR(sink.Begin(columns_));
   LimitedSink out(limit, &sink, truncated);
-  if (out.Skip()) return Status::Ok();
-  return out.Emit(cells.cells()).status();
+  if (!out.Skip()) KDB_RETURN_IF_ERROR(out.Emit(cells.cells()).status());
+  return true;
 }
 
 }  // namespace kalamdb::query

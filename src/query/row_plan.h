@@ -54,10 +54,19 @@ class RowPlan final : public SelectPlan {
  private:
   friend class RowPlanner;
 
+  struct Walk {
+    ScanSpec scan;
+    size_t ordinal;  // of the column that orders it
+  };
+
   // Whether the run reads so many rows, some of them in segments, that the analytical engine is the
   // better choice, and it would give the same rows.
   Result<bool> IsForAnalytics(const RunContext& context, const RowLimit& limit) const;
+  // Whether `is_wanted` is true for an expression that is computed for each row.
+  [[nodiscard]] bool HasRowExpr(bool (*is_wanted)(const expr::Expr&)) const;
   [[nodiscard]] bool ChangesSequences() const;
+  [[nodiscard]] bool ChangesPerRow() const;
+  [[nodiscard]] bool TriesWalks(const RowLimit& limit) const;
   [[nodiscard]] bool IsPage() const {
     return !aggregated_ && (limit_ != nullptr || offset_ != nullptr);
   }
@@ -67,14 +76,24 @@ class RowPlan final : public SelectPlan {
   Status ForEachRow(const RunContext& context, const Visit& visit) const;
   Status RunStreamed(const RunContext& context, const RowLimit& limit, ResultSink& sink,
                      bool* truncated) const;
-  Status RunSorted(const RunContext& context, const RowLimit& limit, ResultSink& sink,
-                   bool* truncated) const;
-  Status RunAggregated(const RunContext& context, const RowLimit& limit, ResultSink& sink,
-                       bool* truncated) const;
+  // RunSorted orders by the columns `ties` behind ORDER BY.
+  // `read` gets a visitor and calls it for rows, as ForEachRow does. If `read` returns false, so do
+  // these two, and `sink` has got nothing.
+  template <typename Read>
+  Result<bool> RunSorted(const RunContext& context, const RowLimit& limit, const Read& read,
+                         const std::vector<size_t>& ties, ResultSink& sink, bool* truncated) const;
+  template <typename Read>
+  Result<bool> RunAggregated(const RunContext& context, const RowLimit& limit, const Read& read,
+                             ResultSink& sink, bool* truncated) const;
+  // False: the walks have given up, and `sink` has got nothing.
+  Result<bool> RunWalks(const RunContext& context, const RowLimit& limit, ResultSink& sink,
+                        bool* truncated) const;
 
   Sources sources_;
   TableLookup from_;  // both null: no FROM
   ScanSpec scan_;     // a stored table's; `predicate` is WHERE for all three
+  // They are tried before `scan_`: one for each aggregate, or one for the first item of ORDER BY.
+  std::vector<Walk> walks_;
   std::vector<OutputExpr> outputs_;
   std::vector<ResultColumn> columns_;
   std::vector<Aggregate> aggregates_;  // not empty: outputs_ are over their results

@@ -2,6 +2,7 @@
 // with kNeedsAnalytics.
 #include "query/row_plan.h"
 #include "query/table_select.h"
+#include "scan/ordered_walk.h"
 #include "scan/ranking.h"
 
 namespace kalamdb::query {
@@ -29,6 +30,9 @@ class RowPlanner {
       plan_->scan_.ranking =
           ChooseRanking(plan_->scan_, plan_->sort_exprs_[0].expr, plan_->sort_keys_[0],
                         plan_->limit_, plan_->offset_, TiesByKey());
+    }
+    if (plan_->scan_.table != nullptr && !plan_->ChangesPerRow()) {
+      plan_->aggregated_ ? ChooseWalksForExtremes() : ChooseWalkForPage();
     }
     plan_->memory_ = Measure();
     return SelectPlanPtr(std::move(plan_));
@@ -195,17 +199,13 @@ class RowPlanner {
   bool FollowsIndex() {
     ScanSpec& scan = plan_->scan_;
     if (scan.path.kind == AccessPath::Kind::kIndex) return TakeOrderOf(scan.path);
-    const bool any = scan.path.kind == AccessPath::Kind::kOwner && select_.limit != nullptr &&
-                     !scan.include_deleted;
-    for (size_t i = 0; any && i < scan.table->indexes.size(); ++i) {
-      const catalog::IndexInfo& index = scan.table->indexes[i];
-      if (!index.orders_rows() || (scan.predicate != nullptr && index.condition.text.empty()))
-        continue;
-      if (!IndexHasAllOf(*scan.table, index, scan.predicate)) continue;
-      AccessPath path;
-      path.kind = AccessPath::Kind::kIndex;
-      path.index = i;
-      if (TakeOrderOf(path)) return true;
+    if (scan.path.kind != AccessPath::Kind::kOwner || select_.limit == nullptr ||
+        scan.include_deleted) {
+      return false;
+    }
+    for (const AccessPath& path : ChooseIndexPaths(*scan.table, scan.predicate)) {
+      const bool partial = !scan.table->indexes[path.index].condition.text.empty();
+      if ((scan.predicate == nullptr || partial) && TakeOrderOf(path)) return true;
     }
     return false;
   }
@@ -240,6 +240,34 @@ class RowPlanner {
     return true;
   }
 
+  // If all aggregates are MIN or MAX of columns, the first row in each of their orders is enough.
+  void ChooseWalksForExtremes() {
+    constexpr size_t kMostWalks = 4;
+    std::vector<RowPlan::Walk> walks;
+    for (const Aggregate& aggregate : plan_->aggregates_) {
+      const bool max = aggregate.kind == AggregateKind::kMax;
+      if ((!max && aggregate.kind != AggregateKind::kMin) || aggregate.filter != nullptr ||
+          aggregate.arg->node() != expr::Node::kColumn || walks.size() == kMostWalks) {
+        return;
+      }
+      std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, aggregate.arg->index(), max);
+      if (!walk) return;
+      walk->path.skips_null = true;
+      walks.push_back({std::move(*walk), aggregate.arg->index()});
+    }
+    plan_->walks_ = std::move(walks);
+  }
+
+  void ChooseWalkForPage() {
+    if (select_.limit == nullptr || plan_->sort_exprs_.empty() || plan_->sorts_by_default_) return;
+    const OutputExpr& first = plan_->sort_exprs_[0];
+    const SortKey key = plan_->sort_keys_[0];
+    if (!first.plain || plan_->OrderOfTies().empty()) return;
+    if (key.nulls_first != key.descending && scope_.schema->column(first.ordinal).nullable) return;
+    if (std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, first.ordinal, key.descending))
+      plan_->walks_.push_back({std::move(*walk), first.ordinal});
+  }
+
   // By primary key when it is in the output. Most paths give rows so by themselves. The matches of
   // a numbered full-text index stay unsorted, so that a LIMIT ends their search.
   Status DefaultOrder() {
@@ -272,7 +300,7 @@ class RowPlanner {
     for (const OutputExpr& output : plan_->outputs_) {
       plan_->units_per_row_ += output.expr->size() * expr::kUnitsPerNode;
     }
-    size_t bytes = sizeof(RowPlan);
+    size_t bytes = sizeof(RowPlan) + plan_->walks_.capacity() * sizeof(RowPlan::Walk);
     // A plan keeps the definition that it was made for, whether or not the catalog still has it.
     if (plan_->scan_.table != nullptr) bytes += plan_->scan_.table->memory_bytes();
     for (const expr::ExprPtr& e : {plan_->scan_.predicate, plan_->limit_, plan_->offset_})

@@ -94,8 +94,7 @@ class PathChooser {
     if (!one_row && key_array_) return {.kind = AccessPath::Kind::kKeyArray};
     if (!one_row && FindWords(&path)) return path;
     if (ordered) {
-      path.exact = conjuncts_.size() == path.keys.size() && equalities_ == conjuncts_.size();
-      path.has_list = !path.exact && FindList(path).has_value();
+      Complete(&path);
       return path;
     }
     const Bounds* const seq = Find(schema_.seq_ordinal());
@@ -139,9 +138,16 @@ class PathChooser {
     return FindList(path);
   }
 
-  bool HasAllOf(const ExprPtr& predicate, const catalog::IndexInfo& index) {
+  std::vector<AccessPath> IndexPathsOf(const ExprPtr& predicate) {
     if (predicate != nullptr) Read(predicate);
-    return HasAll(index);
+    std::vector<AccessPath> paths;
+    for (size_t i = 0; i < table_.indexes.size(); ++i) {
+      if (!table_.indexes[i].orders_rows() || !HasAll(table_.indexes[i])) continue;
+      AccessPath path = {.kind = AccessPath::Kind::kIndex, .index = i};
+      if (FindIndex(Find(*pk_), &path, i)) Complete(&path);
+      paths.push_back(std::move(path));
+    }
+    return paths;
   }
 
  private:
@@ -149,6 +155,12 @@ class PathChooser {
     const size_t first = conjuncts_.size();
     expr::SplitConjuncts(predicate, &conjuncts_);
     for (size_t i = first; i < conjuncts_.size(); ++i) AddConjunct(*conjuncts_[i]);
+  }
+
+  // For a path of FindIndex that a scan is to walk.
+  void Complete(AccessPath* path) {
+    path->exact = conjuncts_.size() == path->equalities() && equalities_ == conjuncts_.size();
+    path->has_list = !path->exact && FindList(*path).has_value();
   }
 
   // The column or expression that `e` is, perhaps under casts that lose nothing.
@@ -463,9 +475,9 @@ AccessPath Probe::PathOf(size_t search) const {
   return one;
 }
 
-bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
-                   const ExprPtr& predicate) {
-  return PathChooser(table, false).HasAllOf(predicate, index);
+std::vector<AccessPath> ChooseIndexPaths(const catalog::TableInfo& table,
+                                         const ExprPtr& predicate) {
+  return PathChooser(table, false).IndexPathsOf(predicate);
 }
 
 std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path) {

@@ -47,7 +47,8 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   }
   const std::string first = range.lower;
   range.upper = storage::PrefixEnd(first);
-  if (path.lower == nullptr && path.upper == nullptr) return std::optional(std::move(range));
+  if (path.lower == nullptr && path.upper == nullptr && !path.skips_null)
+    return std::optional(std::move(range));
   // Behind its last column the index has the primary key.
   const bool of_key = path.keys.size() == index.columns.size();
   if (!of_key) {

@@ -37,8 +37,9 @@ struct AccessPath {
   // open.
   expr::ExprPtr lower, upper;
   bool lower_inclusive = true, upper_inclusive = true;
-  bool exact = false;  // kPoint, kKeys, kIndex: the predicate says nothing more than the path
-  size_t index = 0;    // kIndex, kWords: of TableInfo::indexes
+  bool skips_null = false;  // kIndex: not the rows where the column after those of `keys` is NULL
+  bool exact = false;       // kPoint, kKeys, kIndex: the predicate says nothing more than the path
+  size_t index = 0;         // kIndex, kWords: of TableInfo::indexes
   // kOwner, kKeyRange: probes of indexes may find the rows sooner than the walk, in the same order.
   bool has_probes = false;
   bool has_list = false;  // kIndex: a list names the values of the column after those of `keys`
@@ -58,6 +59,10 @@ struct AccessPath {
 // `with_deleted`: the scan is to see deleted rows.
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
                             bool with_deleted);
+// A kIndex path for each index that has all rows of the predicate, which may be null. If the
+// predicate says nothing about an index, its path reads all entries.
+std::vector<AccessPath> ChooseIndexPaths(const catalog::TableInfo& table,
+                                         const expr::ExprPtr& predicate);
 
 // Searches of one index, or of the primary key, for each value of a list.
 struct Probe {
@@ -79,10 +84,6 @@ std::vector<ProbeSet> ChooseProbes(const catalog::TableInfo& table, const expr::
 // The probe of the index of `path` for a list of values of its next column, if there is a list.
 std::optional<Probe> ChooseList(const catalog::TableInfo& table, const AccessPath& path,
                                 const expr::ExprPtr& predicate);
-
-// Whether the index has every row that the predicate accepts. A null predicate accepts all rows.
-bool IndexHasAllOf(const catalog::TableInfo& table, const catalog::IndexInfo& index,
-                   const expr::ExprPtr& predicate);
 
 struct Ranking;
 

@@ -33,7 +33,9 @@ def condition(chance):
             "room IN (%s)" % some(room), "room = ANY ('{%s}')" % some(room), "room = %s" % room(), "room < 4", "id = " + key(),
             "id IN (%s)" % some(key), "mail IN (%s)" % some(lambda: "'m%s'" % key()), "LOWER(sender) IN (%s)" % some(lambda: "'s%s'" % room()),
             "kind IN (0, 2)", "(kind IN (0, 1) AND room = %s)" % room(), "(kind IN (1, 2) AND room > 98)", "room IS NULL",
-            "(price IN (1, 2.5, 7) AND room % 2 = 0)", "price IN (3, 3.5)", "room NOT IN (%s)" % some(room), "room IN (3, kind)"])
+            "(price IN (1, 2.5, 7) AND room % 2 = 0)", "price IN (3, 3.5)", "room NOT IN (%s)" % some(room), "room IN (3, kind)",
+            "mail LIKE 'm%s%%'" % room(), "mail LIKE 'm1_%s'" % room(), "starts_with(LOWER(sender), 's%s')" % room(), "mail LIKE '%77'",
+            "(kind = 1 AND room IS NULL)", "mail IS NULL", "room BETWEEN 7 AND 8"])
 
     if chance.random() < 0.3:  # a list behind the first column of an index
         return "kind = %d AND %s%s" % (chance.randrange(4), chance.choice(["room IN (%s)", "room = ANY ('{%s}')"]) % some(room), chance.choice(
@@ -84,6 +86,24 @@ class Probes(unittest.TestCase):
                     sql = "SELECT id FROM %s WHERE %s AND (%s)" % (table, NOT_THE_FIRST, where)
                     self.assertEqual(len(self.root.rows(sql, params)), count, (sql, cold))
             self.assertEqual(self.root.sql("DELETE FROM %s WHERE %s AND room IN (1, 2)" % (table, NOT_THE_FIRST))[0]["row_count"], 178)
+
+    def test_a_long_walk_finds_an_index_that_the_plan_did_not_choose(self):
+        table = self.table("unchosen")
+        self.root.sql("UPDATE %s SET mail = NULL WHERE id IN (5, 8000)" % table)
+        for where, params, count in [("room IS NULL", None, 89), ("mail IS NULL", None, 2), ("mail LIKE $1", ["m77%"], 111), ("mail LIKE 'm77%'", None, 111),
+                                     ("starts_with(mail, $1)", ["m123"], 11), ("id > 100 AND room BETWEEN 7 AND 8", None, 177)]:
+            self.assertEqual(len(self.root.rows("SELECT id FROM %s WHERE 100 / (id - 6001) <> 777 AND %s" % (table, where), params)), count, where)
+
+    def test_a_prefix_is_a_range_of_keys(self):
+        keys = ["a", "a%", "a\x7f", "a\x7fz", "a\xbf", "a\xbfz", "a\uffff", "a\U0010ffff", "a\U0010ffffz", "ab", "b", "\xff", "\xffa", "\u0100", "B"]
+        self.root.sql("CREATE TABLE words (k TEXT PRIMARY KEY, n INT); INSERT INTO words VALUES ('A', 0)")
+        for key in keys:
+            self.root.sql("INSERT INTO words VALUES ($1, 1)", [key])
+        for key in keys:
+            pattern, wanted = key.replace("%", "\\%") + "%", [[k] for k in sorted(keys) if k.startswith(key)]
+            for sql, params in (("k LIKE $1", [pattern]), ("k LIKE '%s'" % pattern, None), ("starts_with(k, $1)", [key])):
+                self.assertEqual(self.root.rows("SELECT k FROM words WHERE 1 / n = 1 AND " + sql, params), wanted, (sql, key))
+        self.assertEqual(self.root.rows("SELECT k FROM words WHERE k LIKE $1 OR k ILIKE 'b%'", ["_b"]), [["B"], ["ab"], ["b"]])
 
     def test_the_first_rows_of_a_common_value_come_from_the_walk(self):
         table = self.table("common")
@@ -141,6 +161,7 @@ class Probes(unittest.TestCase):
                     "SELECT id, room FROM {t} WHERE {w} ORDER BY id", "SELECT id, mail FROM {t} WHERE {w} ORDER BY id DESC",
                     "SELECT id FROM {t} WHERE {w} ORDER BY id DESC LIMIT 150 OFFSET 7", "SELECT COUNT(*), SUM(id) FROM {t} WHERE {w}",
                     "SELECT id FROM {t} WHERE {w} ORDER BY room, id LIMIT 70", "SELECT id FROM {t} WHERE {w} ORDER BY room DESC, id DESC",
+                    "SELECT MIN(id), MAX(room) FROM {t} WHERE {w}", "SELECT id FROM {t} WHERE {w} ORDER BY room DESC, id LIMIT 9",
                     "SELECT kind, SUM(id) FROM {t} WHERE {w} GROUP BY kind ORDER BY kind"])
                 if n % 10 == 0:
                     sql = chance.choice(["UPDATE {t} SET room = (room + 5) % 101 WHERE {w} AND id % 4 = 0", "DELETE FROM {t} WHERE {w} AND id % 50 = 3"])

@@ -1,0 +1,82 @@
+#include "scan/ordered_walk.h"
+
+#include <utility>
+
+#include "scan/index_range.h"
+#include "scan/scan_cursor.h"
+
+namespace kalamdb::query {
+namespace {
+
+using PathKind = AccessPath::Kind;
+
+bool IsOrderedBy(const catalog::TableInfo& table, const AccessPath& path, size_t ordinal) {
+  const Schema& schema = *table.schema;
+  if (path.kind == PathKind::kIndex) {
+    const std::vector<size_t> order = IndexOrder(table, path);
+    return !order.empty() && order[0] == ordinal;
+  }
+  if (table.kind == TableKind::kStream || path.kind == PathKind::kSeqRange)
+    return ordinal == schema.seq_ordinal();
+  return ordinal == schema.primary_key();
+}
+
+// Of the indexes in that order, the one with the most fixed columns, and at least `equalities`.
+std::optional<AccessPath> IndexOrderedBy(const ScanSpec& scan, size_t ordinal, size_t equalities) {
+  std::optional<AccessPath> best;
+  for (AccessPath& path : ChooseIndexPaths(*scan.table, scan.predicate)) {
+    if (path.equalities() < equalities || !IsOrderedBy(*scan.table, path, ordinal)) continue;
+    if (!best || std::pair(path.equalities(), path.keys.size()) >
+                     std::pair(best->equalities(), best->keys.size())) {
+      best = std::move(path);
+    }
+  }
+  return best;
+}
+
+}  // namespace
+
+std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool descending) {
+  const catalog::TableInfo& table = *scan.table;
+  const AccessPath& path = scan.path;
+  const bool by_index = path.kind == PathKind::kIndex;
+  if (scan.FetchesByKey() || scan.include_deleted || (by_index && NamesOneEntry(table, path)))
+    return std::nullopt;
+  ScanSpec walk = scan;
+  walk.reverse = descending;
+  if (IsOrderedBy(table, path, ordinal)) return walk;
+  const bool reads_all = path.kind == PathKind::kOwner && !path.has_probes && !path.awaits_prefix;
+  if (reads_all && ordinal == table.schema->seq_ordinal()) {
+    walk.by_seq = true;
+    return walk;
+  }
+  if (!reads_all && (!by_index || path.equalities() == 0)) return std::nullopt;
+  std::optional<AccessPath> ordered = IndexOrderedBy(scan, ordinal, path.equalities());
+  if (!ordered) return std::nullopt;
+  walk.path = std::move(*ordered);
+  return walk;
+}
+
+Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunContext& context,
+                     size_t wanted, const RowVisitor& visit) {
+  constexpr size_t kSpareRows = 256, kRowsForEach = 4;
+  const AccessPath& path = walk.path;
+  // A transaction's own rows have no _seq yet.
+  const bool of_seq =
+      walk.by_seq || path.kind == PathKind::kSeqRange || walk.table->kind == TableKind::kStream;
+  if (of_seq && context.view.of_transaction()) return false;
+  if (path.kind == PathKind::kIndex && !IsComplete(walk.table->indexes[path.index], context.view))
+    return false;
+  ScanCursor cursor(sources, walk, context);
+  cursor.LimitRows(kSpareRows + kRowsForEach * wanted);
+  while (true) {
+    const Result<bool> found = cursor.Next();
+    if (found.code() == ErrorCode::kLimit) return false;
+    if (!found.ok()) return found.status();
+    if (!*found) return true;
+    KDB_ASSIGN_OR_RETURN(const bool more, visit(cursor.key(), cursor.row()));
+    if (!more) return true;
+  }
+}
+
+}  // namespace kalamdb::query

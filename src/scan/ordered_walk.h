@@ -1,0 +1,20 @@
+// A walk that gives the rows of a scan in the order of one column. A query that needs only the first
+// of them tries it before the scan (docs/decisions/075-ordered-walks-are-tried-first.md).
+#pragma once
+
+#include <optional>
+
+#include "scan/scan.h"
+
+namespace kalamdb::query {
+
+// A scan of the same rows, by the column `ordinal`; NULL is the highest value. None: no stored
+// order gives that, or `scan` probably reads fewer rows.
+std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool descending);
+
+// Like Scan, for a `visit` that stops after about `wanted` rows. False: the walk has given up,
+// because too many rows did not match or this run cannot use it. It may have visited some rows.
+Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunContext& context,
+                     size_t wanted, const RowVisitor& visit);
+
+}  // namespace kalamdb::query
