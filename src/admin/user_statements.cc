@@ -19,6 +19,8 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const Deps& deps, std::string_view password) {
+  // No login takes an empty password, so it would lock the account.
+  if (password.empty()) return InvalidOperation("The password must not be empty");
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
@@ -156,8 +158,6 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
     KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
   }
   if (s.change == Change::kPassword) {
-    // No login takes an empty password, so the change would lock the account for good.
-    if (s.value.empty()) return InvalidOperation("The password must not be empty");
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
   }
   std::unique_lock<std::mutex> ddl;

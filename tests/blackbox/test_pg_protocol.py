@@ -76,9 +76,10 @@ class TestLogins(PgTest):
             Wire(self.server, "dan", lambda: self.db.execute("ALTER USER dan SET PASSWORD 'new-%s'" % PASSWORD))
 
     def test_the_empty_password_opens_no_session(self):
-        self.db.execute("CREATE USER blank WITH PASSWORD '' ROLE user")
+        with self.assertRaisesRegex(Exception, "must not be empty"):
+            self.db.execute("CREATE USER blank WITH PASSWORD '' ROLE user")
         with self.assertRaises(ConnectionError):
-            Wire(self.server, "blank", password="")
+            Wire(self.server, "root", password="")
 
     def test_an_older_password_is_asked_for_in_the_clear(self):
         with Server() as before:
