@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/exception_status.h"
 #include "engine/long_rows.h"
 #include "engine/session.h"
 #include "engine/sql_service.h"
@@ -108,10 +109,8 @@ struct Call {
   void Guard(const Step& step) {
     try {
       step();
-    } catch (const std::bad_alloc&) {
-      BreakOff(NotEnoughMemory());
     } catch (const std::exception& e) {
-      BreakOff(InternalError(e.what()));
+      BreakOff(StatusOf(e));
     }
   }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/exception_status.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/stored_row.h"
@@ -14,11 +15,6 @@ namespace kalamdb::shard {
 namespace {
 
 using storage::Family;
-
-Status FailureOf(const std::exception& e) {
-  if (dynamic_cast<const std::bad_alloc*>(&e) == nullptr) return InternalError(e.what());
-  return {ErrorCode::kUnavailable, fmt::format("not enough memory for this write ({})", e.what())};
-}
 
 // The committed row that `w` replaces; empty: there is none. The store has only the header of a
 // cold row, so the write brings it along: in `replaced`, or in `row` if it deletes the row.
@@ -128,7 +124,7 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
       status = Status(ErrorCode::kNeedsPool, "");
     }
   } catch (const std::exception& e) {
-    status = FailureOf(e);
+    status = StatusOf(e);
   }
   if (!status.ok()) {
     // A shard stays marked as written: its counter may then be stored without a row of it, which is
@@ -488,7 +484,7 @@ Status ShardWriter::Finish() {
     given_keys_.AddTo(&record_.writes());
     topics_.Finish();
   } catch (const std::exception& e) {
-    return FailureOf(e);
+    return StatusOf(e);
   }
   return Status::Ok();
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/exception_status.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "shard/decision.h"
@@ -67,8 +68,7 @@ CommandOutcome Transaction::Write(std::vector<RowCommand> rows, WorkMeter* work)
       outcome.status = WritePart(&rows[i], work, &outcome);
     }
   } catch (const std::exception& e) {
-    outcome.status = Status(ErrorCode::kUnavailable,
-                            fmt::format("not enough memory for this write ({})", e.what()));
+    outcome.status = StatusOf(e);
   }
   if (!outcome.status.ok()) {
     staged_.Rollback(mark);

@@ -3,6 +3,7 @@
 
 #include <exception>
 
+#include "base/exception_status.h"
 #include "sql/classify.h"
 #include "sql/execute_as.h"
 #include "sql/lexer.h"
@@ -14,8 +15,6 @@
 namespace kalamdb::sql {
 
 namespace {
-
-Status ParserOutOfMemory() { return {ErrorCode::kUnavailable, "out of memory while parsing"}; }
 
 // Claims what the tree and the plan will take, beyond `covered` bytes that count elsewhere.
 Status RequireMemory(uint64_t bytes, uint64_t covered, MemoryClaim* memory) {
@@ -70,8 +69,8 @@ Result<Statement> ParseStatement(std::string_view text, Role role, Dialect diale
                                  MemoryClaim* memory) {
   try {
     return Parse(text, role, dialect, memory);
-  } catch (const std::exception&) {
-    return ParserOutOfMemory();
+  } catch (const std::exception& e) {
+    return StatusOf(e);
   }
 }
 
@@ -85,8 +84,8 @@ Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory) 
     KDB_RETURN_IF_ERROR(RequireMemory(tokens.size() * kBytesPerToken, 0, memory));
     TableName name;
     return ParseSubscriptionQuery(text, tokens, &name);
-  } catch (const std::exception&) {
-    return ParserOutOfMemory();
+  } catch (const std::exception& e) {
+    return StatusOf(e);
   }
 }
 
@@ -96,8 +95,8 @@ Result<ExprPtr> ParseExpression(std::string_view text) {
     if (Status bad = CheckSqlText(text); !bad.ok()) return bad;
     if (Status bad = Lex(text, &tokens); !bad.ok()) return InvalidSql(std::string(bad.message()));
     return ParseExpressionTokens(text, tokens);
-  } catch (const std::exception&) {
-    return ParserOutOfMemory();
+  } catch (const std::exception& e) {
+    return StatusOf(e);
   }
 }
 
