@@ -93,7 +93,10 @@ Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::A
   boost::system::error_code error;
   boost::json::value options = boost::json::parse(found->options_json, error);
   if (error || !options.is_object()) options = boost::json::object();
+  std::string idle;  // a mistyped option must not look as if it had an effect
   for (const auto& [key, json] : s.options) {
+    if (key != kUsersCreateTables)
+      idle += (idle.empty() ? "; stored without effect: " : ", ") + key;
     boost::json::value v = boost::json::parse(json, error);
     if (error) return InvalidSql("Invalid value format: " + json);
     if (key == kUsersCreateTables && !v.is_null() && !FlagOf(v)) {
@@ -106,7 +109,7 @@ Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::A
                        deps.sources.catalog->PrepareAlterNamespace(*found));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,
                                     found->options_json));
-  return Report{fmt::format("Namespace '{}' altered successfully", s.name)};
+  return Report{fmt::format("Namespace '{}' altered successfully{}", s.name, idle)};
 }
 
 Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s) {
