@@ -83,7 +83,7 @@ TransactionEnd TransactionEndIn(std::string_view sql) {
   TransactionEnd end = TransactionEnd::kNone;
   for (const std::string& statement : SplitStatements(sql)) {
     const auto words = LeadingWords(statement);
-    if (words[0] == "commit" || words[0] == "end") {
+    if (words[0] == "commit") {
       end = TransactionEnd::kCommit;
     } else if (words[0] == "rollback" && words[1] != "to" && words[2] != "to") {
       end = TransactionEnd::kRollback;

@@ -71,9 +71,7 @@ constexpr StatementTraits TraitsOfType(const S&) {
 
 TransactionEnd EndThatBeginsWith(std::string_view word) {
   if (sql::IsWord(word, "COMMIT")) return TransactionEnd::kCommit;
-  if (sql::IsWord(word, "ROLLBACK")) return TransactionEnd::kRollback;
-  const bool synonym = sql::IsWord(word, "END") || sql::IsWord(word, "ABORT");
-  return synonym ? TransactionEnd::kOther : TransactionEnd::kNone;
+  return sql::IsWord(word, "ROLLBACK") ? TransactionEnd::kRollback : TransactionEnd::kNone;
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ enum class TransactionEnd : uint8_t {
   kNone,
   kCommit,    // this word alone
   kRollback,  // likewise
-  kOther,     // only the parser can tell more, as of ROLLBACK TO or END
+  kOther,     // only the parser can tell more, as of ROLLBACK TO
 };
 // Whether a request is one short statement that ends its transaction, or rolls a part of it back.
 // It neither parses nor allocates, so an I/O thread may ask it of every request.

@@ -15,7 +15,7 @@ TEST(OpensTransaction, WhereNothingEndsIt) {
        {"", "BEGIN; SELECT 1; COMMIT", "BEGIN; ROLLBACK", "SELECT 1", "beginning", "COMMIT"}) {
     EXPECT_FALSE(OpensTransaction(text)) << text;
   }
-  EXPECT_EQ(TransactionEndIn("SELECT 1; END"), TransactionEnd::kCommit);
+  EXPECT_EQ(TransactionEndIn("SELECT 1; COMMIT"), TransactionEnd::kCommit);
   EXPECT_TRUE(OpensTransaction("/* a */ -- b\nBEGIN"));
   EXPECT_EQ(TransactionEndIn("-- done\nCOMMIT"), TransactionEnd::kCommit);
   EXPECT_EQ(TransactionEndIn("ROLLBACK  WORK\nTO a"), TransactionEnd::kNone);
