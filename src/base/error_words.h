@@ -13,7 +13,7 @@ inline constexpr std::string_view kTooManyWrites = "execution.max_user_writes";
 // Is the refusal of a statement that is too large even for an idle server.
 inline constexpr std::string_view kNeverFits = "needs more memory than execution.memory_limit";
 // Begins the refusal of a request whose body is too large.
-inline constexpr std::string_view kBodyTooLarge = "Request body exceeds maximum allowed size";
+inline constexpr std::string_view kBodyTooLarge = "Request body exceeds";
 // Is in the refusal of a request that came too soon. Nothing of it was done.
 inline constexpr std::string_view kRateLimit = "rate_limit.max_";
 // Is in the refusal of `last_rows` for a live query that the server runs again after each change.

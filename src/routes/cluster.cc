@@ -36,9 +36,8 @@ class NodeRoute : public Route {
     return Response::Text(cluster::kForeignHistory,
                           "its data is that of another cluster with the same name");
   }
-  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
-    return Response::Empty(fault == BodyFault::kNoMemory ? 503 : 413);
+    return BareRefusal(fault);
   }
 
  protected:

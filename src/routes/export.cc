@@ -31,10 +31,6 @@ void Send(ReplyChannel* channel, File file, const std::string& name) {
 class ExportRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
-  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
-    return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
-  }
 
   void Handle(Exchange* x) const override {
     const std::string_view rest = x->head.path().substr(kExportPath.size());

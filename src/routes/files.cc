@@ -116,10 +116,6 @@ class FileRoute final : public Route {
   explicit FileRoute(size_t prefix_bytes) : prefix_bytes_(prefix_bytes) {}
 
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
-  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
-    return EnvelopeError(x, 400, "INVALID_INPUT", "A download has no body");
-  }
 
   void Handle(Exchange* x) const override {
     const ServerDeps& deps = x->context->deps;

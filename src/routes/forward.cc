@@ -127,9 +127,7 @@ class ForwardRoute final : public Route {
     return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
   }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
-    if (fault == BodyFault::kNoMemory)
-      return EnvelopeError(x, 503, "INTERNAL_ERROR", kNoRequestMemory);
-    return Response::Empty(fault == BodyFault::kTooLarge ? 413 : 400);
+    return fault == BodyFault::kNoMemory ? Route::RefuseBody(x, fault) : BareRefusal(fault);
   }
 
   void Handle(Exchange* x) const override {

@@ -16,8 +16,7 @@ class LocalRoute : public Route {
  public:
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 65536; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
-    if (fault == BodyFault::kNoMemory) return Response::Empty(503);
-    return Response::Empty(fault == BodyFault::kTooLarge ? 413 : 400);
+    return BareRefusal(fault);
   }
 
  protected:

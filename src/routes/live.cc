@@ -66,9 +66,6 @@ class SocketRoute : public Route {
  public:
   SocketRoute() : Route({.takes_socket = true}) {}
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
-  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault) const override {
-    return Response::Empty(400);
-  }
 };
 
 // The session checks the token, which may also come in the first message.
@@ -104,10 +101,6 @@ class EventsRoute final : public SocketRoute {
 class LiveTicketRoute final : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
-  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 4096; }
-  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
-    return EnvelopeError(x, 400, "INVALID_INPUT", "A ticket takes no body");
-  }
   void Handle(Exchange* x) const override {
     const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
     const std::string ticket =

@@ -23,9 +23,6 @@ class ReportRoute : public Route {
     return EnvelopeError(*x, 403, "PERMISSION_DENIED", "This takes the role dba or system");
   }
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
-  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault) const override {
-    return EnvelopeError(x, 400, "INVALID_INPUT", "This request has no body");
-  }
 
   void Handle(Exchange* x) const override {
     x->AnswerFrom(&x->context->deps.workers->admin, x->identity.user,

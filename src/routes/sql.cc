@@ -47,16 +47,6 @@ class SqlRoute final : public Route {
     return net::HasFormBody(head) ? kMaxFormBytes : kMaxJsonBody;
   }
 
-  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
-    if (fault == BodyFault::kNoMemory) {
-      return EnvelopeError(x, 503, "INTERNAL_ERROR", kNoRequestMemory);
-    }
-    return EnvelopeError(x, 400, "INVALID_INPUT",
-                         fault == BodyFault::kTooLarge
-                             ? fmt::format("Request body exceeds {} bytes", BodyLimit(x))
-                             : std::string("Content-Encoding is not understood"));
-  }
-
   void Handle(Exchange* x) const override {
     if (x->stream != nullptr) return x->stream->Finish(x->Defer());
     PendingSqlRequest asked(*x);
@@ -129,12 +119,11 @@ class SqlRoute final : public Route {
   static void Unpack(PendingSqlRequest&& asked, std::string_view body) {
     std::string plain;
     const InflateOutcome outcome = InflateGzip(body, asked.limit, &plain);
-    if (outcome == InflateOutcome::kTooLarge) {
-      return Refuse(asked, 400, "INVALID_INPUT",
-                    fmt::format("Request body exceeds {} bytes", asked.limit));
-    }
     if (outcome != InflateOutcome::kOk) {
-      return Refuse(asked, 400, "INVALID_INPUT", "Content-Encoding is not understood");
+      const bool large = outcome == InflateOutcome::kTooLarge;
+      return Refuse(
+          asked, 400, "INVALID_INPUT",
+          DescribeBodyFault(large ? BodyFault::kTooLarge : BodyFault::kBadEncoding, asked.limit));
     }
     MemoryShare memory =
         asked.context->request_memory.ShareFor(asked.request.user, asked.request.role);

@@ -19,6 +19,7 @@
 #include "routes/sql_body.h"
 #include "server/bearer.h"
 #include "server/error_reply.h"
+#include "server/route.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
 
@@ -221,7 +222,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
 
   [[nodiscard]] Status TooMuchText() const {
     return {ErrorCode::kInvalidInput,
-            fmt::format("Request body exceeds {} bytes, without its files", most_text_)};
+            DescribeBodyFault(BodyFault::kTooLarge, most_text_) + ", without its files"};
   }
 
   [[nodiscard]] Response Refusal(const Status& status) const {

@@ -37,13 +37,10 @@ class TopicRoute : public Route {
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override {
     return topics::kMaxRequestBytes;
   }
-  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
-    if (fault == BodyFault::kNoMemory) {
-      return TopicError({ErrorCode::kUnavailable, kNoRequestMemory});
-    }
-    return TopicError({ErrorCode::kInvalidInput, fault == BodyFault::kTooLarge
-                                                     ? "the body is too large"
-                                                     : "Content-Encoding is not understood"});
+  [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
+    return TopicError(
+        {fault == BodyFault::kNoMemory ? ErrorCode::kUnavailable : ErrorCode::kInvalidInput,
+         DescribeBodyFault(fault, BodyLimit(x))});
   }
 
  protected:

@@ -29,9 +29,6 @@ constexpr size_t kMostUnpacked = 16 << 20;
 class WebRoute : public Route {
  public:
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
-  [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault) const override {
-    return Response::Empty(400);
-  }
 };
 
 // The bodies that connections are sending. Each is in memory once, however many clients leave it

@@ -91,9 +91,10 @@ std::optional<Response> Protect(const Exchange& x) {
   if (!limits.enable_connection_protection || x.from_node) return std::nullopt;
   if (head.content_length > limits.request_body_limit_bytes && !MayUpload(x)) {
     return Response::Json(
-        413, fmt::format(
-                 R"({{"error":"BODY_TOO_LARGE","message":"{}","size_bytes":{},"max_bytes":{}}})",
-                 error_words::kBodyTooLarge, head.content_length, limits.request_body_limit_bytes));
+        413,
+        fmt::format(
+            R"({{"error":"BODY_TOO_LARGE","message":"{} maximum allowed size","size_bytes":{},"max_bytes":{}}})",
+            error_words::kBodyTooLarge, head.content_length, limits.request_body_limit_bytes));
   }
   // A node has counted the requests that it forwards.
   if (client.loopback() || TicketOf(*context, head)) return std::nullopt;

@@ -1,8 +1,10 @@
 #include "server/route.h"
 
+#include "base/error_words.h"
 #include "server/bearer.h"
 #include "server/error_reply.h"
 #include "server/http_connection.h"
+#include "server/protection.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -64,6 +66,25 @@ void Exchange::AnswerFrom(workers::WorkerPool* pool, std::string account,
                           std::function<Response()> make) {
   DeferTo(pool, {std::move(account),
                  [make = std::move(make)](const auto& channel) { channel->Complete(make()); }});
+}
+
+std::string DescribeBodyFault(BodyFault fault, size_t limit) {
+  if (fault == BodyFault::kTooLarge)
+    return fmt::format("{} {} bytes", error_words::kBodyTooLarge, limit);
+  return std::string(fault == BodyFault::kNoMemory ? kNoRequestMemory
+                                                   : "Content-Encoding is not understood");
+}
+
+Response BareRefusal(BodyFault fault) {
+  return Response::Empty(fault == BodyFault::kNoMemory   ? 503
+                         : fault == BodyFault::kTooLarge ? 413
+                                                         : 400);
+}
+
+Response Route::RefuseBody(const Exchange& exchange, BodyFault fault) const {
+  const std::string message = DescribeBodyFault(fault, BodyLimit(exchange));
+  return fault == BodyFault::kNoMemory ? EnvelopeError(exchange, 503, "INTERNAL_ERROR", message)
+                                       : EnvelopeError(exchange, 400, "INVALID_INPUT", message);
 }
 
 Response Route::RefuseWork(const Exchange& exchange, int status) const {

@@ -80,6 +80,11 @@ enum class BodyFault : uint8_t {
   kNoMemory,     // the bodies of all requests together are too large at the moment: 503
 };
 
+// The message for a fault. `limit`: bytes that the body may have.
+std::string DescribeBodyFault(BodyFault fault, size_t limit);
+// A refusal that is only a status, for clients that read no envelope.
+Response BareRefusal(BodyFault fault);
+
 // How a connection treats the requests of a route.
 struct RouteTraits {
   // Handle takes a compressed body as it is.
@@ -105,8 +110,10 @@ class Route {
   // After that: where the body goes while it arrives, whatever its length. Null: the connection
   // collects it, up to body_limit.
   virtual std::shared_ptr<BodyStream> OpenStream(Exchange*) const { return nullptr; }
-  [[nodiscard]] virtual size_t body_limit(const net::RequestHead& head) const = 0;
-  [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const = 0;
+  // The default is for routes that ignore a body.
+  [[nodiscard]] virtual size_t body_limit(const net::RequestHead&) const { return 4096; }
+  // By default the body is the envelope of SQL.
+  [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const;
   virtual void Handle(Exchange* exchange) const = 0;
   // No worker takes the request. `status` is 429 if the client itself has too much waiting, else
   // 503. By default the body is the envelope of SQL.
