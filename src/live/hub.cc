@@ -103,13 +103,6 @@ std::vector<LiveInfo> Hub::List() const {
 }
 
 Status Hub::Kill(std::string_view live_id) {
-  if (live_id.empty()) return InvalidSql("Live query ID cannot be empty");
-  if (std::count(live_id.begin(), live_id.end(), '-') < 2) {
-    return InvalidSql(
-        fmt::format("Invalid live_query_id format: {}. Expected: "
-                    "{{user_id}}-{{connection_id}}-{{subscription_id}}",
-                    live_id));
-  }
   for (LoopHub* loop : Loops()) {
     std::lock_guard lock(loop->mutex);
     for (LiveSession* session : loop->sessions()) {

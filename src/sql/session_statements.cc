@@ -129,6 +129,7 @@ Result<StatementVariant> ParseKillLiveQuery(TokenCursor cursor) {
   std::optional<std::string> id = cursor.BareOrQuoted();
   if (!id) return cursor.Expected("a live query id");
   if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
+  if (id->empty()) return InvalidSql("Live query ID cannot be empty");
   // User ids may hold dashes themselves: only that there are three parts can be told here.
   size_t dashes = 0;
   for (size_t i = 1; i + 1 < id->size(); ++i) dashes += (*id)[i] == '-';
