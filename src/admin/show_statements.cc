@@ -86,10 +86,12 @@ Result<uint64_t> CountSegments(const storage::HotStore& store, const std::string
   return count;
 }
 
-size_t OrdinalOf(const Deps& deps, std::string_view ns, std::string_view table,
-                 std::string_view column) {
-  const auto t = deps.sources.virtual_tables->Find(ns, table);
-  return t == nullptr ? 0 : t->schema()->Find(column).value_or(0);
+Result<size_t> OrdinalOf(const Deps& deps, std::string_view ns, std::string_view table,
+                         std::string_view column) {
+  KDB_ASSIGN_OR_RETURN(const auto found, FindVirtual(deps, ns, table));
+  const std::optional<size_t> ordinal = found->schema()->Find(column);
+  if (!ordinal) return InternalError(fmt::format("{}.{} has no column {}", ns, table, column));
+  return *ordinal;
 }
 
 // Finds a table that the caller may read. Other tables are reported as not found.
@@ -121,16 +123,17 @@ Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& r
 
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
                   query::ResultSink& rows) {
-  const size_t ns = OrdinalOf(deps, "system", "schemas", "namespace_id");
-  const size_t latest = OrdinalOf(deps, "system", "schemas", "is_latest");
+  KDB_ASSIGN_OR_RETURN(const size_t ns, OrdinalOf(deps, "system", "schemas", "namespace_id"));
+  KDB_ASSIGN_OR_RETURN(const size_t latest, OrdinalOf(deps, "system", "schemas", "is_latest"));
   return EmitSystemTable(deps, scope, "schemas", rows, [&](std::span<const Datum> cells) {
     return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
   });
 }
 
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
-  const size_t config = OrdinalOf(deps, "system", "storages", "config_json");
-  const size_t directory = OrdinalOf(deps, "system", "storages", "base_directory");
+  KDB_ASSIGN_OR_RETURN(const size_t config, OrdinalOf(deps, "system", "storages", "config_json"));
+  KDB_ASSIGN_OR_RETURN(const size_t directory,
+                       OrdinalOf(deps, "system", "storages", "base_directory"));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "storages"));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
   return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
@@ -225,8 +228,8 @@ Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
 }
 
 Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
-  const size_t name = OrdinalOf(deps, "system", "settings", "name");
-  const size_t value = OrdinalOf(deps, "system", "settings", "value");
+  KDB_ASSIGN_OR_RETURN(const size_t name, OrdinalOf(deps, "system", "settings", "name"));
+  KDB_ASSIGN_OR_RETURN(const size_t value, OrdinalOf(deps, "system", "settings", "value"));
   static constexpr HandmadeColumn kColumns[] = {{"name", TypeKind::kText},
                                                 {"value", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
@@ -247,7 +250,8 @@ Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns&
       {"data_type", TypeKind::kText},     {"is_nullable", TypeKind::kText}};
   size_t ordinals[std::size(kColumns)];
   for (size_t i = 0; i < std::size(kColumns); ++i) {
-    ordinals[i] = OrdinalOf(deps, "information_schema", "columns", kColumns[i].name);
+    KDB_ASSIGN_OR_RETURN(ordinals[i],
+                         OrdinalOf(deps, "information_schema", "columns", kColumns[i].name));
   }
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "information_schema", "columns"));
