@@ -38,11 +38,7 @@ Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std:
       fmt::format(R"({{"actor_role":"{}",{}"success":{}}})", RoleTitle(actor.actor_role),
                   allowed ? "" : R"("reason":"role_not_allowed",)", allowed);
   if (!allowed || audits_success) {
-    deps.audit->RecordAsync(std::move(entry), [log = deps.log](const Status& status) {
-      if (!status.ok())
-        log->Repeated(LogLevel::kWarn, "audit", "cannot record EXECUTE AS USER: {}",
-                      status.message());
-    });
+    RecordAudit(deps, std::move(entry), "EXECUTE AS USER");
   }
   if (!allowed) {
     // Not why: that would tell the target's role.
