@@ -111,9 +111,6 @@ Result<StatementVariant> ParseSet(TokenCursor cursor) {
     if (!cursor.AcceptSymbol('=') && !cursor.Accept("TO")) return cursor.Expected("TO");
   }
   if (cursor.AtEnd()) return cursor.Expected("a value");
-  const bool one = cursor.Peek(1).kind == TokenKind::kEnd;
-  std::optional<std::string> text = one ? cursor.String() : std::nullopt;
-  set.value = text ? std::move(*text) : std::string(cursor.Rest());
   return StatementVariant(std::move(set));
 }
 

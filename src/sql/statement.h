@@ -285,7 +285,7 @@ struct DescribeColumns {  // DESCRIBE t / DESC t without TABLE
 };
 struct ShowAll {};
 struct SetOption {
-  std::string name, value;
+  std::string name;
 };
 struct Explain {
   bool analyze = false;
