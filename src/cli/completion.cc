@@ -28,13 +28,7 @@ bool IsSimpleName(std::string_view name) {
 }
 
 std::string Quoted(std::string_view name) {
-  if (IsSimpleName(name)) return std::string(name);
-  std::string out = "\"";
-  for (const char c : name) {
-    if (c == '"') out += '"';
-    out += c;
-  }
-  return out + '"';
+  return IsSimpleName(name) ? std::string(name) : kalamdb::Quoted(name, '"');
 }
 
 class Candidates {

@@ -2,11 +2,11 @@
 #include "client/live_connection.h"
 
 #include <fmt/format.h>
-#include <sys/random.h>
 
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "base/id_source.h"
 #include "base/inflate.h"
 #include "base/json_text.h"
 #include "client/http_response.h"
@@ -18,10 +18,9 @@ namespace json = boost::json;
 namespace {
 
 template <typename T>
-T RandomBytes() {
-  T value{};
-  // A short read is impossible for so few bytes; without entropy the value is merely predictable.
-  if (getrandom(&value, sizeof value, 0) != static_cast<ssize_t>(sizeof value)) value = T{};
+T Random() {
+  T value;
+  RandomBytes(&value, sizeof value);
   return value;
 }
 
@@ -82,7 +81,7 @@ Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token,
   if (token.find_first_of("\r\n") != std::string_view::npos) {
     return {ErrorCode::kInvalidInput, "Configuration error: the token holds a line end"};
   }
-  const auto nonce = RandomBytes<std::array<unsigned char, 16>>();
+  const auto nonce = Random<std::array<unsigned char, 16>>();
   const std::string key = Base64Encode({reinterpret_cast<const char*>(nonce.data()), nonce.size()});
   KDB_RETURN_IF_ERROR(socket_.Write(
       fmt::format(
@@ -192,7 +191,7 @@ Status LiveConnection::SendText(std::string_view text) {
 Status LiveConnection::SendFrame(ws::Opcode opcode, std::string_view payload,
                                  std::chrono::milliseconds limit) {
   std::string frame;
-  ws::AppendMaskedFrame(&frame, opcode, payload, RandomBytes<uint32_t>());
+  ws::AppendMaskedFrame(&frame, opcode, payload, Random<uint32_t>());
   return socket_.Write(frame, In(limit));
 }
 

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <limits>
 
+#include "base/ascii.h"
 #include "base/characters.h"
 #include "base/id_source.h"
 #include "types/decimal.h"
@@ -419,13 +420,6 @@ bool IsWidening(const DataType& from, const DataType& to) {
   }
 }
 
-std::string QuoteText(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) {
-    if (c == '\'') quoted += '\'';
-    quoted += c;
-  }
-  return quoted + "'";
-}
+std::string QuoteText(std::string_view text) { return Quoted(text, '\''); }
 
 }  // namespace kalamdb
