@@ -115,6 +115,16 @@ Parsed ParseShow(TokenCursor* cursor) {
   return Is(ShowSetting{std::move(name)});
 }
 
+Parsed ParseDiscard(TokenCursor* cursor) {
+  const bool all = cursor->Accept("ALL");
+  if (!all && !cursor->Accept("PLANS") && !cursor->Accept("SEQUENCES") && !cursor->Accept("TEMP") &&
+      !cursor->Accept("TEMPORARY")) {
+    return cursor->Expected("ALL, PLANS, SEQUENCES or TEMP");
+  }
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return all ? Is(DiscardAll{}) : Is(Nothing{});
+}
+
 // Nothing: no constant stands there, and the cursor has not moved.
 std::optional<Argument> ParseConstant(TokenCursor* cursor) {
   if (cursor->Accept("NULL")) return Argument{};
@@ -439,7 +449,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
     return Is(SetSettings{{{std::move(name)}}});
   }
   if (tag == "SHOW") return ParseShow(&cursor);
-  if (tag == "DISCARD") return cursor.Is("ALL") ? Is(DiscardAll{}) : Is(Nothing{});
+  if (tag == "DISCARD") return ParseDiscard(&cursor);
   if (tag == "PREPARE") return ParsePrepare(&cursor);
   if (tag == "DECLARE") return ParseDeclare(&cursor);
   if (tag == "COPY") return ParseCopy(&cursor);
