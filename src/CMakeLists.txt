@@ -1,4 +1,4 @@
-# The rooms, lowest first. Each names only what it calls.
+# The rooms, lowest first. Each may call the rooms that it names, and those that they may call.
 file(WRITE ${CMAKE_BINARY_DIR}/rooms.txt "")  # kdb_room fills it for tests/rooms.py
 find_package(OpenSSL REQUIRED)
 find_path(KDB_BOOST_INCLUDE boost/beast.hpp REQUIRED)
@@ -137,7 +137,7 @@ target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
 kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM file_entry formation members "reclaim.*" store_copy)
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
-kdb_room(postgres DEPS engine auth sql config
+kdb_room(postgres DEPS engine sql
          SELDOM catalog_words errors "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page login_reports postgres_login telemetry)
