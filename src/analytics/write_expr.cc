@@ -6,6 +6,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
+#include "binder/binder.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "expr/placeholder.h"
@@ -195,6 +196,11 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
     case sql::ExprKind::kIndex: {
       KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
       if (args.size() != 2) return InvalidSql("array slices are not supported");
+      if (args[0].type && query::HasJsonSubscripts(*args[0].type)) {
+        if (args[1].type) KDB_RETURN_IF_ERROR(query::CheckJsonSubscript(*args[1].type));
+        args[1] = Cast(args[1], Text(), false);
+        return WriteEvaluated(query::kJsonSubscriptCall, {e.args[0].get(), &e}, args);
+      }
       KDB_RETURN_IF_ERROR(CheckIsNoText(args[0]));
       const sql::Expr& place = *e.args[1];
       // DuckDB counts negative places from the end; here there is nothing.

@@ -161,6 +161,13 @@ Status CheckIsCondition(const expr::Expr& condition, std::string_view clause) {
       fmt::format("{} needs a boolean expression, not {}", clause, SqlTypeName(type)));
 }
 
+Status CheckJsonSubscript(const DataType& type) {
+  if (IsInteger(type.kind) || type.kind == TypeKind::kText || type.kind == TypeKind::kNull)
+    return {};
+  return InvalidSql(
+      fmt::format("A subscript of JSON is a text or an integer, not {}", SqlTypeName(type)));
+}
+
 BindScope BindScope::Of(const PlanOptions& options) {
   BindScope scope;
   scope.params = options.params;
@@ -243,8 +250,15 @@ Result<ExprPtr> ExprBinder::BindNode(const sql::Expr& ast) {
       if (scope_.outer != nullptr) return scope_.outer->BindSubquery(ast, scope_);
       return NeedsAnalytics("subqueries");
     case sql::ExprKind::kArray:
-    case sql::ExprKind::kIndex:
       return NeedsAnalytics("arrays");
+    case sql::ExprKind::kIndex: {
+      KDB_ASSIGN_OR_RETURN(ExprPtr whole, Bind(*ast.args.at(0)));
+      if (!HasJsonSubscripts(whole->type())) return NeedsAnalytics("arrays");
+      KDB_ASSIGN_OR_RETURN(ExprPtr step, Bind(*ast.args.at(1)));
+      KDB_RETURN_IF_ERROR(CheckJsonSubscript(step->type()));
+      KDB_ASSIGN_OR_RETURN(step, expr::MakeCast(std::move(step), DataType::Of(TypeKind::kText)));
+      return expr::MakeCall(kJsonSubscriptCall, {std::move(whole), std::move(step)});
+    }
     case sql::ExprKind::kRow:
       return NeedsAnalytics("row constructors");
     case sql::ExprKind::kInterval:

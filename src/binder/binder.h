@@ -58,6 +58,13 @@ inline constexpr uint64_t kUnitsToBindTable = 16 << 20;
 Result<expr::ExprPtr> BindExpr(const sql::Expr& ast, const BindScope& scope);
 // kInvalidSql unless `condition` is a boolean or NULL. `clause` names it: "WHERE".
 Status CheckIsCondition(const expr::Expr& condition, std::string_view clause);
+
+// In both engines, `json[step]` calls this function with the step as a text.
+inline constexpr std::string_view kJsonSubscriptCall = "jsonb_extract_path";
+inline bool HasJsonSubscripts(const DataType& type) {
+  return type.kind == TypeKind::kJson || type.kind == TypeKind::kFile;
+}
+Status CheckJsonSubscript(const DataType& type);
 // The ordinals of the columns that `*`, `t.*` or `* EXCEPT (...)` stands for. Errors as BindExpr's,
 // for a qualifier or an excepted name that the scope does not have.
 Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& scope,

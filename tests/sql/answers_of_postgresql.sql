@@ -671,3 +671,22 @@ query
 INSERT INTO rounded (id) VALUES (1) RETURNING made, i, e, t, d, n
 ----
 3|3|1000|1.50|0.1|-0.12345678901234567891
+
+# A subscript of JSON names a member, or counts elements from 0.
+query
+SELECT id, j['a'], j[0], j['0'], j[-1], j[id - 2], j[NULL] FROM v WHERE id < 3 ORDER BY id
+----
+1|1|NULL|NULL|NULL|NULL|NULL
+2|NULL|1|1|1|1|NULL
+
+query
+SELECT v.id, v.j['a'], v.j[v.id - 2], ('{"k": [{"1": "x"}]}'::json)['k'][0][v.id] #>> '{}' FROM v JOIN v u USING (id) WHERE v.id < 3 ORDER BY 1
+----
+1|1|NULL|x
+2|NULL|1|NULL
+
+statement error A subscript of JSON is a text or an integer
+SELECT j[d] FROM v
+
+statement error A subscript of JSON is a text or an integer
+SELECT DISTINCT j[d] FROM v
