@@ -235,6 +235,10 @@ bool IsCatalogVector(std::string_view column) {
   return IsAmong(column, "indkey indoption indclass indcollation proargtypes stxkeys i_indoption");
 }
 
+bool IsCatalogFunctionColumn(std::string_view column) {
+  return IsAmong(column, "typinput typoutput typreceive typsend");
+}
+
 std::string_view CatalogArray(std::string_view column) {
   return IsCatalogVector(column) ? "CAST('[' || replace($1, ' ', ',') || ']' AS int[])"
                                  : Defined(kArrayColumns, column);

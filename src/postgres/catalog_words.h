@@ -21,5 +21,7 @@ std::string CatalogView(std::string_view ns, std::string_view name);
 std::string_view CatalogArray(std::string_view column);
 // Whether it is a vector: clients read those as text, and count their elements from 0.
 bool IsCatalogVector(std::string_view column);
+// Whether the column holds the name of a function, where PostgreSQL has a regproc.
+bool IsCatalogFunctionColumn(std::string_view column);
 
 }  // namespace kalamdb::postgres

@@ -59,6 +59,19 @@ bool IsVector(const Expr& e) {
   return e.kind == ExprKind::kColumn && IsCatalogVector(e.path.back());
 }
 
+// PostgreSQL compares regtype, regproc and their kin by their numbers. Here some of them are names.
+void CompareAsNumbers(Expr* comparison) {
+  std::vector<ExprPtr>& args = comparison->args;
+  if (!IsAmong(comparison->name, "= <> in") || args.size() < 2) return;
+  if (std::ranges::all_of(args,
+                          [](const ExprPtr& e) { return IsCall(*e, sql::kReferenceCastCall); })) {
+    for (ExprPtr& cast : args) cast->type = DataType::Of(TypeKind::kBigInt);
+  } else if (args[0]->kind == ExprKind::kColumn && IsCatalogFunctionColumn(args[0]->path.back()) &&
+             args[1]->whole_number() == 0) {
+    args[1] = BuildLiteral(Datum::Text("-"));  // the name of no function
+  }
+}
+
 // The name that an expression brings along; empty: none.
 std::string NameOf(const Expr& e) {
   if (IsCall(e, sql::kFieldCall)) return e.text;
@@ -140,6 +153,7 @@ class Translation final : public sql::TreeWalk {
     Expr& first = *node.args[0];
     if (node.kind == ExprKind::kCast && IsCall(first, sql::kReferenceCastCall))
       first.type = node.type;
+    if (reads_catalog_ && node.kind == ExprKind::kOperator) CompareAsNumbers(&node);
     // Sequences are found by their names.
     if (IsCall(node, "nextval setval") && IsCall(first, sql::kReferenceCastCall)) {
       node.args[0] = std::move(first.args[0]);
@@ -179,6 +193,8 @@ class Translation final : public sql::TreeWalk {
         if (node.path.size() == 3 && IsAmong(node.path[0], "pg_catalog information_schema")) {
           node.path.erase(node.path.begin());
         }
+        // LeaveTable has made arrays of these two. An alias of that name may be no array.
+        if (!in_definition_ && IsAmong(node.path.back(), "conkey confkey")) return;
         if (reads_catalog_ && std::exchange(shown_vector_, nullptr) != &node) {
           Expand(e, CatalogArray(node.path.back()), {e, 1});
         }
@@ -219,8 +235,8 @@ class Translation final : public sql::TreeWalk {
         });
     return std::ranges::any_of(select.group_by, [&](const sql::GroupItem& group) {
       if (group.expr == nullptr) return false;
-      const Datum& position = group.expr->value.datum();
-      if (!position.null && IsInteger(position.kind)) return std::cmp_equal(position.i, index + 1);
+      if (const auto position = group.expr->whole_number())
+        return std::cmp_equal(*position, index + 1);
       return !named_otherwise && group.expr->path.size() == 1 && group.expr->path[0] == name;
     });
   }

@@ -42,11 +42,24 @@ constexpr ColumnSpec kPgTypeColumns[] = {{"oid", I},
                                          {"typdefault", T, kNullable},
                                          {"typacl", T, kNullable}};
 
+// What PostgreSQL's functions for a type begin with, as in int4recv and date_recv. Drivers choose
+// their decoders by these names.
+std::string FunctionPrefix(const PgType& type) {
+  const bool apart =
+      type.category == 'D' ||
+      KindIn(type.kind, KindSet(TypeKind::kDecimal, TypeKind::kUuid, TypeKind::kJson));
+  return std::string(type.name) + (apart ? "_" : "");
+}
+
+// From typoutput on.
+bool EmitFunctions(const std::string& prefix, RowWriter& rows) {
+  return rows.Owned(prefix + "out").Owned(prefix + "recv").Owned(prefix + "send").Rest().Emit();
+}
+
 Status FillPgTypes(const ScanContext& context, RowWriter& rows) {
   const auto emit = [&](int64_t oid, std::string name, int64_t size, char category, int64_t element,
-                        int64_t array, std::string format) {
-    const std::string input = element != 0 ? "array_in" : name + "in";
-    return rows.Number(oid)
+                        int64_t array, std::string format, const std::string& prefix) {
+    rows.Number(oid)
         .Owned(std::move(name))
         .Number(PgNamespaceOid(kPgNs))
         .Number(size)
@@ -54,19 +67,22 @@ Status FillPgTypes(const ScanContext& context, RowWriter& rows) {
         .Owned(std::string(1, category))
         .Number(element)
         .Number(array)
-        .Owned(input)
+        .Owned(prefix + "in")
         .Number(kRootOid)
         .Bool(true)
         .Text(",")
         .Number(-1)
-        .Owned(std::move(format))
-        .Rest()
-        .Emit();
+        .Owned(std::move(format));
+    rows.Bool(false).Bool(false).Bool(false).Number(0).Number(0).Number(0).Number(0);
+    return EmitFunctions(prefix, rows);
   };
   for (const PgType& type : PgTypes()) {
     const std::string name(type.name), format(type.sql_name);
-    if (!emit(type.oid, name, type.size, type.category, 0, type.array, format)) return {};
-    if (type.array != 0 && !emit(type.array, "_" + name, -1, 'A', type.oid, 0, format + "[]"))
+    if (!emit(type.oid, name, type.size, type.category, 0, type.array, format,
+              FunctionPrefix(type)))
+      return {};
+    if (type.array != 0 &&
+        !emit(type.array, "_" + name, -1, 'A', type.oid, 0, format + "[]", "array_"))
       return {};
   }
   return ForEachPgType(context, [&](const catalog::TypeInfo& type, const sql::NamedType& parsed) {
@@ -76,7 +92,8 @@ Status FillPgTypes(const ScanContext& context, RowWriter& rows) {
     rows.Text(is_enum ? "e" : "d").Text(is_enum ? "E" : "U").Number(0).Number(0);
     rows.Text(is_enum ? "enum_in" : "domain_in").Number(PgRoleOid(type.created_by));
     rows.Bool(true).Text(",").Number(base.modifier).Text(type.name).Bool(false).Bool(false);
-    return rows.Bool(parsed.column.not_null).Number(0).Number(is_enum ? 0 : base.oid).Rest().Emit();
+    rows.Bool(parsed.column.not_null).Number(0).Number(is_enum ? 0 : base.oid).Number(0).Number(0);
+    return EmitFunctions(is_enum ? "enum_" : "domain_", rows);
   });
 }
 

@@ -7,6 +7,7 @@ import unittest
 import npm
 import pypi
 from kalamdb import PASSWORD, ROOT
+from parquet import use_pyarrow
 from pgwire import PgServer, psycopg
 
 sys.path.append(os.path.join(ROOT, "tests", "postgres"))
@@ -36,6 +37,11 @@ class TestApplications(unittest.TestCase):
     def test_sqlalchemy_makes_and_drops_its_tables_in_transactions(self):
         pypi.use("SQLAlchemy==2.0.36")
         self.run_program(sys.executable, "alchemy.py")
+
+    def test_adbc_writes_and_reads_typed_columns(self):
+        pypi.use("adbc-driver-postgresql==1.13.0", "adbc-driver-manager==1.13.0", "typing-extensions==4.16.0")
+        use_pyarrow()
+        self.run_program(sys.executable, "arrow.py")
 
     def test_pgbench_makes_its_tables_and_runs(self):
         self.run_program("pgbench", "-i", "-I", "dtpf")
