@@ -58,8 +58,9 @@ constexpr Definition kExpressions[] = {
     {"array_lower", "CASE WHEN cardinality($1) > 0 THEN 1 END"},
     {"pg_my_temp_schema", "0"},
     {"pg_is_in_recovery pg_is_other_temp_schema pg_relation_is_publishable pg_function_is_visible "
-     "pg_collation_is_visible",
+     "pg_collation_is_visible pg_statistics_obj_is_visible",
      "false"},
+    {"pg_has_role", "NULL::bool"},  // the catalog knows no rights
     // Sizes are not known here; SHOW STATS tells them.
     {"pg_relation_size pg_total_relation_size pg_table_size pg_indexes_size pg_database_size "
      "pg_partition_ancestors",
@@ -67,7 +68,8 @@ constexpr Definition kExpressions[] = {
     // About things that this server does not have.
     {"shobj_description pg_get_triggerdef pg_get_ruledef pg_get_partkeydef pg_get_functiondef "
      "pg_get_function_result pg_get_function_arguments pg_get_function_identity_arguments "
-     "pg_get_statisticsobjdef_columns pg_tablespace_location pg_advisory_unlock_all",
+     "pg_get_function_sqlbody pg_get_statisticsobjdef_columns pg_tablespace_location "
+     "pg_advisory_unlock_all",
      "NULL::text"}};
 
 // The columns of each constraint, in rows.
@@ -111,7 +113,7 @@ constexpr Definition kEmptyTables[] = {
     {"pg_proc",
      "oid# proname pronamespace# proowner# prolang# prokind prorettype# proargtypes proretset? "
      "provolatile proparallel prosecdef? prosrc probin proargnames proacl pronargs# proisstrict? "
-     "provariadic# proallargtypes proargmodes"},
+     "provariadic# proallargtypes proargmodes proleakproof? prosqlbody"},
     {"pg_trigger",
      "oid# tgrelid# tgname tgfoid# tgtype# tgenabled tgisinternal? tgconstraint# tgparentid# "
      "tgdeferrable? tginitdeferred?"},
@@ -120,6 +122,11 @@ constexpr Definition kEmptyTables[] = {
      "oid# collname collnamespace# collowner# collprovider collcollate collctype collencoding# "
      "collisdeterministic? colliculocale"},
     {"pg_extension", "oid# extname extowner# extnamespace# extrelocatable? extversion"},
+    {"pg_available_extensions", "name default_version comment"},
+    {"pg_default_acl", "oid# defaclrole# defaclnamespace# defaclobjtype defaclacl"},
+    {"pg_db_role_setting", "setdatabase# setrole# setconfig"},
+    {"pg_subscription", "oid# subdbid# subname subowner# subenabled? subpublications"},
+    {"pg_largeobject_metadata", "oid# lomowner# lomacl"},
     {"pg_cast", "oid# castsource# casttarget# castfunc# castcontext castmethod"},
     {"pg_partitioned_table", "partrelid# partstrat partnatts# partdefid# partattrs"},
     {"pg_foreign_table", "ftrelid# ftserver# ftoptions"},
@@ -139,7 +146,7 @@ constexpr Definition kEmptyTables[] = {
      "schemaname matviewname matviewowner tablespace hasindexes? ispopulated? definition"},
     {"pg_opclass", "oid# opcname opcmethod# opcnamespace# opcdefault?"},
     {"pg_shdescription", "objoid# classoid# description"},
-    {"pg_event_trigger", "oid# evtname evtevent"},
+    {"pg_event_trigger", "oid# evtname evtevent evtowner# evtenabled evtfoid# evttags"},
     {"pg_partition_ancestors", "relid# depth#"},
     {"pg_options_to_table", "option_name option_value"},
     {"pg_get_keywords", "word catcode catdesc"}};
@@ -169,12 +176,12 @@ constexpr Definition kReferenceTypes[] = {
     {"regnamespace", "SELECT oid, 'pg_catalog', nspname, nspname AS shown FROM pg_namespace"},
     {"regrole", "SELECT oid, 'pg_catalog', rolname, rolname AS shown FROM pg_roles"}};
 
-constexpr Definition kArrayColumns[] = {
-    {"conkey confkey prattrs", "CAST($1 AS int[])"},
-    {"polroles proallargtypes", "CAST($1 AS bigint[])"},
-    {"reloptions attoptions attfdwoptions stxkind relacl "
-     "attacl nspacl datacl typacl proacl spcacl rolconfig proargnames proargmodes",
-     "CAST($1 AS text[])"}};
+constexpr Definition kArrayColumns[] = {{"conkey confkey prattrs", "CAST($1 AS int[])"},
+                                        {"polroles proallargtypes", "CAST($1 AS bigint[])"},
+                                        {"reloptions attoptions attfdwoptions stxkind relacl "
+                                         "attacl nspacl datacl typacl proacl spcacl rolconfig "
+                                         "proargnames proargmodes defaclacl setconfig evttags",
+                                         "CAST($1 AS text[])"}};
 
 }  // namespace
 

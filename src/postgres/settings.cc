@@ -43,6 +43,7 @@ constexpr SettingInfo kSettings[] = {
     {"default_transaction_read_only", "off", Takes::kSwitch},
     {"extra_float_digits", "1", Takes::kIgnored, "2|3"},
     {"idle_in_transaction_session_timeout", "0", Takes::kIgnored},
+    {"idle_session_timeout", "0", Takes::kIgnored},
     {"in_hot_standby", "off", Takes::kNothing},
     {"integer_datetimes", "on", Takes::kNothing},
     {"intervalstyle", "postgres", Takes::kIgnored},
@@ -50,6 +51,7 @@ constexpr SettingInfo kSettings[] = {
     {"lc_collate", "C", Takes::kNothing},
     {"lc_ctype", "C.UTF-8", Takes::kNothing},
     {"lock_timeout", "0", Takes::kAnything},  // nobody waits for a lock
+    {"maintenance_work_mem", "64MB", Takes::kIgnored},
     {"max_identifier_length", "63", Takes::kNothing},
     {"max_index_keys", "32", Takes::kNothing},
     {"row_security", "on", Takes::kSynonyms, "off"},  // policies always hold
@@ -64,6 +66,7 @@ constexpr SettingInfo kSettings[] = {
     {"transaction_isolation", "repeatable read", Takes::kSynonyms, kWeakerIsolation},
     {"transaction_read_only", "off", Takes::kSwitch},
     {"transaction_timeout", "0", Takes::kIgnored},
+    {"work_mem", "4MB", Takes::kIgnored},
     {"xmloption", "content", Takes::kSynonyms}};
 
 // Clients are told these, and every change of them.

@@ -23,6 +23,7 @@ PSQL = {
                   '"by_price" btree (price, sold)', "price >= 0", "FOREIGN KEY (author) REFERENCES authors(id) ON DELETE CASCADE",
                   'POLICY "cheap" FOR SELECT', "TO service", "TO user"],
     r"\d+ authors": ["UNIQUE CONSTRAINT, btree (name)", 'TABLE "books" CONSTRAINT'], r"\d by_price": ["price|numeric(8,2)|yes|price"],
+    r"\df+": [], r"\ddp": [], r"\drds": [], r"\dy": [], r"\dX": [], r"\dRs": [], r"\dl": [],
     r"\d+ titles": ["id|bigint", "SELECT id FROM books"],
 }
 
@@ -99,6 +100,12 @@ class TestCatalog(PgTest):
     def test_subscripts_of_catalog_columns(self):
         self.assertEqual(self.rows("SELECT typname[0] FROM pg_type WHERE typname IN ('int4', '_int4') ORDER BY 1"), [("_",), ("i",)])
         self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [])
+
+    def test_what_pgcli_and_newer_versions_of_psql_ask(self):
+        self.assertEqual(self.rows("SELECT attname FROM pg_attribute WHERE attrelid = 'books'::regclass AND atttypid::regtype = 'numeric'::regtype"), [("price",)])
+        self.assertEqual(self.rows("SELECT proname FROM pg_proc p WHERE p.prorettype::regtype != 'trigger'::regtype"), [])
+        self.assertEqual(self.rows("SELECT * FROM pg_catalog.pg_available_extensions() ae(name, default_version, comment)"), [])
+        self.assertEqual(self.rows("SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE')"), [(None,)])
 
     def test_what_sequelize_and_typeorm_begin_with(self):
         self.db.execute("SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE")
