@@ -9,6 +9,7 @@ from clusters import Cluster
 from kalamdb import GENEROUS, PASSWORD, Server
 from wsloop import Loop, Socket, raise_file_limit
 
+WAITS = True
 MIB = 1 << 20
 ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
 SUBSCRIBERS = 2000

@@ -11,6 +11,8 @@ from test_memory import settled
 from tlsproxy import Authority
 from wsloop import raise_file_limit
 
+WAITS = True
+
 
 def at_rest(server):
     """KiB of anonymous memory after the quiet step, which frees what logins wrote and unmaps the program."""
