@@ -95,13 +95,6 @@ std::string Encode(const SubscriptionQuery& query, const ChangedRow& row, Event 
   return body;
 }
 
-std::string IndexKey(const Datum& value) {
-  std::string key;
-  // A value that has no key form equals no constant that has one.
-  if (value.null || !AppendKey(value, &key).ok()) key.clear();
-  return key;
-}
-
 }  // namespace
 
 void Feed::Shape::Add(RowSubscription* s) {
@@ -125,16 +118,14 @@ bool Feed::Shape::IsBehind() const {
 }
 
 std::vector<Feed::Shape*>* Feed::IndexSlot(const SubscriptionQuery& query, bool create) {
-  if (query.equality_column < 0) return &unindexed_;
-  std::string key = IndexKey(query.equality_value.datum());
-  if (key.empty()) return &unindexed_;
-  const auto column = static_cast<size_t>(query.equality_column);
+  if (!query.equality) return &unindexed_;
+  const auto& [column, key] = *query.equality;
   for (EqualityIndex& index : indexes_) {
-    if (index.column == column) return &index.by_value[std::move(key)];
+    if (index.column == column) return &index.by_value[key];
   }
   if (!create) return &unindexed_;
   indexes_.push_back({column, {}});
-  return &indexes_.back().by_value[std::move(key)];
+  return &indexes_.back().by_value[key];
 }
 
 size_t Feed::UseProjection(const SubscriptionQuery& query) {
@@ -188,8 +179,8 @@ void Feed::Remove(RowSubscription* subscription) {
   std::erase(*slot, shape);
   if (slot != &unindexed_ && slot->empty()) {
     for (EqualityIndex& index : indexes_) {
-      if (index.column == static_cast<size_t>(shape->query->equality_column)) {
-        index.by_value.erase(IndexKey(shape->query->equality_value.datum()));
+      if (index.column == shape->query->equality->column) {
+        index.by_value.erase(shape->query->equality->key);
       }
     }
     std::erase_if(indexes_, [](const EqualityIndex& index) { return index.by_value.empty(); });
@@ -298,8 +289,8 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     for (EqualityIndex& index : indexes_) {
       if (index.column >= schema.size()) continue;  // of later versions only
       std::string new_key, old_key;
-      if (has_new) new_key = IndexKey(new_row.Column(index.column));
-      if (has_old) old_key = IndexKey(old_row.Column(index.column));
+      if (has_new) new_key = expr::EqualityKey(new_row.Column(index.column));
+      if (has_old) old_key = expr::EqualityKey(old_row.Column(index.column));
       if (!new_key.empty()) {
         if (const auto it = index.by_value.find(new_key); it != index.by_value.end())
           offer(it->second);

@@ -146,29 +146,6 @@ bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
   return true;
 }
 
-// Finds a conjunct `column = constant` whose constant is of the column's own type, so that equal
-// values have equal bytes.
-void FindEquality(SubscriptionQuery* query) {
-  if (query->filter == nullptr) return;
-  std::vector<expr::ExprPtr> conjuncts;
-  expr::SplitConjuncts(query->filter, &conjuncts);
-  for (const expr::ExprPtr& c : conjuncts) {
-    if (c->node() != expr::Node::kCall || c->name() != "=" || c->args().size() != 2) continue;
-    for (int side = 0; side < 2; ++side) {
-      const expr::Expr& column = *c->args()[static_cast<size_t>(side)];
-      const expr::Expr& constant = *c->args()[static_cast<size_t>(1 - side)];
-      if (column.node() != expr::Node::kColumn || constant.node() != expr::Node::kConstant)
-        continue;
-      if (constant.constant().null() || constant.constant().datum().kind != column.type().kind)
-        continue;
-      if (IsFloating(column.type().kind) || column.type().kind == TypeKind::kDecimal) continue;
-      query->equality_column = static_cast<int>(column.index());
-      query->equality_value = constant.constant();
-      return;
-    }
-  }
-}
-
 // What `select`, a statement over one table, means for this version of the table.
 Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
                const sql::Select& select, query::ViewPath views, const Subscriber& who,
@@ -199,7 +176,7 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
         kSubscriptionLimit,
         "The filters of all live queries take too much memory (memory.budget); use a shorter one"};
   }
-  FindEquality(query.get());
+  query->equality = expr::FindEquality(query->filter);
   query->meaning_version = MeaningVersion(*query);
 
   if (!IsAdmin(who.role)) {

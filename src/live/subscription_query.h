@@ -10,6 +10,7 @@
 
 #include "binder/context.h"
 #include "catalog/table.h"
+#include "expr/equality.h"
 #include "expr/expr.h"
 #include "live_protocol/server_messages.h"
 #include "query/view.h"
@@ -42,10 +43,7 @@ struct SubscriptionQuery {
   // The first version of the table in which the names that the query reads mean what they mean now;
   // 0: they always did. Rows that a client has from before may be others, or have other values.
   uint32_t meaning_version = 0;
-  // A conjunct `column = constant`, by which changes find this query without evaluating it; -1:
-  // none.
-  int equality_column = -1;
-  Value equality_value;
+  std::optional<expr::Equality> equality;  // of the filter
   // Whether the subscriber gets "***" for the values of this column.
   [[nodiscard]] bool Masks(std::string_view column) const {
     return masks_secrets && IsSecretColumn(column);
