@@ -21,6 +21,7 @@ struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
   std::map<AnswerLoop*, size_t> loops;  // and their subscribers
   std::map<std::string, size_t> accounts;
   std::vector<FeedKey> feeds;
+  Trigger trigger;  // of the first feed
   AnswerPtr current;
   uint64_t next_change = 0;  // its key among the readers of its first feed, if it is one
   bool due = false;
@@ -29,6 +30,10 @@ struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
   int64_t alarm_millis = 0;  // when a timer will make it due; 0: none will
   std::string payer;         // the account that is charged for it
   size_t charged = 0;
+
+  [[nodiscard]] Trigger TriggerOf(const FeedKey& feed) const {
+    return feed == feeds.front() ? trigger : Trigger();
+  }
 };
 
 namespace {
@@ -171,10 +176,10 @@ void AnswerBook::Watch(SharedAnswer& shared, const FeedKey& feed) {
 }
 
 void AnswerBook::Unwatch(SharedAnswer& shared) {
-  for (const FeedKey& feed : std::exchange(shared.feeds, {})) {
+  for (const FeedKey& feed : shared.feeds) {
     shared.home->RemoveInterest(feed);
     Watched& watched = *FindWatched(shared.home, feed);
-    watched.idle.erase(&shared);
+    watched.idle.Remove(shared.TriggerOf(feed), &shared);
     watched.readers.erase({shared.next_change, &shared});
     TrimChanges(watched);
     if (--watched.answers > 0) continue;
@@ -182,6 +187,7 @@ void AnswerBook::Unwatch(SharedAnswer& shared) {
     of_home->second.erase(feed);
     if (of_home->second.empty()) watched_.erase(of_home);
   }
+  shared.feeds.clear();
 }
 
 AnswerBook::Watched* AnswerBook::FindWatched(const AnswerLoop* home, const FeedKey& feed) {
@@ -197,7 +203,7 @@ void AnswerBook::OnCommit(const AnswerLoop* home, const shard::ChangeSetPtr& set
   Watched* const watched = FindWatched(home, {set->table->id, set->owner});
   if (watched == nullptr) return;
   if (!watched->readers.empty()) KeepChanges(*watched, set);
-  Wake(*watched);
+  watched->idle.WakeFor(*set, [this](SharedAnswer& shared) { MakeDue(shared); });
 }
 
 void AnswerBook::OnLost(const AnswerLoop* home, const FeedKey& feed) {
@@ -207,15 +213,7 @@ void AnswerBook::OnLost(const AnswerLoop* home, const FeedKey& feed) {
   if (watched == nullptr) return;
   watched->readers.clear();
   TrimChanges(*watched);
-  Wake(*watched);
-}
-
-// After an exception, the next commit wakes the answers that are left.
-void AnswerBook::Wake(Watched& watched) {
-  while (!watched.idle.empty()) {
-    MakeDue(**watched.idle.begin());
-    watched.idle.erase(watched.idle.begin());
-  }
+  watched->idle.WakeAll([this](SharedAnswer& shared) { MakeDue(shared); });
 }
 
 // An answer that is taken out of `readers` reads the table in its next run.
@@ -392,12 +390,14 @@ Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer
     // changes; the runner recognises it by its _seq.
     if (bound) {
       Unwatch(shared);
+      shared.trigger = query->trigger;
       for (const catalog::TablePtr& table : query->tables) {
         Watch(shared, {table->id, table->owned() ? shared.question.user : std::string()});
       }
     }
     shared.due = false;
-    for (const FeedKey& feed : shared.feeds) FindWatched(shared.home, feed)->idle.insert(&shared);
+    for (const FeedKey& feed : shared.feeds)
+      FindWatched(shared.home, feed)->idle.Add(shared.TriggerOf(feed), &shared);
     committed = TakeChanges(shared);
     previous = shared.current;
     ++runs_;

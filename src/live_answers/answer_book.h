@@ -17,7 +17,6 @@
 #include <set>
 #include <string>
 #include <unordered_map>
-#include <unordered_set>
 
 #include "live_answers/answer_loop.h"
 #include "live_answers/answer_memory.h"
@@ -63,7 +62,7 @@ class AnswerBook {
   // due already: they are not in `idle`, and they share one list of changes.
   struct Watched {
     size_t answers = 0;
-    std::unordered_set<SharedAnswer*> idle;  // the next commit makes them due
+    IdleAnswers idle;
     // The changes that answers with kept groups have not read yet, each with its size.
     std::deque<std::pair<shard::ChangeSetPtr, size_t>> changes;
     uint64_t first = 0;  // the number of changes.front()
@@ -98,7 +97,6 @@ class AnswerBook {
   void Watch(SharedAnswer& shared, const FeedKey& feed);
   void Unwatch(SharedAnswer& shared);
   Watched* FindWatched(const AnswerLoop* home, const FeedKey& feed);
-  void Wake(Watched& watched);
   void KeepChanges(Watched& watched, const shard::ChangeSetPtr& set);
   // Finds an account with room for the changes that wait and `more` bytes. False: there is none.
   bool FindPayer(Watched& watched, size_t more);

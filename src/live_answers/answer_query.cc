@@ -6,9 +6,11 @@
 #include <numeric>
 #include <set>
 
+#include "expr/equality.h"
 #include "expr/functions.h"
 #include "expr/user_functions.h"
 #include "query/kept_groups.h"
+#include "query/row_plan.h"
 #include "query/view.h"
 #include "scan/row_rules.h"
 #include "sql/names.h"
@@ -128,6 +130,25 @@ Status PlanAnswer(const query::Sources& sources, query::AnalyticalEngine* analyt
   return bound->tables.empty() ? InvalidSql("a live query has to read a table") : Status::Ok();
 }
 
+// Kept groups have none, because they must read every change before it is freed. No policy looks
+// into its own table, so other rows of that table cannot matter.
+Trigger TriggerOf(const AnswerQuery& bound, const Question& question, WorkMeter* work) {
+  if (bound.plan == nullptr || bound.plan->analytical()) return {};
+  const query::ScanSpec& scan = static_cast<const query::RowPlan&>(*bound.plan).scan();
+  // A change does not tell which tombstone it has replaced.
+  if (scan.predicate == nullptr || scan.include_deleted) return {};
+  Arena arena;
+  expr::EvalFrame frame;
+  frame.user = question.user;
+  frame.role = question.role;
+  frame.arena = &arena;
+  frame.work = work;
+  const Result<expr::ExprPtr> folded = expr::Fold(scan.predicate, frame, /*keep_volatile=*/true);
+  const auto equality = folded.ok() ? expr::FindEquality(*folded) : std::nullopt;
+  if (!equality) return {};
+  return Trigger::Of(scan.table->schema->column(equality->column).id, equality->key);
+}
+
 }  // namespace
 
 bool AnswerQuery::IsStale(const catalog::Catalog& catalog) const {
@@ -173,6 +194,7 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
     return Status(ErrorCode::kRetry, "a view was changed");
   }
 
+  bound->trigger = TriggerOf(*bound, question, work);
   for (const catalog::TablePtr& table : std::vector(bound->tables)) {
     bound->personal |= table->owned();
     if (!query::PoliciesApply(*table, question.role)) continue;

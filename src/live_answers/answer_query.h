@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "live_answers/answer_keys.h"
+#include "live_answers/idle_answers.h"
 #include "live_protocol/wire_writer.h"
 #include "query/select.h"
 
@@ -38,6 +39,7 @@ struct AnswerQuery {
   query::SelectPlanPtr plan;
   // The tables that the query reads, then those that their policies read. Not empty.
   std::vector<catalog::TablePtr> tables;
+  Trigger trigger;  // for the first of `tables`; any change of the others concerns the answer
   // Another account of the same role may get another answer: the query reads rows that have owners
   // or policies, or it asks who the user is.
   bool personal = false;

@@ -7,6 +7,7 @@ import urllib.parse
 from clusters import Cluster, until
 from kalamdb import GENEROUS, Live, Server, SqlError
 from mirror import Followed, Mirror
+from test_history import flush
 
 
 class TestAnswers(unittest.TestCase):
@@ -70,6 +71,28 @@ class TestAnswers(unittest.TestCase):
             self.assertGreaterEqual(f.seq, int(self.root.value("SELECT MAX(_seq) FROM " + t)))
             self.root.sql("DELETE FROM %s WHERE id > 3" % t)
             self.assertEqual([kind for kind, _ in f.reaches([["a", "2"], ["b", "1"]])], ["delete", "update"])
+
+    def test_the_page_of_a_room_sees_every_change_that_concerns_it(self):
+        t, locks = self.table(options="TYPE = 'SHARED'"), self.table(None)
+        self.root.sql("CREATE POLICY p ON %s USING (NOT EXISTS (SELECT 1 FROM %s l WHERE l.room = 'locked'))" % (t, locks))
+        sql = "SELECT id FROM %s WHERE room = 'a' ORDER BY n DESC LIMIT 2" % t
+        page, guarded = self.follow(sql, self.root), self.follow(sql)
+        flush(self.root, t)
+        for change, ids in (("UPDATE {} SET room = 'b' WHERE id = 2", [1]), ("UPDATE {} SET room = 'a' WHERE id = 3", [3, 1]), ("DELETE FROM {} WHERE id = 1", [3]),
+                            ("INSERT INTO {} SELECT i, CASE WHEN i = 1500 THEN 'a' END, i FROM generate_series(10, 2000) i", [1500, 3])):
+            self.root.sql(change.format(t))
+            page.reaches([[i] for i in ids])
+        guarded.reaches([[1500], [3]])
+        self.root.sql("INSERT INTO %s VALUES (4, 'locked', 0)" % locks)
+        guarded.reaches([])
+
+    def test_a_page_of_deleted_rows_follows_them(self):
+        t = self.table()
+        deleted = self.follow("SELECT id FROM %s WHERE _deleted = true ORDER BY id LIMIT 5" % t, self.root)
+        self.root.sql("DELETE FROM %s WHERE id = 1" % t)
+        deleted.reaches([[1]])
+        self.root.sql("INSERT INTO %s VALUES (1, 'b', 0)" % t)
+        deleted.reaches([])
 
     def test_keys(self):
         t, u = self.table(), self.table("('a', 1), ('a', 2)", "room TEXT, k INT, PRIMARY KEY (room, k)")

@@ -127,6 +127,22 @@ TEST_F(LiveAnswers, ManyCommitsAndSubscribersMakeOneRun) {
   EXPECT_EQ(hub_->counters().answer_runs, 2U);
 }
 
+TEST_F(LiveAnswers, OnlyTheAnswersOfAChangedValueRun) {
+  for (const char* v : {"x", "y", "z"})
+    Ask(v, fmt::format("SELECT id FROM app.t WHERE v = '{}' ORDER BY id DESC LIMIT 3", v));
+  EXPECT_EQ(Arrived().size(), 6U);
+  const auto runs_and_messages = [&](const std::string& sql) {
+    const uint64_t before = hub_->counters().answer_runs;
+    Change(sql);
+    const size_t messages = Arrived().size();
+    return fmt::format("{} {}", hub_->counters().answer_runs - before, messages);
+  };
+  EXPECT_EQ(runs_and_messages("INSERT INTO app.t (id, v) VALUES (1, 'x')"), "1 1");
+  EXPECT_EQ(runs_and_messages("INSERT INTO app.t (id, v) VALUES (2, 'w'), (3, NULL)"), "0 0");
+  EXPECT_EQ(runs_and_messages("UPDATE app.t SET v = 'y' WHERE id = 1"), "2 2");
+  EXPECT_EQ(runs_and_messages("DELETE FROM app.t WHERE id = 1"), "1 1");
+}
+
 TEST_F(LiveAnswers, ACommitThatTheSnapshotHadIsNotCountedAgain) {
   Insert(1, "x");
   Ask("a", "SELECT COUNT(*) AS c, MIN(id) AS least FROM app.t");
