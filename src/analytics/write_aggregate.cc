@@ -114,6 +114,9 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
   if (e.name == "mode" && e.over != nullptr && !args.empty() && args[0].Is(TypeKind::kList)) {
     return NotImplemented("mode of arrays takes no OVER");  // it could not be interrupted
   }
+  if (e.name == "string_agg" && args[0].Is(TypeKind::kBytes)) {
+    return NotImplemented("string_agg of BYTES: join encode(x, 'hex'), and decode the result");
+  }
   const bool shifts = e.name == "lag" || e.name == "lead";
   // An INTEGER, as in PostgreSQL. DuckDB 1.4.4 corrupts its memory if it is the lowest BIGINT.
   if (shifts && args.size() >= 2) args[1].sql = fmt::format("CAST({} AS INTEGER)", args[1].sql);

@@ -4,6 +4,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
+#include "binder/binder.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "expr/user_functions.h"
@@ -41,6 +42,9 @@ bool MayReadWholeText(std::string_view name, const std::vector<const sql::Expr*>
 }  // namespace
 
 Status CheckIsNoText(const Fragment& array) {
+  if (array.type && query::HasJsonSubscripts(*array.type)) {
+    return InvalidSql("an array is needed, and this is JSON: use json_array_length or a subscript");
+  }
   if (!array.Is(TypeKind::kText)) return {};
   return InvalidSql(
       "an array is needed, and this is a text (as are columns of array types): cast it, as in "
@@ -255,8 +259,17 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
   }
   TypeTextBesideArray(function, asts, &args);
-  if (e.name == "array_to_string" && args[0].Is(TypeKind::kText)) {
-    args[0] = CastToArray(*asts[0], std::move(args[0]), DataType::Of(TypeKind::kText), 1, false);
+  // DuckDB spells numbers with a fraction, bytes and whole arrays in its own way.
+  const DataType text = DataType::Of(TypeKind::kText);
+  if (e.name == "array_to_string") {
+    const TypeKind element = ElementType(args[0]).value_or(text).kind;
+    if (args[0].Is(TypeKind::kText) || IsFloating(element) || element == TypeKind::kBytes)
+      args[0] = CastToArray(*asts[0], std::move(args[0]), text, 1, false);
+  }
+  if (IsOneOf(e.name, {"concat", "concat_ws", "format", "quote_literal", "quote_nullable"})) {
+    for (Fragment& arg : args) {
+      if (arg.Is(TypeKind::kList)) arg = Cast(arg, text, false);
+    }
   }
   if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
@@ -287,7 +300,9 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     return Fragment::Of("CAST('timestamp with time zone' AS VARCHAR)",
                         DataType::Of(TypeKind::kText));
   }
-  if ((e.name == "greatest" || e.name == "least") && AllIntervals(args)) {
+  // Beside an interval, a value of an unknown type is one too.
+  if ((e.name == "greatest" || e.name == "least") &&
+      std::ranges::any_of(args, &Fragment::interval)) {
     return WriteExtremeInterval(e, args);
   }
   const std::string_view spelling = expr::DuckdbSpelling(function, static_cast<int>(args.size()));

@@ -124,6 +124,10 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
     std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(*conjunct));
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
     filters_ = std::move(outer);
+    if (written.type && !written.text_value) {
+      KDB_RETURN_IF_ERROR(
+          query::CheckIsCondition(*expr::MakeColumn(0, *written.type), "A condition"));
+    }
     NoteSemiJoins(*conjunct, written, scope, candidates);
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) one.relation.clear();

@@ -205,6 +205,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       const sql::Expr& place = *e.args[1];
       // DuckDB counts negative places from the end; here there is nothing.
       const bool counted = e.args[1]->whole_number() > 0;
+      if (args[1].text_value) args[1] = Cast(args[1], DataType::Of(TypeKind::kBigInt), false);
       std::string index = args[1].sql;
       if (!counted) {
         RepeatedOperands operands(place, scope);
@@ -419,6 +420,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     KDB_ASSIGN_OR_RETURN(const std::string any, query::AnyOperator(e));
     Fragment found;
     if (args[1].type && IsTextual(args[1].type->kind)) {
+      if (args[0].interval) return NeedsKnownType("an array beside an interval");
       KDB_ASSIGN_OR_RETURN(found, WriteEvaluated(any, asts, args));
     } else {
       found = WriteAny(any.substr(0, any.find(' ')), e, args, scope);
@@ -474,11 +476,14 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     if (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1])) {
       return WriteJoinedArrays(asts, std::move(args), {e, scope});
     }
+    const bool beside_text = std::ranges::any_of(
+        args, [](const Fragment& arg) { return KnownText(arg) && !arg.text_value; });
     for (size_t i = 0; i < 2; ++i) {
       if (args[i].text_value && args[1 - i].Is(TypeKind::kBytes)) {
         args[i] = Cast(args[i], *args[1 - i].type, false);
-      } else if (args[i].interval ||
-                 (args[i].type && !KnownText(args[i]) && !args[i].Is(TypeKind::kBytes))) {
+      } else if (args[i].Is(TypeKind::kBytes)
+                     ? beside_text
+                     : args[i].interval || (args[i].type && !KnownText(args[i]))) {
         args[i] = Cast(args[i], Text(), false);
       }
     }

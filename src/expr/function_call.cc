@@ -85,7 +85,7 @@ int Distance(char letter, const Expr& arg) {
     case 'u':
       return k == TypeKind::kUuid ? 0 : untyped ? 2 : -1;
     case 'j':
-      return IsTextual(k) ? 0 : -1;
+      return IsTextual(k) && !IsFullTextType(arg.type()) ? 0 : -1;
     case 'x':
       return IsTextual(k) && !untyped ? 0 : -1;
     case 'p':

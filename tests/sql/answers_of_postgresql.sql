@@ -690,3 +690,29 @@ SELECT j[d] FROM v
 
 statement error A subscript of JSON is a text or an integer
 SELECT DISTINCT j[d] FROM v
+
+# DuckDB holds some types as others. Its functions of these others must not answer for them.
+query
+SELECT array_to_string(ARRAY[1::float8, 2.5], ','), array_to_string(ARRAY[y], ','), concat(ARRAY[1, 2], '!'), t || y, (ARRAY[7, 8])['2'] FROM v WHERE id = 1
+----
+1,2.5|\x6162|{1,2}!|é\x6162|8
+
+query
+SELECT greatest(x, INTERVAL '40 days') = INTERVAL '40 days' FROM unnest(ARRAY[INTERVAL '1 month']) x
+----
+true
+
+statement error an array is needed, and this is JSON
+SELECT cardinality(j) FROM v
+
+statement error string_agg of BYTES
+SELECT string_agg(y, '') FROM v
+
+statement error needs a known type
+SELECT INTERVAL '10 days' > ANY ('{"9 days"}')
+
+statement error needs a boolean expression, not INT
+SELECT DISTINCT id FROM v WHERE n
+
+statement error @>
+SELECT 'a & b'::tsquery @> 'a'::tsquery
