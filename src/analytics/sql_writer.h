@@ -355,7 +355,7 @@ class SqlWriter {
   // EXTRACT and DATE_PART: our function for instants, DuckDB's for intervals.
   Result<Fragment> WriteDatePart(const std::vector<const sql::Expr*>& asts, const Args& args);
   // Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
-  void WriteJsonArguments(Args* args);
+  void WriteJsonArguments(const sql::Expr& call, Args* args);
   Result<Args> WriteAggregateArguments(const sql::Expr& e, const expr::FunctionInfo& function,
                                        const Scope& scope);
   Result<Fragment> WriteAggregate(const sql::Expr& e, const expr::FunctionInfo& function,

@@ -92,10 +92,10 @@ std::string Guarded(std::string_view filter, const Fragment& value, const sql::E
   return OnlyIf(filter, value);
 }
 
-void SqlWriter::WriteJsonArguments(Args* args) {
+void SqlWriter::WriteJsonArguments(const sql::Expr& call, Args* args) {
   const DataType text = DataType::Of(TypeKind::kText);
   const auto as_json = [&](const Fragment& arg) {
-    return EvaluatedCall("to_json", {arg.sql}, text,
+    return EvaluatedCall(WithMarks("to_json", {&call}, {arg}), {arg.sql}, text,
                          std::vector<size_t>(HoldsJson(arg) ? 1 : 0, 0));
   };
   Fragment& value = args->back();
@@ -159,7 +159,7 @@ Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
       MayRepeat(args[0].sql, *e.args[0])) {
     args[0].sql = fmt::format("xor(md5_number({0}), CAST(hash({0}) AS UHUGEINT))", args[0].sql);
   }
-  if (CollectsJson(e.name)) WriteJsonArguments(&args);
+  if (CollectsJson(e.name)) WriteJsonArguments(e, &args);
   return args;
 }
 

@@ -162,6 +162,9 @@ Status Fit(char letter, ExprPtr* arg) {
     case 'u':
       to = TypeKind::kUuid;
       break;
+    case 'z':
+      if (MarkOf((*arg)->type()) == TypeMark::kZoned) to = TypeKind::kDateTime;
+      break;
     case 'v':
     case 'q': {
       KDB_ASSIGN_OR_RETURN(*arg, MakeCast(*arg, FullTextType(letter)));

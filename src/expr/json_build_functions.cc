@@ -33,6 +33,7 @@ void AppendValue(std::string* out, const Datum& d) {
   AppendText(&text, d);
   // The one place where PostgreSQL writes an instant as ISO 8601 does.
   if (IsDateTimeKind(d.kind)) text.replace(text.find(' '), 1, "T");
+  if (d.kind == TypeKind::kDateTime) text += "+00:00";  // JavaScript would take it for local time
   AppendJsonString(out, text);
 }
 
@@ -128,12 +129,12 @@ Datum JoinDocuments(const ScalarCall& call, Args a) {
 constexpr Overload kJsonBuildFunctions[] = {
     {"{||}", "jj", 'j', kPlain, JoinDocuments},  // MakeCall decides which || is meant
     {"json_from_scalar", "a", 't', kPlain, ToJson},
-    {"to_json", "a", 'j', kPlain, ToJson},
-    {"to_jsonb", "a", 'j', kPlain, ToJson},
-    {"json_build_array", "a*", 'j', kTakesNull, BuildArray},
-    {"jsonb_build_array", "a*", 'j', kTakesNull, BuildArray},
-    {"json_build_object", "a*", 'j', kTakesNull, BuildObject},
-    {"jsonb_build_object", "a*", 'j', kTakesNull, BuildObject},
+    {"to_json", "z", 'j', kPlain, ToJson},
+    {"to_jsonb", "z", 'j', kPlain, ToJson},
+    {"json_build_array", "z*", 'j', kTakesNull, BuildArray},
+    {"jsonb_build_array", "z*", 'j', kTakesNull, BuildArray},
+    {"json_build_object", "z*", 'j', kTakesNull, BuildObject},
+    {"jsonb_build_object", "z*", 'j', kTakesNull, BuildObject},
 };
 
 }  // namespace

@@ -74,6 +74,7 @@ enum ScalarTraits : unsigned char {
 //   j JSON or other text (comes as it is)   p integer or text, a step of a JSON path
 //   e EMBEDDING or text                     a anything      x text that is no literal
 //   v TSVECTOR                              q TSQUERY
+//   z anything; an instant with a zone comes as a DATETIME
 // `result`: t b o D T u v q as above; j JSON; i INT, l BIGINT, d DOUBLE, f FLOAT, s TIMESTAMP, z
 // one WITH TIME ZONE; a digit: the type of that argument; '?': result_type tells.
 struct Overload {

@@ -716,3 +716,14 @@ SELECT DISTINCT id FROM v WHERE n
 
 statement error @>
 SELECT 'a & b'::tsquery @> 'a'::tsquery
+
+# JSON tells which instants have a zone.
+query
+SELECT json_build_array(t, z, z::datetime), to_json(now())::text LIKE '%+00:00"' FROM (SELECT '2024-03-05 10:20:30'::timestamp AS t, '2024-03-05 10:20:30'::timestamptz AS z) x
+----
+["2024-03-05T10:20:30","2024-03-05T10:20:30+00:00","2024-03-05T10:20:30+00:00"]|true
+
+query
+SELECT to_json('2024-03-05 10:20:30'::timestamptz), json_agg('2024-03-05 10:20:30'::timestamptz)
+----
+"2024-03-05T10:20:30+00:00"|["2024-03-05T10:20:30+00:00"]
