@@ -278,7 +278,7 @@ Datum PathExists(const ScalarCall& call, Args a) {
 
 bool WalkArray(const ScalarCall& call, Args a, std::string_view* v, bool* malformed) {
   ArrayElements path;
-  *malformed = !ParseArrayText(a[1].text(), &path);
+  *malformed = !ParseArrayOfEitherForm(a[1].text(), &path);
   if (*malformed || !ParseJson(a[0].text(), v)) return false;
   for (const std::optional<std::string>& step : path) {
     if (!step || !StepByText(call, *v, *step, v)) return false;

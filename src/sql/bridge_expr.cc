@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "sql/bridge.h"
+#include "sql/build.h"
 #include "sql/lexer.h"
 
 namespace kalamdb::sql {
@@ -277,6 +278,11 @@ ExprPtr Bridge::ToSubLink(const PgQuery__SubLink& m) {
     e->args.push_back(ToExpr(m.testexpr));
   }
   if (!failed()) e->subquery = ToSubquery(m.subselect);
+  // EXISTS (SELECT FROM t)
+  Select* const query = failed() || e->sublink != SubLink::kExists ? nullptr : e->subquery.get();
+  if (query != nullptr && query->items.empty() && !query->from.empty()) {
+    query->items.emplace_back().expr = BuildLiteral(Datum::Bool(true));
+  }
   return e;
 }
 

@@ -194,10 +194,15 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
                "regoperator", "regproc", "regprocedure", "regrole", "regtype"})) {
     return MakeSyntaxCall(kReferenceCastCall, names.back(), ToExpr(arg));
   }
-  // Dumps write the label of an enum as 'open'::public.state. A text takes the type that it meets.
+  // Dumps write the label of an enum as 'open'::public.state, and Prisma as $1::text::public.state.
+  // A text takes the type that it meets.
+  const PgNode* const bare =
+      CaseOf(arg) == PG_QUERY__NODE__NODE_TYPE_CAST ? arg->type_cast->arg : arg;
+  const bool is_parameter = CaseOf(bare) == PG_QUERY__NODE__NODE_PARAM_REF;
   const bool is_text = CaseOf(arg) == PG_QUERY__NODE__NODE_A_CONST &&
                        arg->a_const->val_case == PG_QUERY__A__CONST__VAL_SVAL;
-  if (is_text && names.size() == 2 && names[0] != "pg_catalog" && type.n_array_bounds == 0) {
+  if ((is_text || is_parameter) && names.size() == 2 && names[0] != "pg_catalog" &&
+      type.n_array_bounds == 0) {
     return ToExpr(arg);
   }
   ExprPtr e = Make(ExprKind::kCast, location);

@@ -727,3 +727,9 @@ query
 SELECT to_json('2024-03-05 10:20:30'::timestamptz), json_agg('2024-03-05 10:20:30'::timestamptz)
 ----
 "2024-03-05T10:20:30+00:00"|["2024-03-05T10:20:30+00:00"]
+
+query
+SELECT id, j #> ARRAY['a'], EXISTS (SELECT FROM v u WHERE u.id < v.id) FROM v WHERE id < 3 ORDER BY id
+----
+1|1|false
+2|NULL|true
