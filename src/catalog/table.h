@@ -66,8 +66,9 @@ struct IndexInfo {
   std::string name;               // lower case; one of its namespace
   std::vector<uint32_t> columns;  // ids; 0: the next one of `terms`
   std::vector<StoredExpr> terms;
-  StoredExpr condition;  // it has only the rows for which this is true; no text: all
-  bool unique = false;   // no two rows of an owner have the same values, unless one is NULL
+  StoredExpr condition;     // it has only the rows for which this is true; no text: all
+  bool unique = false;      // no two rows of an owner have the same values, unless one is NULL
+  bool standalone = false;  // CREATE UNIQUE INDEX has made it: pg_catalog lists no constraint
   // Older rows are still being added to the index. Writes maintain it, but queries do not read it
   // yet.
   bool building = false;

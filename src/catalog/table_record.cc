@@ -148,7 +148,7 @@ void EncodeIndexes(std::string* out, const TableInfo& table) {
       AppendByte(out, static_cast<uint8_t>(index.metric));
     }
     EncodeIds(out, index.columns);
-    AppendVarint(out, 0);  // earlier versions: a time
+    AppendVarint(out, index.standalone ? 1 : 0);
     if (index.plain()) continue;
     for (const StoredExpr& term : index.terms) AppendLengthPrefixed(out, term.text);
     AppendLengthPrefixed(out, index.condition.text);
@@ -174,7 +174,7 @@ void DecodeIndexes(uint8_t version, ByteReader* in, TableInfo* table) {
       index.metric = static_cast<VectorMetric>(in->Byte() % kVectorMetrics.size());
     }
     index.columns = DecodeIds(in);
-    if (version >= 6) (void)in->Varint();  // a time that earlier versions needed
+    if (version >= 6) index.standalone = in->Varint() == 1;  // earlier versions kept a time here
     if ((flags & kHasTerms) == 0) continue;
     for (const uint32_t id : index.columns) {
       if (id == 0) index.terms.push_back({std::string(in->LengthPrefixed()), nullptr});

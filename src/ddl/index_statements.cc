@@ -326,6 +326,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
                                                : ColumnIds(*table, s.index.columns));
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
     index.unique = s.index.unique;
+    index.standalone = s.index.standalone;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;
     index.building = !deps.committer->HasMade(table->id);

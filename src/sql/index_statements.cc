@@ -89,7 +89,7 @@ Result<std::vector<std::string>> ParseIndexColumns(TokenCursor* cursor) {
 
 Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
   CreateIndex create;
-  create.index.unique = cursor.Accept("UNIQUE");
+  create.index.standalone = create.index.unique = cursor.Accept("UNIQUE");
   if (Status bad = cursor.Expect("INDEX"); !bad.ok()) return bad;
   cursor.Accept("CONCURRENTLY");
   Result<bool> if_not_exists = cursor.AcceptIfNotExists();

@@ -91,6 +91,7 @@ struct IndexSpec {
   bool of_reference = false;   // it has the name of a FOREIGN KEY, which counts within the table
   IndexMethod method = IndexMethod::kOrdered;
   VectorMetric metric = VectorMetric::kCosine;  // kVector
+  bool standalone = false;                      // of CREATE UNIQUE INDEX, not of a constraint
 };
 // FOREIGN KEY (columns) REFERENCES table (referred)
 struct ReferenceSpec {

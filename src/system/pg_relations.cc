@@ -159,7 +159,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     index.primary = info.primary;
     index.ready = !info.building;
     if (info.method == IndexMethod::kText) index.method = kGinOid;
-    index.constraint = info.unique && info.plain();
+    index.constraint = info.unique && info.plain() && !info.standalone;
     index.parts = catalog::IndexParts(table, info);
     index.condition = info.condition.text;
     for (const uint32_t id : info.columns) {
