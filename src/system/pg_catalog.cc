@@ -6,6 +6,7 @@
 // the calls with these columns.
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "binder/binder.h"
 #include "catalog/index_key.h"
 #include "sql/names.h"
@@ -200,12 +201,21 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
 
 constexpr ColumnSpec kPgAttrdefColumns[] = {{"oid", B}, {"adrelid", B}, {"adnum", I}, {"adbin", T}};
 
+// As PostgreSQL prints it. Rails recognises no other form, and would store NULL instead.
+std::optional<std::string> PgDefaultText(const Column& column) {
+  const std::optional<std::string> text = catalog::DefaultText(column);
+  if (!text || text == "NULL" || column.default_value.counts()) return text;
+  if (!text->starts_with('\'')) return AsciiLower(*text);
+  const int32_t oid = WireTypeOf(column.type, column.max_length).oid;
+  return fmt::format("{}::{}", *text, std::ranges::find(PgTypes(), oid, &PgType::oid)->sql_name);
+}
+
 Status FillPgAttrdefs(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
     if (r.table == nullptr) return true;
     for (size_t i = 0; i < r.schema->size(); ++i) {
       const Column& c = r.schema->column(i);
-      std::optional<std::string> text = catalog::DefaultText(c);
+      std::optional<std::string> text = PgDefaultText(c);
       if (c.is_system() || !text || !PgIdentityOf(r, c).empty()) continue;
       const auto number = static_cast<int64_t>(i) + 1;
       const bool more =
