@@ -141,6 +141,8 @@ class Translation final : public sql::TreeWalk {
     if (item->alias.empty() && !named) item->alias = LabelOf(e);
   }
 
+  void EnterSelect(sql::Select*) override { first_counts_.push_back(counts_.size()); }
+
   // A select list leaves a column like indkey a text, so GROUP BY must do the same.
   void EnterGroup(sql::GroupItem* item) override {
     if (item->expr != nullptr && IsVector(*item->expr)) shown_vector_ = item->expr.get();
@@ -185,6 +187,8 @@ class Translation final : public sql::TreeWalk {
         return TranslateOperator(e);
       case ExprKind::kInterval:
         return SpellInterval(e);
+      case ExprKind::kSubquery:
+        return SpellCounts();
       case ExprKind::kCast:
         if (node.array_depth == 1) MakeArray(&node.args[0], node.type);
         return;
@@ -206,6 +210,7 @@ class Translation final : public sql::TreeWalk {
 
   void LeaveTable(sql::TableRef* table) override {
     using Kind = sql::TableRef::Kind;
+    if (table->kind == Kind::kSubquery && table->lateral) SpellCounts();
     if (table->kind != Kind::kTable && table->kind != Kind::kFunction) return;
     const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
     if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
@@ -222,6 +227,28 @@ class Translation final : public sql::TreeWalk {
     }
     Derive(table, name, name == "pg_settings" ? SettingsView() : CatalogView(table->schema, name),
            {});
+  }
+
+  void LeaveSelect(sql::Select* select) override {
+    for (ExprPtr* count : {&select->limit, &select->offset}) {
+      if (*count != nullptr && !in_definition_) counts_.push_back(count);
+    }
+    first_of_left_ = first_counts_.back();
+    first_counts_.pop_back();
+    JoinSetFunctions(select);
+  }
+
+  // For the query that the walk has just left, which may be correlated. DuckDB then takes only
+  // constants as its LIMIT and OFFSET.
+  void SpellCounts() {
+    EachExpr spell([this](ExprPtr* e) {
+      const Datum* const value = (*e)->kind == ExprKind::kParam ? ConstantOf(**e) : nullptr;
+      if (value != nullptr && Add(value->has_bytes() ? value->text().size() : 0))
+        *e = BuildLiteral(*value);
+    });
+    for (; counts_.size() > first_of_left_; counts_.pop_back()) {
+      spell.Walk(counts_.back());
+    }
   }
 
   // Whether GROUP BY names the item with this index, by its position or its name. A column of that
@@ -245,7 +272,7 @@ class Translation final : public sql::TreeWalk {
   // that for unnest and generate_series. They become a join with a table of positions only where
   // it cannot: beside a function that it lacks, as a key of GROUP BY, and for a series alone, which
   // may not fit into memory. A star, a window or an aggregate would see the rows of that join.
-  void LeaveSelect(sql::Select* select) override {
+  void JoinSetFunctions(sql::Select* select) {
     if (!calls_for_rows_) return;
     size_t calls = 0, series = 0, subscripts = 0;
     bool groups = false, sees_join = false;
@@ -572,7 +599,12 @@ class Translation final : public sql::TreeWalk {
   size_t added_ = 0;
   bool reads_catalog_ = false;
   bool calls_for_rows_ = false;
-  bool in_definition_ = false;          // $1 is an argument there, and none of the client's values
+  bool in_definition_ = false;  // $1 is an argument there, and none of the client's values
+  // LIMIT and OFFSET of the queries so far; where those of each open query begin, and those of the
+  // query that was left last.
+  std::vector<ExprPtr*> counts_;
+  std::vector<size_t> first_counts_;
+  size_t first_of_left_ = 0;
   const Expr* shown_vector_ = nullptr;  // an item of a select list or GROUP BY; it stays a text
 };
 
