@@ -51,6 +51,7 @@ constexpr Definition kExpressions[] = {
     {"version",
      "'PostgreSQL ' || current_setting('server_version') || ' (KalamDB) on Linux, 64-bit'"},
     {"pg_get_expr", "$1"},
+    {kFunctionNumberCall, "CASE $1 WHEN 'array_recv' THEN 2400 ELSE 1 END"},
     {"pg_stat_get_numscans", "NULL::bigint"},
     {"pg_encoding_to_char pg_client_encoding getdatabaseencoding", "'UTF8'"},
     {"pg_size_pretty", "$1::text || ' bytes'"},
@@ -95,10 +96,18 @@ constexpr Definition kStandardViews[] = {
      "'time%' THEN 6 WHEN t.typname = 'date' THEN 0 END AS datetime_precision, NULL::text AS "
      "collation_name, NULL::text AS domain_name, 'kalam' AS udt_catalog, 'pg_catalog' AS "
      "udt_schema, t.typname AS udt_name, CASE WHEN a.attidentity = '' THEN 'NO' ELSE 'YES' END AS "
-     "is_identity, 'NEVER' AS is_generated, NULL::text AS generation_expression FROM pg_attribute "
+     "is_identity, 'NEVER' AS is_generated, NULL::text AS generation_expression, CASE WHEN "
+     "t.typname = 'numeric' THEN 10 WHEN t.typcategory = 'N' THEN 2 END AS "
+     "numeric_precision_radix, "
+     "CASE a.attidentity WHEN 'a' THEN 'ALWAYS' WHEN 'd' THEN 'BY DEFAULT' END AS "
+     "identity_generation, s.seqstart::text AS identity_start, s.seqincrement::text AS "
+     "identity_increment, s.seqmax::text AS identity_maximum, s.seqmin::text AS identity_minimum, "
+     "CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END AS identity_cycle FROM pg_attribute "
      "a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace JOIN "
      "pg_type t ON t.oid = a.atttypid LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum "
-     "= a.attnum WHERE c.relkind IN ('r', 'v')"},
+     "= a.attnum LEFT JOIN (SELECT refobjid, refobjsubid, q.* FROM pg_depend JOIN pg_sequence q ON "
+     "q.seqrelid = objid WHERE deptype = 'i') s ON s.refobjid = a.attrelid AND s.refobjsubid = "
+     "a.attnum WHERE c.relkind IN ('r', 'v')"},
     {"table_constraints",
      "SELECT 'kalam' AS constraint_catalog, n.nspname AS constraint_schema, k.conname AS "
      "constraint_name, 'kalam' AS table_catalog, n.nspname AS table_schema, c.relname AS "
@@ -107,11 +116,24 @@ constexpr Definition kStandardViews[] = {
      "initially_deferred FROM pg_constraint k JOIN pg_class c ON c.oid = k.conrelid JOIN "
      "pg_namespace n ON n.oid = c.relnamespace"}};
 
+constexpr Definition kCatalogViews[] = {
+    {"pg_policies",
+     "SELECT n.nspname AS schemaname, c.relname AS tablename, polname AS policyname, 'PERMISSIVE' "
+     "AS permissive, ARRAY[COALESCE(r.rolname, 'public')] AS roles, CASE polcmd WHEN 'r' THEN "
+     "'SELECT' WHEN 'a' THEN 'INSERT' WHEN 'w' THEN 'UPDATE' WHEN 'd' THEN 'DELETE' ELSE 'ALL' END "
+     "AS cmd, polqual AS qual, polwithcheck AS with_check FROM pg_policy JOIN pg_class c ON c.oid "
+     "= polrelid JOIN pg_namespace n ON n.oid = c.relnamespace LEFT JOIN pg_roles r ON r.oid = "
+     "polroles[1] AND r.oid <> 0"},
+    // It has no statistics here. Sequelize finds the comments of a table by it.
+    {"pg_statio_all_tables",
+     "SELECT c.oid AS relid, n.nspname AS schemaname, c.relname FROM pg_class c JOIN pg_namespace "
+     "n ON n.oid = c.relnamespace WHERE c.relkind = 'r'"}};
+
 // What this server has none of, with the columns that clients name: # marks numbers, ? booleans.
 constexpr Definition kEmptyTables[] = {
     {"pg_inherits", "inhrelid# inhparent# inhseqno# inhdetachpending?"},
     {"pg_proc",
-     "oid# proname pronamespace# proowner# prolang# prokind prorettype# proargtypes proretset? "
+     "proowner# prolang# prokind prorettype# proargtypes proretset? "
      "provolatile proparallel prosecdef? prosrc probin proargnames proacl pronargs# proisstrict? "
      "provariadic# proallargtypes proargmodes proleakproof? prosqlbody"},
     {"pg_trigger",
@@ -151,7 +173,7 @@ constexpr Definition kEmptyTables[] = {
     {"pg_options_to_table", "option_name option_value"},
     {"pg_get_keywords", "word catcode catdesc"}};
 
-std::string EmptyTable(std::string_view columns) {
+std::string NullColumns(std::string_view columns) {
   std::string list;
   for (std::string_view column : WordsOf(columns)) {
     const std::string_view type = column.ends_with('#')   ? "bigint"
@@ -160,7 +182,7 @@ std::string EmptyTable(std::string_view columns) {
     if (type != "text") column.remove_suffix(1);
     list += fmt::format("{}NULL::{} AS {}", list.empty() ? "" : ", ", type, column);
   }
-  return fmt::format("SELECT {} WHERE false", list);
+  return list;
 }
 
 // Number, namespace, name and the name for people of the things of a kind.
@@ -233,8 +255,13 @@ std::string CatalogView(std::string_view ns, std::string_view name) {
     }
     return std::string(Defined(kStandardViews, name));
   }
-  const std::string_view columns = ns == "pg_catalog" ? Defined(kEmptyTables, name) : "";
-  return columns.empty() ? std::string() : EmptyTable(columns);
+  const std::string_view columns = Defined(kEmptyTables, name);
+  if (columns.empty()) return std::string(Defined(kCatalogViews, name));
+  // Npgsql recognises the types of arrays by their function.
+  return name == "pg_proc"
+             ? "SELECT 2400::bigint AS oid, 'array_recv' AS proname, 11::bigint AS pronamespace, " +
+                   NullColumns(columns)
+             : "SELECT " + NullColumns(columns) + " WHERE false";
 }
 
 bool IsCatalogVector(std::string_view column) {

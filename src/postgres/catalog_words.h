@@ -21,6 +21,8 @@ std::string CatalogView(std::string_view ns, std::string_view name);
 std::string_view CatalogArray(std::string_view column);
 // Whether it is a vector: clients read those as text, and count their elements from 0.
 bool IsCatalogVector(std::string_view column);
+// CatalogFunction defines it: the OID of the function that such a column names.
+inline constexpr std::string_view kFunctionNumberCall = "kdb_function_oid";
 // Whether the column holds the name of a function, where PostgreSQL has a regproc.
 bool IsCatalogFunctionColumn(std::string_view column);
 

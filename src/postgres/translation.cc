@@ -66,9 +66,15 @@ void CompareAsNumbers(Expr* comparison) {
   if (std::ranges::all_of(args,
                           [](const ExprPtr& e) { return IsCall(*e, sql::kReferenceCastCall); })) {
     for (ExprPtr& cast : args) cast->type = DataType::Of(TypeKind::kBigInt);
-  } else if (args[0]->kind == ExprKind::kColumn && IsCatalogFunctionColumn(args[0]->path.back()) &&
-             args[1]->whole_number() == 0) {
-    args[1] = BuildLiteral(Datum::Text("-"));  // the name of no function
+    return;
+  }
+  for (size_t i = 0; i < 2; ++i) {
+    const Expr &column = *args[i], &other = *args[1 - i];
+    const bool number =
+        other.whole_number() || (other.kind == ExprKind::kColumn && other.path.back() == "oid");
+    if (!number || column.kind != ExprKind::kColumn || !IsCatalogFunctionColumn(column.path.back()))
+      continue;
+    args[i] = sql::BuildNode(ExprKind::kCall, kFunctionNumberCall, std::move(args[i]));
   }
 }
 
@@ -215,6 +221,13 @@ class Translation final : public sql::TreeWalk {
     const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
     if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
     if (table->kind == Kind::kFunction && name == "unnest") return ZipArrays(table);
+    if (table->kind == Kind::kFunction && IsCall(*table->function, "generate_subscripts")) {
+      std::vector<ExprPtr>& args = table->function->args;
+      const bool from_zero = reads_catalog_ && sql::AnyNode(*args[0], IsVector);
+      return Derive(
+          table, name,
+          fmt::format("SELECT kdb_step::int - {:d} FROM {} kdb_step", from_zero, Steps(1)), args);
+    }
     if (table->kind == Kind::kFunction && table->function->args.empty() &&
         !CatalogFunction(name, 0).empty()) {
       return Derive(table, name, fmt::format("SELECT {}()", name), {});
