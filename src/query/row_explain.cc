@@ -52,8 +52,8 @@ Status RowPlan::Explain(Explanation* out) const {
   }
   if (TriesWalks(limit)) {
     for (const Walk& walk : walks_) out->FirstRows(walk.scan);
-    out->Step(analytical ? "If few of these match, the analytical engine reads instead"
-                         : "If few of these match");
+    out->Step(analytical ? "If these are flushed or few match, the analytical engine reads instead"
+                         : "If these are flushed or few match");
   }
   return out->Table(from_, scan_);
 }

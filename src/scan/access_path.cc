@@ -69,6 +69,7 @@ class PathChooser {
   }
 
   AccessPath Choose(const ExprPtr& predicate) {
+    takes_prefixes_ = false;
     Read(predicate);
     const Bounds* const key = pk_ ? Find(*pk_) : nullptr;
     AccessPath path;
@@ -84,11 +85,11 @@ class PathChooser {
       path.exact = conjuncts_.size() == 1;
       return path;
     }
-    // A range of keys needs no look-up for each row, and IS NULL often holds for most rows. Such
-    // indexes are left to the probes of a long walk.
+    // A range of keys needs no look-up for each row. IS NULL and prefixes often hold for most rows.
+    // So such indexes are left to the probes of a long walk.
     const bool key_range = key != nullptr && key->bounded();
-    const bool ordered = FindIndex(key, &path) &&
-                         (path.equalities() != 0 || (!key_range && (path.lower || path.upper)));
+    const bool ordered =
+        FindIndex(key, &path) && (path.equalities() != 0 || (!key_range && path.null_keys == 0));
     if (!ordered) path = {};
     const bool one_row = ordered && NamesOneEntry(table_, path);
     if (!one_row && key_array_) return {.kind = AccessPath::Kind::kKeyArray};
@@ -109,6 +110,13 @@ class PathChooser {
     return path;
   }
 
+  AccessPath KeyRangeOf(const ExprPtr& predicate) {
+    Read(predicate);
+    AccessPath path = {.kind = AccessPath::Kind::kKeyRange};
+    if (const Bounds* const key = Find(*pk_)) key->SetRange(&path);
+    return path;
+  }
+
   std::vector<ProbeSet> ProbeSetsOf(const ExprPtr& predicate, const AccessPath& walked) {
     if (predicate == nullptr || !pk_) return {};
     Read(predicate);
@@ -118,8 +126,9 @@ class PathChooser {
     for (size_t i = 0; i < table_.indexes.size(); ++i) {
       AccessPath path;
       if (!FindIndex(Find(*pk_), &path, i)) continue;
-      const bool is_walked =
-          walked.kind == path.kind && walked.index == i && walked.keys.size() >= path.keys.size();
+      const bool is_walked = walked.kind == path.kind && walked.index == i &&
+                             walked.keys.size() >= path.keys.size() &&
+                             (walked.lower != nullptr || path.lower == nullptr);
       if (!is_walked) paths.push_back(std::move(path));
     }
     std::ranges::stable_sort(paths, std::greater(),
@@ -224,11 +233,9 @@ class PathChooser {
 
   void AddPattern(const Expr& e, size_t subject) {
     if (TypeOf(subject).kind != TypeKind::kText) return;
-    const Expr& pattern = *e.args()[1];
-    if (subject == pk_ && pattern.same_for_all_rows() && pattern.node() != Node::kConstant)
-      key_pattern_ = true;
+    if (subject == pk_ && e.args()[1]->same_for_all_rows()) key_pattern_ = true;
     const std::string_view prefix = expr::RequiredPrefix(e);
-    if (!prefix.empty()) Of(subject).AddPrefix(prefix);
+    if (takes_prefixes_ && !prefix.empty()) Of(subject).AddPrefix(prefix);
   }
 
   // Whether `e` allows listed values only (=, IN, and these joined by OR), and for the list's
@@ -384,10 +391,11 @@ class PathChooser {
       if (found.keys.size() == index.columns.size() && !index.unique) next = key;
       const bool ranged = next != nullptr && next->bounded();
       if (ranged) next->SetRange(&found);
-      // Columns that are NULL count only if there is nothing else.
+      // An index that is led by NULL alone is the last choice.
       const size_t worth =
-          std::max<size_t>(8 * found.equalities() + 4 * NamesOneEntry(table_, found) + 2 * ranged,
-                           found.null_keys != 0);
+          found.null_keys != 0 && found.equalities() == 0
+              ? 1
+              : 8 * found.equalities() + 4 * NamesOneEntry(table_, found) + 2 * ranged;
       if (worth <= best) continue;
       best = worth;
       *path = std::move(found);
@@ -445,11 +453,12 @@ class PathChooser {
   std::vector<ExprPtr> conjuncts_;
   mutable std::vector<std::string> fingerprints_;  // of the conjuncts, made when they are needed
   std::vector<Bounds> bounds_;
-  std::vector<ExprPtr> keys_;  // the only ones that a conjunct allows
-  bool key_array_ = false;     // a conjunct compares the key with the elements of an array
-  bool key_pattern_ = false;   // a conjunct matches the key with a pattern that a run computes
-  size_t equalities_ = 0;      // conjuncts that give a column its value
-  size_t searches_ = 0;        // for probes
+  std::vector<ExprPtr> keys_;   // the only ones that a conjunct allows
+  bool key_array_ = false;      // a conjunct compares the key with the elements of an array
+  bool key_pattern_ = false;    // a conjunct matches the key with a pattern
+  bool takes_prefixes_ = true;  // of patterns, as bounds
+  size_t equalities_ = 0;       // conjuncts that give a column its value
+  size_t searches_ = 0;         // for probes
 };
 
 }  // namespace
@@ -473,6 +482,10 @@ AccessPath Probe::PathOf(size_t search) const {
   AccessPath one = path;
   if (!values.empty()) std::ranges::replace(one.keys, ExprPtr(), values[search]);
   return one;
+}
+
+AccessPath ChooseKeyRange(const catalog::TableInfo& table, const ExprPtr& predicate) {
+  return PathChooser(table, false).KeyRangeOf(predicate);
 }
 
 std::vector<AccessPath> ChooseIndexPaths(const catalog::TableInfo& table,

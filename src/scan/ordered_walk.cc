@@ -44,6 +44,7 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool d
     return std::nullopt;
   ScanSpec walk = scan;
   walk.reverse = descending;
+  walk.hot_only = true;
   if (IsOrderedBy(table, path, ordinal)) return walk;
   const bool reads_all = path.kind == PathKind::kOwner && !path.has_probes && !path.awaits_prefix;
   if (reads_all && ordinal == table.schema->seq_ordinal()) {
@@ -70,12 +71,12 @@ Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunCont
   ScanCursor cursor(sources, walk, context);
   cursor.LimitRows(kSpareRows + kRowsForEach * wanted);
   while (true) {
-    const Result<bool> found = cursor.Next();
-    if (found.code() == ErrorCode::kLimit) return false;
-    if (!found.ok()) return found.status();
-    if (!*found) return true;
-    KDB_ASSIGN_OR_RETURN(const bool more, visit(cursor.key(), cursor.row()));
-    if (!more) return true;
+    Result<bool> more = cursor.Next();
+    if (more.ok() && *more) more = visit(cursor.key(), cursor.row());
+    // The scan may not need the value that has failed here.
+    if (more.code() == ErrorCode::kLimit || more.code() == ErrorCode::kExecution) return false;
+    if (!more.ok()) return more.status();
+    if (!*more) return true;
   }
 }
 

@@ -43,7 +43,7 @@ struct AccessPath {
   // kOwner, kKeyRange: probes of indexes may find the rows sooner than the walk, in the same order.
   bool has_probes = false;
   bool has_list = false;  // kIndex: a list names the values of the column after those of `keys`
-  // kOwner, kKeyRange: the key must match a pattern, whose prefix only a run knows.
+  // kOwner, kKeyRange: the key must match a pattern, whose prefix a run takes as its range.
   bool awaits_prefix = false;
 
   [[nodiscard]] bool IsNullKey(size_t key) const { return (null_keys >> key & 1) != 0; }
@@ -59,6 +59,8 @@ struct AccessPath {
 // `with_deleted`: the scan is to see deleted rows.
 AccessPath ChooseAccessPath(const catalog::TableInfo& table, const expr::ExprPtr& predicate,
                             bool with_deleted);
+// The range of keys that a folded predicate allows, its patterns included.
+AccessPath ChooseKeyRange(const catalog::TableInfo& table, const expr::ExprPtr& predicate);
 // A kIndex path for each index that has all rows of the predicate, which may be null. If the
 // predicate says nothing about an index, its path reads all entries.
 std::vector<AccessPath> ChooseIndexPaths(const catalog::TableInfo& table,
@@ -100,6 +102,7 @@ struct ScanSpec {
   bool by_seq = false;     // in _seq order instead of key order (kOwner; kSeqRange always is)
   bool reverse = false;    // not for kPoint and kWords
   bool wants_one = false;  // the caller stops at the first row, which the walk may find at once
+  bool hot_only = false;   // a walk has no probes, and fails with kLimit at its first cold row
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;

@@ -50,7 +50,8 @@ Status ScanCursor::Start() {
   if (nothing_) return Status::Ok();
   const AccessPath& path = spec_->path;
   const bool stream = spec_->table->kind == TableKind::kStream;
-  if (path.awaits_prefix && !spec_->by_seq) return StartPrefix();
+  if (path.awaits_prefix && !spec_->by_seq && predicate_ != nullptr)
+    return StartRange(Family::kRows, ChooseKeyRange(*spec_->table, predicate_));
   switch (path.kind) {
     case AccessPath::Kind::kPoint:
     case AccessPath::Kind::kKeys:
@@ -133,12 +134,6 @@ Status ScanCursor::Bound(const expr::Expr& bound, bool seq, std::string* out, bo
   return Status::Ok();
 }
 
-// Folding has made the pattern a constant.
-Status ScanCursor::StartPrefix() {
-  const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
-  return StartRange(Family::kRows, known.kind == AccessPath::Kind::kKeyRange ? known : spec_->path);
-}
-
 Status ScanCursor::StartRange(Family family, const AccessPath& path) {
   const bool seq_bounds = path.kind == AccessPath::Kind::kSeqRange;
   std::string from = prefix_;
@@ -210,6 +205,13 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
       return {};
     }
   }
+  range.hot_only = spec_->hot_only;
+  if (!spec_->hot_only) KDB_RETURN_IF_ERROR(StartRace(range));
+  walk_.emplace(context_.view, std::move(range), frame_.work);
+  return {};
+}
+
+Status ScanCursor::StartRace(const storage::RowRange& range) {
   // An index may serve the folded predicate, also if the plan did not choose it.
   const bool knows_more = gate_ != nullptr || spec_->narrowing ||
                           (predicate_ != nullptr && !spec_->table->indexes.empty());
@@ -230,7 +232,6 @@ Status ScanCursor::StartWalk(storage::RowRange range) {
     }
     race_->Search(predicate_, walks_first ? kRowsForOne : 0);
   }
-  walk_.emplace(context_.view, std::move(range), frame_.work);
   return {};
 }
 

@@ -45,12 +45,12 @@ class ScanCursor {
   Status StartIndex();
   // `path` has the bounds: of _seq for kSeqRange, else of the key.
   Status StartRange(storage::Family family, const AccessPath& path);
-  Status StartPrefix();
   // Encodes the bound as the key bytes after the owner's prefix. A NULL bound matches nothing.
   Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
   Result<Datum> Evaluate(const expr::Expr& key);
   // Begins to read the range, or the ranked rows in it.
   Status StartWalk(storage::RowRange range);
+  Status StartRace(const storage::RowRange& range);
   Result<bool> NextRanked();
   Result<bool> NextKey();
   // Reads the rows of the next keys, `first` among them.

@@ -20,6 +20,7 @@ Result<bool> CompleteWalk::NextAhead() {
 }
 
 Result<bool> CompleteWalk::ReadAhead() {
+  if (hot_only_) return LimitExceeded("the walk has met a cold row");
   if (work_->bounded()) {
     (void)work_->Spend(UINT64_MAX);
     return work_->status();

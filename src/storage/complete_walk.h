@@ -22,6 +22,7 @@ class CompleteWalk {
         snapshot_(snapshot),
         work_(work),
         by_index_(range.by_index),
+        hot_only_(range.hot_only),
         walk_(store, std::move(range), snapshot, work) {}
 
   Result<bool> Next() {
@@ -60,7 +61,7 @@ class CompleteWalk {
   const HotStore* store_;
   SnapshotPtr snapshot_;
   WorkMeter* work_;
-  const bool by_index_;
+  const bool by_index_, hot_only_;
   RowWalk walk_;
   std::unique_ptr<Ahead> ahead_;  // null: the row at hand is the walk's
   size_t batch_ = 32;             // rows to read ahead

@@ -25,6 +25,7 @@ struct RowRange {
   bool reverse = false;
   bool with_tombstones = false;
   bool keys_only = false;  // with `by_index`: no stored row is read, and each appears as empty
+  bool hot_only = false;   // CompleteWalk fails with kLimit at the first cold row
   // Ascending and disjoint. Not empty: a walk may leave out the rows that lie in none of them.
   struct Part {
     std::string lower, upper;

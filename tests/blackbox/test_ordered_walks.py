@@ -2,6 +2,8 @@
 
 The row with n = 0 lies in the middle of every order. A query that divides by its n has read it.
 """
+import glob
+import os
 import unittest
 
 from kalamdb import Server
@@ -19,9 +21,10 @@ class OrderedWalks(unittest.TestCase):
                       "CREATE INDEX by_at ON t (at); INSERT INTO t SELECT i, i %% 2, i / 10, (i <> 3000)::int FROM generate_series(1, %d) i" % ROWS)
 
     def hot_and_cold(self):
-        yield
+        """Gives a condition that all rows pass. For hot rows, it shows that the walk has answered."""
+        yield SKIPS
         flush(self.root, "default.t")
-        yield
+        yield "n >= 0"
 
     def ids(self, rest):
         return [row[0] for row in self.root.rows("SELECT id FROM t " + rest)]
@@ -30,18 +33,33 @@ class OrderedWalks(unittest.TestCase):
         self.root.sql("UPDATE t SET at = NULL WHERE id > 5000")
         newest = self.root.value("SELECT max(_seq + 0) FROM t")
         self.root.error("SELECT max(id), count(*) FROM t WHERE " + SKIPS)
-        for _ in self.hot_and_cold():
+        for skips in self.hot_and_cold():
             for outputs, where, wanted in (("min(id), max(id)", "true", [1, ROWS]), ("max(at) - min(at)", "true", [500]), ("max(_seq)", "true", [newest]),
                                            ("min(at), max(at)", "room = 0 AND at > 7", [8, 500]), ("max(id)", "room = 0", [ROWS]),
                                            ("max(id)", "id < 4000 AND id % 7 = 0", [3997]), ("min(at)", "room = 2", [None])):
-                self.assertEqual(self.root.rows("SELECT %s FROM t WHERE %s AND %s" % (outputs, SKIPS, where)), [wanted], outputs)
+                self.assertEqual(self.root.rows("SELECT %s FROM t WHERE %s AND %s" % (outputs, skips, where)), [wanted], outputs)
+
+    def test_new_rows_are_found_without_the_files_of_old_ones(self):
+        flush(self.root, "default.t")
+        self.root.sql("INSERT INTO t SELECT i, i % 2, i, 1 FROM generate_series(7001, 7020) i")
+        self.server.stop()
+        for path in glob.glob(self.server.directory + "/data/**/*.parquet", recursive=True):
+            os.remove(path)
+        self.root = self.server.start().login()
+        self.assertEqual(self.root.rows("SELECT max(id), max(at) FROM t WHERE room = 1"), [[7019, 7019]])
+        self.assertEqual(self.ids("WHERE n = 1 ORDER BY at DESC LIMIT 2"), [7020, 7019])
+        self.root.error("SELECT min(at) FROM t")
+
+    def test_a_tie_that_is_not_wanted_may_fail(self):
+        self.root.sql("UPDATE t SET at = 900 WHERE id IN (2999, 3000)")
+        self.assertEqual(self.root.rows("SELECT id, 10 / n FROM t WHERE n < 2 ORDER BY at DESC, id LIMIT 1"), [[2999, 10]])
 
     def test_a_page_reads_its_rows_and_their_ties(self):
-        for _ in self.hot_and_cold():
-            self.assertEqual(self.ids("WHERE %s ORDER BY at DESC LIMIT 3" % SKIPS), [6000, 5990, 5991])
-            self.assertEqual(self.ids("WHERE %s AND room = 0 ORDER BY at DESC, id DESC LIMIT 2 OFFSET 1" % SKIPS), [5998, 5996])
-            self.assertEqual(self.ids("WHERE %s AND id %% 3 = 0 ORDER BY at, -id LIMIT 4" % SKIPS), [9, 6, 3, 18])
-            self.assertEqual(self.ids("WHERE %s AND id %% 3 = 1 ORDER BY _seq DESC LIMIT 2" % SKIPS), [5998, 5995])
+        for skips in self.hot_and_cold():
+            self.assertEqual(self.ids("WHERE %s ORDER BY at DESC LIMIT 3" % skips), [6000, 5990, 5991])
+            self.assertEqual(self.ids("WHERE %s AND room = 0 ORDER BY at DESC, id DESC LIMIT 2 OFFSET 1" % skips), [5998, 5996])
+            self.assertEqual(self.ids("WHERE %s AND id %% 3 = 0 ORDER BY at, -id LIMIT 4" % skips), [9, 6, 3, 18])
+            self.assertEqual(self.ids("WHERE %s AND id %% 3 = 1 ORDER BY _seq DESC LIMIT 2" % skips), [5998, 5995])
         self.assertIn("First rows of default.t, index by_both: room = 0, backwards",
                       self.root.rows("EXPLAIN SELECT id FROM t WHERE room = 0 ORDER BY at DESC LIMIT 2")[0][1])
 

@@ -94,6 +94,12 @@ class Probes(unittest.TestCase):
                                      ("starts_with(mail, $1)", ["m123"], 11), ("id > 100 AND room BETWEEN 7 AND 8", None, 177)]:
             self.assertEqual(len(self.root.rows("SELECT id FROM %s WHERE 100 / (id - 6001) <> 777 AND %s" % (table, where), params)), count, where)
 
+    def test_a_common_prefix_or_null_leaves_the_first_rows_to_the_walk(self):
+        table = self.table("frequent")
+        self.root.sql("ALTER TABLE {0} ADD gone INT; CREATE INDEX ON {0} (gone, price)".format(table))
+        for where in ("mail LIKE 'm%'", "gone IS NULL AND price >= 0"):
+            self.assertEqual(self.rows("SELECT id FROM %s WHERE %s AND %s ORDER BY id DESC LIMIT 1" % (table, NOT_THE_FIRST, where)), [["9000"]])
+
     def test_a_prefix_is_a_range_of_keys(self):
         keys = ["a", "a%", "a\x7f", "a\x7fz", "a\xbf", "a\xbfz", "a\uffff", "a\U0010ffff", "a\U0010ffffz", "ab", "b", "\xff", "\xffa", "\u0100", "B"]
         self.root.sql("CREATE TABLE words (k TEXT PRIMARY KEY, n INT); INSERT INTO words VALUES ('A', 0)")
