@@ -135,7 +135,7 @@ constexpr Definition kEmptyTables[] = {
     {"pg_proc",
      "proowner# prolang# prokind prorettype# proargtypes proretset? "
      "provolatile proparallel prosecdef? prosrc probin proargnames proacl pronargs# proisstrict? "
-     "provariadic# proallargtypes proargmodes proleakproof? prosqlbody"},
+     "provariadic# proallargtypes proargmodes proleakproof? prosqlbody proargdefaults"},
     {"pg_trigger",
      "oid# tgrelid# tgname tgfoid# tgtype# tgenabled tgisinternal? tgconstraint# tgparentid# "
      "tgdeferrable? tginitdeferred?"},

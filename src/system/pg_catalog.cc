@@ -203,8 +203,13 @@ constexpr ColumnSpec kPgAttrdefColumns[] = {{"oid", B}, {"adrelid", B}, {"adnum"
 
 // As PostgreSQL prints it. Rails recognises no other form, and would store NULL instead.
 std::optional<std::string> PgDefaultText(const Column& column) {
-  const std::optional<std::string> text = catalog::DefaultText(column);
-  if (!text || text == "NULL" || column.default_value.counts()) return text;
+  std::optional<std::string> text = catalog::DefaultText(column);
+  if (!text || text == "NULL") return text;
+  if (column.default_value.counts()) {
+    constexpr std::string_view kOfPublic = "nextval('public.";
+    if (text->starts_with(kOfPublic)) text->replace(0, kOfPublic.size(), "nextval('");
+    return text;
+  }
   if (!text->starts_with('\'')) return AsciiLower(*text);
   const int32_t oid = WireTypeOf(column.type, column.max_length).oid;
   return fmt::format("{}::{}", *text, std::ranges::find(PgTypes(), oid, &PgType::oid)->sql_name);

@@ -99,13 +99,32 @@ class TestCatalog(PgTest):
 
     def test_subscripts_of_catalog_columns(self):
         self.assertEqual(self.rows("SELECT typname[0] FROM pg_type WHERE typname IN ('int4', '_int4') ORDER BY 1"), [("_",), ("i",)])
-        self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [])
+        self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [(None, None)])
 
     def test_what_pgcli_and_newer_versions_of_psql_ask(self):
         self.assertEqual(self.rows("SELECT attname FROM pg_attribute WHERE attrelid = 'books'::regclass AND atttypid::regtype = 'numeric'::regtype"), [("price",)])
-        self.assertEqual(self.rows("SELECT proname FROM pg_proc p WHERE p.prorettype::regtype != 'trigger'::regtype"), [])
+        self.assertEqual(self.rows("SELECT pg_get_expr(proargdefaults, 0) FROM pg_proc p WHERE p.prorettype::regtype != 'trigger'::regtype"), [])
         self.assertEqual(self.rows("SELECT * FROM pg_catalog.pg_available_extensions() ae(name, default_version, comment)"), [])
         self.assertEqual(self.rows("SELECT pg_catalog.pg_has_role('pg_read_all_stats', 'USAGE')"), [(None,)])
+
+    def test_what_tools_for_migrations_compare(self):
+        self.db.execute("CREATE TABLE m (id INT GENERATED ALWAYS AS IDENTITY (START WITH 5) PRIMARY KEY, a VARCHAR(9) DEFAULT 'It''s' UNIQUE, b BOOL DEFAULT false, "
+                        "c JSONB DEFAULT '{}', d TIMESTAMPTZ DEFAULT now(), e NUMERIC(4, 1) DEFAULT 2.5); CREATE UNIQUE INDEX one_e ON m (e, b)")
+        self.addCleanup(self.db.execute, "DROP TABLE m")
+        self.assertEqual(self.rows("SELECT column_default, numeric_precision_radix, identity_generation, identity_start FROM information_schema.columns "
+                                   "WHERE table_name = 'm' ORDER BY ordinal_position"),
+                         [(None, 2, "ALWAYS", "5"), ("'It''s'::character varying", None, None, None), ("false", None, None, None),
+                          ("'{}'::jsonb", None, None, None), ("now()", None, None, None), ("2.5", 10, None, None)])
+        self.assertEqual(self.rows("SELECT conname FROM pg_constraint WHERE conrelid = 'm'::regclass AND contype = 'u'"), [("m_a_key",)])
+        self.assertEqual(self.rows("SELECT ARRAY(SELECT pg_get_indexdef(indexrelid, k + 1, true) FROM generate_subscripts(indkey, 1) k ORDER BY k) "
+                                   "FROM pg_index WHERE indisunique AND indexrelid = 'one_e'::regclass"), [(["e", "b"],)])
+        self.assertEqual(self.rows("SELECT policyname, roles, cmd FROM pg_policies ORDER BY 1"),
+                         [("all_books", ["service"], "ALL"), ("cheap", ["public"], "SELECT"), ("no_books", ["user"], "ALL")])
+        self.assertEqual(self.rows("SELECT relname FROM pg_statio_all_tables WHERE relid = 'm'::regclass"), [("m",)])
+
+    def test_npgsql_recognises_arrays(self):
+        self.assertEqual(self.rows("SELECT typname, proname FROM pg_type t LEFT JOIN pg_proc p ON p.oid = t.typreceive WHERE typname IN ('int4', '_int4') ORDER BY 1"),
+                         [("_int4", "array_recv"), ("int4", None)])
 
     def test_what_sequelize_and_typeorm_begin_with(self):
         self.db.execute("SET TIME ZONE INTERVAL '+00:00' HOUR TO MINUTE")

@@ -34,6 +34,11 @@ async function main() {
   assert.deepEqual(
     await db.query.users.findMany({ columns: { id: true }, orderBy: users.id, with: { posts: { columns: { title: true, views: true }, orderBy: posts.id } } }),
     [{ id: 1, posts: [{ title: "One", views: 1 }, { title: "Two", views: 0 }] }, { id: 2, posts: [] }]);
+  // Relations with a limit are lateral subqueries, whose LIMIT is a parameter. Their rows travel as JSON.
+  for (const limit of [1, 2]) {
+    const found = await db.query.users.findFirst({ orderBy: users.id, with: { posts: { limit, orderBy: posts.id } } });
+    assert.equal(found.posts.length, limit);
+  }
   await db.delete(users).where(eq(users.id, 1));
   assert.equal(await db.$count(likes), 0);
   await db.$client.end();
