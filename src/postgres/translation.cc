@@ -147,7 +147,7 @@ class Translation final : public sql::TreeWalk {
     if (item->alias.empty() && !named) item->alias = LabelOf(e);
   }
 
-  void EnterSelect(sql::Select*) override { first_counts_.push_back(counts_.size()); }
+  void EnterTable(sql::TableRef* table) override { open_subqueries_ += table->lateral; }
 
   // A select list leaves a column like indkey a text, so GROUP BY must do the same.
   void EnterGroup(sql::GroupItem* item) override {
@@ -157,6 +157,7 @@ class Translation final : public sql::TreeWalk {
   // What has to be seen before the operands are translated.
   void EnterExpr(ExprPtr* e) override {
     Expr& node = **e;
+    open_subqueries_ += node.subquery != nullptr;
     if (node.args.empty()) return;
     Expr& first = *node.args[0];
     if (node.kind == ExprKind::kCast && IsCall(first, sql::kReferenceCastCall))
@@ -182,8 +183,9 @@ class Translation final : public sql::TreeWalk {
   }
 
   void LeaveExpr(ExprPtr* e) override {
-    if (!error_.ok()) return;
     Expr& node = **e;
+    open_subqueries_ -= node.subquery != nullptr;
+    if (!error_.ok()) return;
     switch (node.kind) {
       case ExprKind::kParam:
         return TranslateParameter(e);
@@ -193,8 +195,6 @@ class Translation final : public sql::TreeWalk {
         return TranslateOperator(e);
       case ExprKind::kInterval:
         return SpellInterval(e);
-      case ExprKind::kSubquery:
-        return SpellCounts();
       case ExprKind::kCast:
         if (node.array_depth == 1) MakeArray(&node.args[0], node.type);
         return;
@@ -216,12 +216,14 @@ class Translation final : public sql::TreeWalk {
 
   void LeaveTable(sql::TableRef* table) override {
     using Kind = sql::TableRef::Kind;
-    if (table->kind == Kind::kSubquery && table->lateral) SpellCounts();
+    open_subqueries_ -= table->lateral;
     if (table->kind != Kind::kTable && table->kind != Kind::kFunction) return;
     const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
     if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
     if (table->kind == Kind::kFunction && name == "unnest") return ZipArrays(table);
-    if (table->kind == Kind::kFunction && IsCall(*table->function, "generate_subscripts")) {
+    if (table->kind == Kind::kFunction && name == "generate_subscripts" &&
+        !table->with_ordinality && table->function->args.size() == 2 &&
+        table->function->args[1]->whole_number() == 1) {
       std::vector<ExprPtr>& args = table->function->args;
       const bool from_zero = reads_catalog_ && sql::AnyNode(*args[0], IsVector);
       return Derive(
@@ -243,25 +245,20 @@ class Translation final : public sql::TreeWalk {
   }
 
   void LeaveSelect(sql::Select* select) override {
-    for (ExprPtr* count : {&select->limit, &select->offset}) {
-      if (*count != nullptr && !in_definition_) counts_.push_back(count);
+    if (open_subqueries_ != 0) {
+      SpellCount(&select->limit);
+      SpellCount(&select->offset);
     }
-    first_of_left_ = first_counts_.back();
-    first_counts_.pop_back();
     JoinSetFunctions(select);
   }
 
-  // For the query that the walk has just left, which may be correlated. DuckDB then takes only
-  // constants as its LIMIT and OFFSET.
-  void SpellCounts() {
-    EachExpr spell([this](ExprPtr* e) {
-      const Datum* const value = (*e)->kind == ExprKind::kParam ? ConstantOf(**e) : nullptr;
-      if (value != nullptr && Add(value->has_bytes() ? value->text().size() : 0))
-        *e = BuildLiteral(*value);
-    });
-    for (; counts_.size() > first_of_left_; counts_.pop_back()) {
-      spell.Walk(counts_.back());
-    }
+  // DuckDB takes only constants as LIMIT and OFFSET of a correlated query.
+  void SpellCount(ExprPtr* count) {
+    while (*count != nullptr && (*count)->kind == ExprKind::kCast) count = &(*count)->args[0];
+    if (*count == nullptr || (*count)->kind != ExprKind::kParam) return;
+    const Datum* const value = ConstantOf(**count);
+    if (value != nullptr && Add(value->has_bytes() ? value->text().size() : 0))
+      *count = BuildLiteral(*value);
   }
 
   // Whether GROUP BY names the item with this index, by its position or its name. A column of that
@@ -612,12 +609,8 @@ class Translation final : public sql::TreeWalk {
   size_t added_ = 0;
   bool reads_catalog_ = false;
   bool calls_for_rows_ = false;
-  bool in_definition_ = false;  // $1 is an argument there, and none of the client's values
-  // LIMIT and OFFSET of the queries so far; where those of each open query begin, and those of the
-  // query that was left last.
-  std::vector<ExprPtr*> counts_;
-  std::vector<size_t> first_counts_;
-  size_t first_of_left_ = 0;
+  bool in_definition_ = false;          // $1 is an argument there, and none of the client's values
+  int open_subqueries_ = 0;             // around the node at hand, of those that may be correlated
   const Expr* shown_vector_ = nullptr;  // an item of a select list or GROUP BY; it stays a text
 };
 

@@ -47,6 +47,7 @@ void TreeWalk::Walk(SelectPtr* select) {
 void TreeWalk::Walk(TableRefPtr* table) {
   if (*table == nullptr || !Descend()) return;
   TableRef& t = **table;
+  EnterTable(&t);
   WalkEach(t.subquery, t.left, t.right, t.on);
   if (t.function != nullptr) Walk(&t.function->args);
   LeaveTable(&t);

@@ -18,6 +18,7 @@ class TreeWalk {
  protected:
   // Before the parts of a node are visited, and afterwards. What a Leave puts in is not visited.
   virtual void EnterSelect(Select*) {}
+  virtual void EnterTable(TableRef*) {}
   virtual void EnterItem(SelectItem*) {}
   virtual void EnterGroup(GroupItem*) {}
   virtual void EnterExpr(ExprPtr*) {}

@@ -122,6 +122,10 @@ class TestCatalog(PgTest):
                          [("all_books", ["service"], "ALL"), ("cheap", ["public"], "SELECT"), ("no_books", ["user"], "ALL")])
         self.assertEqual(self.rows("SELECT relname FROM pg_statio_all_tables WHERE relid = 'm'::regclass"), [("m",)])
 
+    def test_a_limit_within_an_argument_that_is_dropped(self):
+        dropped = "pg_get_expr('a', (SELECT generate_subscripts(ARRAY[1], 1) LIMIT 1))"
+        self.assertEqual(self.rows("SELECT length((SELECT %s || ('{%s}'::text[])[1]))" % (dropped, "A" * 260)), [(261,)])
+
     def test_npgsql_recognises_arrays(self):
         self.assertEqual(self.rows("SELECT typname, proname FROM pg_type t LEFT JOIN pg_proc p ON p.oid = t.typreceive WHERE typname IN ('int4', '_int4') ORDER BY 1"),
                          [("_int4", "array_recv"), ("int4", None)])
