@@ -186,7 +186,13 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
     // CREATE TABLE would leave out a UNIQUE constraint that only repeats the primary key.
     const bool repeats_key =
         !index.primary && table.schema->primary_key() && index.columns == table.KeyColumns(0);
-    if (index.unique && index.plain() && !repeats_key) {
+    // A reference of the table to itself needs its key at once.
+    const bool standalone =
+        index.standalone &&
+        std::ranges::none_of(table.references, [&](const catalog::ReferenceInfo& r) {
+          return r.key == index.number && r.table == 0;
+        });
+    if (index.unique && index.plain() && !repeats_key && !standalone) {
       lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", QuoteIfNeeded(index.name),
                                   index.primary ? "PRIMARY KEY" : "UNIQUE", parts));
       continue;
