@@ -553,7 +553,10 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
        {std::pair{" LIMIT ", &select.limit}, {" OFFSET ", &select.offset}}) {
     if (*expr == nullptr) continue;
     // DuckDB adds the two in a correlated subquery, and gives no rows if that overflows.
-    if ((*expr)->whole_number() > kMostRows) {
+    const sql::Expr* bare = expr->get();
+    while (bare->kind == sql::ExprKind::kCast && bare->type.kind == TypeKind::kBigInt)
+      bare = bare->args[0].get();
+    if (bare->whole_number() > kMostRows) {
       *sql += fmt::format("{}{}", word, kMostRows);
       continue;
     }

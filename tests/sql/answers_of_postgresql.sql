@@ -733,3 +733,8 @@ SELECT id, j #> ARRAY['a'], EXISTS (SELECT FROM v u WHERE u.id < v.id) FROM v WH
 ----
 1|1|false
 2|NULL|true
+
+query
+SELECT (SELECT u.id FROM v u WHERE u.id >= v.id ORDER BY u.id LIMIT 9223372036854775807::bigint OFFSET 1) FROM v WHERE id = 3
+----
+4
