@@ -4,10 +4,10 @@
 
 #include <functional>
 #include <map>
-#include <set>
 
 #include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
+#include "postgres/column_labels.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
 #include "sql/build.h"
@@ -51,9 +51,6 @@ bool NeedsCast(TypeKind kind) {
                               K::kDecimal));
 }
 
-bool IsCall(const Expr& e, std::string_view names) {
-  return e.kind == ExprKind::kCall && !e.args.empty() && IsAmong(e.name, names);
-}
 bool IsArrayCast(const Expr& e) { return e.kind == ExprKind::kCast && e.array_depth == 1; }
 bool IsVector(const Expr& e) {
   return e.kind == ExprKind::kColumn && IsCatalogVector(e.path.back());
@@ -76,44 +73,6 @@ void CompareAsNumbers(Expr* comparison) {
       continue;
     args[i] = sql::BuildNode(ExprKind::kCall, kFunctionNumberCall, std::move(args[i]));
   }
-}
-
-// The name that an expression brings along; empty: none.
-std::string NameOf(const Expr& e) {
-  if (IsCall(e, sql::kFieldCall)) return e.text;
-  if (IsCall(e, sql::kReferenceCastCall) || e.kind == ExprKind::kCast || e.kind == ExprKind::kIndex)
-    return NameOf(*e.args[0]);
-  switch (e.kind) {
-    case ExprKind::kColumn:
-      return e.path.back();
-    case ExprKind::kCall:
-      return e.name;
-    case ExprKind::kCase:
-      return e.else_ == nullptr ? "" : NameOf(*e.else_);
-    case ExprKind::kArray:
-      return "array";
-    case ExprKind::kRow:
-      return "row";
-    case ExprKind::kExtract:
-      return "extract";
-    case ExprKind::kSubquery: {
-      if (e.sublink == sql::SubLink::kExists) return "exists";
-      if (e.sublink == sql::SubLink::kArray) return "array";
-      if (e.sublink != sql::SubLink::kScalar || e.subquery->items.empty()) return {};
-      const sql::SelectItem& item = e.subquery->items[0];
-      return item.alias.empty() ? NameOf(*item.expr) : item.alias;
-    }
-    default:
-      return {};
-  }
-}
-
-std::string LabelOf(const Expr& e) {
-  if (std::string name = NameOf(e); !name.empty()) return name;
-  if (e.kind == ExprKind::kCast) {
-    return std::string(std::ranges::find(PgTypes(), WireTypeOf(e.type).oid, &PgType::oid)->name);
-  }
-  return e.kind == ExprKind::kCase ? "case" : "?column?";
 }
 
 // Calls a function for each expression of a tree, the innermost first.
@@ -613,27 +572,6 @@ class Translation final : public sql::TreeWalk {
   int open_subqueries_ = 0;             // around the node at hand, of those that may be correlated
   const Expr* shown_vector_ = nullptr;  // an item of a select list or GROUP BY; it stays a text
 };
-
-// A view's text is read as over HTTP, where `sum(n)` is the name of its column. So the view gets
-// PostgreSQL's names as a list of columns.
-void NameColumns(sql::CreateView* view) {
-  if (!view->columns.empty()) return;
-  const Result<sql::Statement> query = sql::ParseStatement(view->query, Role::kSystem);
-  const auto* const root = query.ok() ? std::get_if<sql::SelectPtr>(&query->body) : nullptr;
-  if (root == nullptr) return;
-  const sql::Select* first = root->get();
-  while (first->left != nullptr) first = first->left.get();
-  std::vector<std::string> names;
-  bool differs = false;
-  for (const sql::SelectItem& item : first->items) {
-    if (item.expr->kind == ExprKind::kStar) return;
-    differs = differs || (item.alias.empty() && item.expr->kind != ExprKind::kColumn);
-    names.push_back(item.alias.empty() ? LabelOf(*item.expr) : item.alias);
-  }
-  if (differs && std::set(names.begin(), names.end()).size() == names.size()) {
-    view->columns = std::move(names);
-  }
-}
 
 }  // namespace
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/take_word.h"
+#include "sql/ast.h"
 
 namespace kalamdb::postgres {
 
@@ -21,6 +22,11 @@ inline bool IsAmong(std::string_view word, std::string_view list) {
     if (TakeWord(&list) == word) return true;
   }
   return false;
+}
+
+// Whether it calls one of these functions, with at least one argument.
+inline bool IsCall(const sql::Expr& e, std::string_view names) {
+  return e.kind == sql::ExprKind::kCall && !e.args.empty() && IsAmong(e.name, names);
 }
 
 }  // namespace kalamdb::postgres
