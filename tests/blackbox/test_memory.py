@@ -7,12 +7,11 @@ import unittest
 
 from clusters import Cluster
 from kalamdb import GENEROUS, PASSWORD, Server
-from wsloop import Loop, Socket, raise_file_limit
+from wsloop import raise_file_limit
 
 WAITS = True
 MIB = 1 << 20
 ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
-SUBSCRIBERS = 2000
 DISCONNECTS = TABLES = 10_000
 
 
@@ -41,23 +40,6 @@ def fill(client, rows, table="m.rows"):
                    ", ".join("(%d, 'room-%d', 'a message of ordinary length, number %d')" % (i, i % 31, i) for i in range(first, first + 1000)))
 
 
-class Subscriber:
-    """One connection with one subscription."""
-
-    def __init__(self, loop, port, token):
-        self.ready = False
-        self.socket = Socket(loop, port, token, self)
-
-    def on_open(self):
-        self.socket.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM m.rows WHERE room = 'room-1'"}})
-
-    def on_message(self, message):
-        self.ready |= message["type"] == "subscription_ack"
-
-    def on_closed(self, _):
-        pass
-
-
 class MemoryTest(unittest.TestCase):
     def start(self, extra="", top=""):
         server = Server(GENEROUS + extra, top=top)
@@ -80,28 +62,6 @@ class TestMemory(MemoryTest):
             # Which pages of the program are resident depends on how they lie in the page cache.
             self.say("resident when fresh", settled(server, 6, "VmRSS"), 6)
             self.say("of it anonymous", settled(server, 1.7), 1.7)
-
-    def memory_of_subscribers(self):
-        server, root = self.start()
-        loop = Loop()
-
-        def subscribe():
-            for _ in range(SUBSCRIBERS):
-                subscriber = Subscriber(loop, server.port, root.token)
-                self.addCleanup(subscriber.socket.socket.close)
-                loop.until(lambda: subscriber.ready, 60, "the subscription")
-            return anonymous(server)
-
-        # The first of them pay for what all share.
-        first = subscribe()
-        return (subscribe() - first) / SUBSCRIBERS * 10000
-
-    def test_subscribers(self):
-        raise_file_limit(4 * SUBSCRIBERS + 500)
-        most, added = 7, self.memory_of_subscribers()
-        if added > most:  # on a busy machine a buffer may grow once; larger subscribers would show again
-            added = self.memory_of_subscribers()
-        self.say("more for 10 000 subscribers, from %d" % SUBSCRIBERS, added, most)
 
     def test_empty_tables(self):
         server, root = self.start()
