@@ -204,7 +204,7 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       KDB_RETURN_IF_ERROR(CheckIsNoText(args[0]));
       const sql::Expr& place = *e.args[1];
       // DuckDB counts negative places from the end; here there is nothing.
-      const bool counted = e.args[1]->whole_number() > 0;
+      const bool counted = place.whole_number() > 0;
       if (args[1].text_value) args[1] = Cast(args[1], DataType::Of(TypeKind::kBigInt), false);
       std::string index = args[1].sql;
       if (!counted) {

@@ -108,7 +108,6 @@ bool Varies(const sql::Expr& e) {
          expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
 }
 
-// None: it is no literal of an integer.
 // Whether it is a literal number or interval of no size.
 bool IsWrittenZero(const sql::Expr& e) {
   if (e.kind != sql::ExprKind::kInterval) return IsZeroLiteral(e);

@@ -130,6 +130,7 @@ constexpr Definition kCatalogViews[] = {
      "n ON n.oid = c.relnamespace WHERE c.relkind = 'r'"}};
 
 // What this server has none of, with the columns that clients name: # marks numbers, ? booleans.
+// CatalogView gives pg_proc one row, and the three columns that it fills.
 constexpr Definition kEmptyTables[] = {
     {"pg_inherits", "inhrelid# inhparent# inhseqno# inhdetachpending?"},
     {"pg_proc",

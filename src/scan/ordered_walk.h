@@ -13,7 +13,8 @@ namespace kalamdb::query {
 std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool descending);
 
 // Like Scan, for a `visit` that stops after about `wanted` rows. False: the walk has given up,
-// because too many rows did not match, a row is cold, a value has failed, or this run cannot use it. It may have visited some rows.
+// because too many rows did not match, a row is cold, a value has failed, or this run cannot use it.
+// It may have visited some rows.
 Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunContext& context,
                      size_t wanted, const RowVisitor& visit);
 
