@@ -7,7 +7,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from bystanders import AttackTest, Bystanders, Connection
-from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError, long_only
 
 COPIES = 4
 SECONDS = 1.5
@@ -97,6 +97,7 @@ class TestRules(AttackTest):
             self.mallory.sql("INSERT INTO bag.f SELECT %d, REPEAT('x', 6000000), 0" % i)
         self.attack("UPDATE bag.f SET n = 1 WHERE id IN (%s) AND LENGTH(v) < 0" % ", ".join(map(str, range(60))))
 
+    @long_only
     def test_expressions_that_read_their_operands_often(self):
         parts = [tower(9, i) for i in range(32)]
         self.mallory.sql("CREATE TABLE bag.t (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), n INT, %s) WITH (TYPE = 'USER')" %

@@ -7,7 +7,7 @@ import time
 import unittest
 
 from bystanders import AttackTest, Bystanders, Connection, TookLong
-from kalamdb import GENEROUS, PASSWORD, Live
+from kalamdb import GENEROUS, PASSWORD, Live, sized
 from pgwire import PgServer, Wire, message
 from statements import ENDLESS_PLANS, LIVE_FILTER, ROWS, STATEMENTS
 
@@ -177,7 +177,7 @@ class TestStop(unittest.TestCase):
         try:
             root, mallory = prepare(server)
             fill(root, mallory)
-            for name, sql in STATEMENTS.items():
+            for name, sql in list(STATEMENTS.items())[::sized(3, 1)]:
                 with self.subTest(statement=name):
                     attack = Attack(server, mallory.token, sql)
                     attack.wait_until_at_work()

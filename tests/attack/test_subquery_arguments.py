@@ -1,7 +1,7 @@
 """A scalar subquery or a parameter as argument of any function, wherever one may stand: an answer or an error."""
 import unittest
 
-from kalamdb import Server, SqlError
+from kalamdb import Server, SqlError, sized
 
 MEASURES = False
 
@@ -86,14 +86,17 @@ class TestSubqueryArguments(unittest.TestCase):
                 self.fail("no answer to %s with %s: %r" % (statement, params, e))
         self.assertIsNone(self.server.process.poll())
         print("%d answers, %d refusals" % (answers, refusals))
-        self.assertGreater(answers, 500)
+        self.assertGreater(answers, 400)
 
     def test_every_function_answers_or_refuses(self):
         self.ask((form.format(expression), None) for expression in expressions(self.functions) for form in PLACES.values())
 
     def test_every_function_answers_or_refuses_with_parameters(self):
-        self.ask((form.format(expression), [value]) for expression in expressions(self.functions, ["$1"]) for form in JOINS
-                 for value in ("b", "2", 2))
+        values = ("b", "2", 2)
+        # In the short form an expression still meets every join and every value, but not every pair of them.
+        self.ask((form.format(expression), [values[(i + k + turn) % len(values)]])
+                 for i, expression in enumerate(expressions(self.functions, ["$1"])) for k, form in enumerate(JOINS)
+                 for turn in range(sized(1, len(values))))
 
     def test_the_value_of_the_subquery_counts(self):
         self.user.sql("INSERT INTO a.t (id, n, v) VALUES (2, 2, 'two')")

@@ -19,6 +19,7 @@ import subprocess
 import tempfile
 import threading
 import time
+import unittest
 
 import msgpack
 import websocket
@@ -57,6 +58,15 @@ max_auth_requests_per_ip_per_sec = 1000000
 JUNK_MEMORY = {"MALLOC_PERTURB_": "190", "DUCKDB_JE_MALLOC_CONF": "junk:true"}
 # Files of a certificate, its key and its issuer, separated by commas: every server then speaks TLS.
 TLS = os.environ["KALAMDB_TEST_TLS"].split(",") if "KALAMDB_TEST_TLS" in os.environ else None
+# `./test --long` sets it.
+LONG = "KALAMDB_LONG_TESTS" in os.environ
+# Marks a case that takes too long for `./test`.
+long_only = unittest.skipUnless(LONG, "only in ./test --long")
+
+
+def sized(short_form, long_form):
+    """The size of a test that has both forms."""
+    return long_form if LONG else short_form
 
 
 def faketime_library():

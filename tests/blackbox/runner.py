@@ -25,6 +25,9 @@ class Result(unittest.TestResult):
         self.passed += 1
         print("ok   - %s (%.1fs)" % (test.id(), time.time() - self.begun), flush=True)
 
+    def addSkip(self, test, reason):
+        print("skip - %s: %s" % (test.id(), reason), flush=True)
+
     def _failed(self, test, err):
         self.failed += 1
         print("FAIL - %s\n%s" % (test.id(), "".join(traceback.format_exception(*err))), flush=True)
@@ -71,7 +74,7 @@ def run(folder, wanted, lanes=1):
     waiting = [name for name in names if getattr(importlib.import_module(name), "WAITS", False)]
     busy = [name for name in names if name not in waiting]
     counts = run_together(([name for name in busy if name not in alone], lanes), ([name for name in waiting if name not in alone], 1))
-    counts += run_together(([name for name in waiting if name in alone], lanes))
+    counts += run_together(([name for name in waiting if name in alone], lanes + 1))
     counts += map(run_module, [name for name in busy if name in alone])
     passed, failed = (sum(column) for column in zip((0, 0), *counts))
     print("%d passed, %d failed" % (passed, failed))

@@ -3,9 +3,9 @@ import threading
 import time
 import unittest
 
-from kalamdb import Live, Server, SqlError
+from kalamdb import Live, Server, SqlError, sized
 
-ALTERATIONS = 200
+ALTERATIONS = sized(60, 200)
 
 
 def table(root, name, columns="id BIGINT PRIMARY KEY, v TEXT, n INT"):

@@ -6,7 +6,7 @@ import subprocess
 import unittest
 
 import npm
-from kalamdb import GENEROUS, PASSWORD, Server, faketime_library
+from kalamdb import GENEROUS, PASSWORD, Server, faketime_library, sized
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 
@@ -45,7 +45,7 @@ class Javascript(unittest.TestCase):
         for flags, place in ways:
             if flags and subprocess.run(["node", *flags, "-e", ""], stderr=subprocess.DEVNULL).returncode != 0:
                 continue
-            found = self.run_script("follow.mjs", os.environ.get("BREAKS", "40"), *place, flags=flags, timeout=1800, PACKAGES=npm.install("page"))
+            found = self.run_script("follow.mjs", os.environ.get("BREAKS", sized("20", "200")), *place, flags=flags, timeout=1800, PACKAGES=npm.install("page"))
             self.assertEqual(found["problems"], [])
 
     def test_a_window_whose_reading_broke_off(self):

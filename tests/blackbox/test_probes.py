@@ -4,7 +4,7 @@ import os
 import random
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Server, SqlError, sized
 from test_history import flush
 
 ROWS = 9000
@@ -161,7 +161,7 @@ class Probes(unittest.TestCase):
         tables = self.table("indexed"), self.table("plain", indexes=[])
 
         def compare(rounds, transaction=None):
-            for n in range(rounds):
+            for n in range(rounds * sized(1, 10)):
                 where = condition(chance)
                 sql = chance.choice([
                     "SELECT id, room FROM {t} WHERE {w} ORDER BY id", "SELECT id, mail FROM {t} WHERE {w} ORDER BY id DESC",
@@ -174,11 +174,11 @@ class Probes(unittest.TestCase):
                 indexed, plain = (self.rows(sql.replace("{t}", table).replace("{w}", where), transaction) for table in tables)
                 self.assertEqual(indexed, plain, (sql, where))
 
-        compare(200)
+        compare(100)
         for table in tables:
             flush(self.root, table)
-        compare(80)
+        compare(40)
         transaction = self.begin()
-        compare(80, transaction)
+        compare(40, transaction)
         self.rows("COMMIT", transaction)
         self.assertEqual(*(self.rows("SELECT id, room FROM %s ORDER BY id" % table) for table in tables))

@@ -3,7 +3,7 @@ import random
 import re
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, sized
 from test_history import flush
 
 SCHEMA = """
@@ -122,8 +122,8 @@ class SemiJoins(unittest.TestCase):
 
     def test_answers_are_those_of_joins_by_expressions(self):
         chance = random.Random(65)
-        for rounds, table in [(200, "rooms"), (60, "messages"), (40, "people")]:
-            for _ in range(rounds):
+        for rounds, table in [(80, "rooms"), (25, "messages"), (15, "people")]:
+            for _ in range(rounds * sized(1, 10)):
                 sql = query(chance)
                 self.assertEqual(self.root.rows(plain(sql)), self.root.rows(computed(sql)), sql)
             flush(self.root, "default." + table)

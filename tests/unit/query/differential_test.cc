@@ -10,6 +10,7 @@
 #include <random>
 #include <set>
 
+#include "../base/sized.h"
 #include "analytical_engine_fixture.h"
 #include "differential_shapes.h"
 #include "expr/functions.h"
@@ -387,7 +388,7 @@ TEST_F(DifferentialTest, WhatFailsForARowFailsInBothEngines) {
 }
 
 TEST_F(DifferentialTest, StatementsMadeAtRandomMeanTheSameInBothEngines) {
-  for (uint64_t seed = 1; seed <= 1500; ++seed) {
+  for (uint64_t seed = 1; seed <= Sized(600U, 5000U); ++seed) {
     bool ordered = true;
     const std::string text = Generator(seed).Statement(&ordered);
     const std::string difference = Difference(text, ordered);

@@ -7,6 +7,7 @@
 #include <random>
 #include <thread>
 
+#include "../base/sized.h"
 #include "storage/memtable_order.h"
 #include "temp_dir.h"
 
@@ -88,7 +89,7 @@ std::vector<std::string> Transcript(size_t hash_bytes, unsigned seed) {
 }
 
 TEST(ChainedMemtable, ShowsWhatRocksDbsOwnShows) {
-  for (unsigned seed = 0; seed < 6; ++seed) {
+  for (unsigned seed = 0; seed < Sized(2U, 20U); ++seed) {
     const std::vector<std::string> expected = Transcript(0, seed);
     // With few places, keys push each other out of the hash table.
     for (const size_t hash_bytes : {64U, 4096U}) {

@@ -10,6 +10,7 @@
 #include <random>
 #include <thread>
 
+#include "../base/sized.h"
 #include "base/bytes.h"
 #include "temp_dir.h"
 
@@ -279,14 +280,14 @@ TEST(DeadRanges, ABatchUnderWayIsWaitedFor) {
 // Rows are written, deleted, purged and written again, while others scan on snapshots new and old.
 TEST_F(RowWalkTest, EveryScanFindsWhatItsSnapshotHas) {
   constexpr uint32_t kIds = 3000;
-  constexpr int kBatches = 1500;
+  const int batches = Sized(400, 5000);
   Part parts[] = {{store_.get(), "a"}, {store_.get(), "b"}};
   std::atomic<int> writing{2};
   std::atomic<size_t> known{0};
   const auto write = [&](Part* part, uint32_t seed) {
     std::mt19937 random(seed);
     part->Set(0, kIds, State::kLive);
-    for (int i = 0; i < kBatches; ++i) {
+    for (int i = 0; i < batches; ++i) {
       const uint32_t from = random() % kIds;
       const uint32_t kind = random() % 8;
       const uint32_t length = kind < 3 ? 1 : random() % 1000;

@@ -6,6 +6,7 @@
 #include <limits>
 #include <random>
 
+#include "../base/sized.h"
 #include "types/decimal.h"
 
 namespace kalamdb {
@@ -220,7 +221,7 @@ TEST(RowView, NeverReadsOutsideOfDamagedBytes) {
   std::mt19937 random(11);
   int parsed = 0;
   size_t bytes = 0;
-  for (int round = 0; round < 100'000; ++round) {
+  for (int round = 0; round < Sized(20'000, 200'000); ++round) {
     const std::string text(random() % 3 == 0 ? 300 : random() % 20, 'x');
     std::vector<Datum> slots = SampleRow(text);
     for (Datum& d : slots) {
