@@ -81,19 +81,24 @@ PlanningGuard::PlanningGuard(const std::atomic<bool>* interrupted, bool* fired)
 
 PlanningGuard::~PlanningGuard() { innermost_guard = outer_; }
 
-void* PlanningGuard::Allocate(size_t bytes) {
+void PlanningGuard::Step(size_t bytes) {
   PlanningGuard* const guard = innermost_guard;
-  if (guard != nullptr && guard->interrupted_->load(std::memory_order_relaxed)) [[unlikely]] {
-    guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
-    const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
-    if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
-        library_runtime.uncaught_exceptions() == 0 && library_runtime.unwinding.IsSafe()) {
-      // DuckDB may catch the exception and continue, so counting starts again.
-      if (!refused_again) guard->allocations_ = 0;
-      *guard->fired_ = true;
-      library_runtime.throw_bad_alloc();
-    }
+  if (guard == nullptr || !guard->interrupted_->load(std::memory_order_relaxed)) [[likely]]
+    return;
+  guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
+  const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
+  if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
+      library_runtime.throw_bad_alloc != nullptr && library_runtime.uncaught_exceptions() == 0 &&
+      library_runtime.unwinding.IsSafe()) {
+    // DuckDB may catch the exception and continue, so counting starts again.
+    if (!refused_again) guard->allocations_ = 0;
+    *guard->fired_ = true;
+    library_runtime.throw_bad_alloc();
   }
+}
+
+void* PlanningGuard::Allocate(size_t bytes) {
+  Step(bytes);
   return library_runtime.allocate(bytes);
 }
 

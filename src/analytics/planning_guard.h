@@ -25,6 +25,10 @@ class PlanningGuard {
   PlanningGuard(const PlanningGuard&) = delete;
   PlanningGuard& operator=(const PlanningGuard&) = delete;
 
+  // Counts as an allocation of `bytes`, and throws like one. DuckDB's loops that allocate nothing
+  // call it through replaced_functions.h.
+  static void Step(size_t bytes = 0);
+
  private:
   static void* Allocate(size_t bytes);
 

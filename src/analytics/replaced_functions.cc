@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "analytics/duckdb_library.h"
+#include "analytics/planning_guard.h"
 #include "analytics/unwinding.h"
 
 // Declares a member function of DuckDB by its mangled name, with the object as first parameter.
@@ -18,6 +19,9 @@
 #define KDB_RESERVATION \
   "_ZNK6duckdb22TemporaryMemoryManager18ComputeReservationERKNS_20TemporaryMemoryStateE"
 #define KDB_NEW_VECTOR "_ZN6duckdb6VectorC1ENS_11LogicalTypeEm"
+#define KDB_PUSH_FILTERS                                                     \
+  "_ZN6duckdb14FilterPushdown7RewriteENS_10unique_ptrINS_15LogicalOperatorE" \
+  "St14default_deleteIS2_ELb1EEE"
 #define KDB_EVICT                                                                         \
   "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
   "St14default_deleteIS3_ELb1EEE"
@@ -32,6 +36,13 @@ struct Eviction {
   uint64_t reservation[3];
 };
 
+// A unique_ptr to a plan, which this file only passes on. It travels in memory too.
+struct PlanPointer {
+  ~PlanPointer() {}  // NOLINT(modernize-use-equals-default)
+  void* plan;
+};
+
+PlanPointer PushFilters(void* pushdown, void* plan) KDB_REPLACES(KDB_PUSH_FILTERS);
 uint64_t WindowThreads(void* state)
     KDB_REPLACES("_ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv");
 uint64_t IeJoinThreads(void* state)
@@ -56,6 +67,7 @@ struct Originals {
   decltype(&NewOperator) new_operator = nullptr;
   decltype(&EndOperator) end_operator = nullptr;
   decltype(&Reservation) reservation = nullptr;
+  decltype(&PushFilters) push_filters = nullptr;
   decltype(&Evict) evict = nullptr;
   decltype(&NewVector) new_vector = nullptr;
   decltype(&duckdb_vector_get_data) vector_data = nullptr;
@@ -69,6 +81,13 @@ constinit std::atomic<int> operators{0};
 alignas(16) constinit char empty_state[256] = {};
 
 }  // namespace
+
+// The original visits the input of each grouping twice, so nested groupings take exponential time,
+// and it allocates nothing meanwhile.
+PlanPointer PushFilters(void* pushdown, void* plan) {
+  PlanningGuard::Step();
+  return originals.push_filters(pushdown, plan);
+}
 
 // The threads of these two operators wait for each other in loops that never end if one of them
 // fails or is interrupted.
@@ -129,7 +148,8 @@ bool FindReplacedFunctions(void* library) {
   o.unwinding = Unwinding(library);
   return find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
-         find(&o.new_vector, KDB_NEW_VECTOR) && find(&o.vector_data, "duckdb_vector_get_data") &&
+         find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
+         find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&
          find(&o.reserved, "_ZNK6duckdb20TemporaryMemoryState14GetReservationEv");

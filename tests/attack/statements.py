@@ -128,6 +128,7 @@ ENDLESS_PLANS = {
         listed("count(DISTINCT c0 + #)", 300), listed("n + # c#", 12), listed("c#", 12)),
     "BETWEEN in BETWEEN": "SELECT DISTINCT %s FROM bag.t" % wrapped("({} BETWEEN true AND false)", 30, "(n > 1)"),
     "a filter that doubles on its way down": "SELECT * FROM (%s) y WHERE n" % wrapped("SELECT (n = n) n FROM ({}) x#", 30, "SELECT n > id n FROM bag.t"),
+    "groupings in groupings": wrapped("SELECT max(n) n FROM ({}) x#", 40, "SELECT n FROM bag.t"),
     "wide outer joins": "SELECT * FROM (SELECT {0} FROM bag.t) t ".format(listed("n c#", 200)) + listed(
         "FULL JOIN (SELECT %s FROM bag.t) t# USING (%s)" % (listed("n c#", 200), listed("c#", 200)), 40, " "),
 }
