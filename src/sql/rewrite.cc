@@ -143,7 +143,8 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
   TreeDepth depth;
   ScanInsert(tokens);
   size_t name_parts = 0;
-  int brackets = 0;  // within an array the grammar takes further ones as they are
+  bool part_has_escape = false;  // U&"a" UESCAPE '!' is one part of several tokens
+  int brackets = 0;              // within an array the grammar takes further ones as they are
   for (size_t i = 0; i < tokens.size(); ++i) {
     const Token& token = tokens[i];
     switch (token.kind) {
@@ -155,7 +156,9 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
         depth.AddSymbol(token.symbol);
         if (depth.max_nesting() > kMaxNesting) return TooDeep();
         if (token.symbol == '.') {
-          name_parts = i >= 2 && tokens[i - 2].symbol == '.' ? name_parts + 1 : 2;
+          const bool goes_on = i >= 2 && (tokens[i - 2].symbol == '.' || part_has_escape);
+          name_parts = goes_on ? name_parts + 1 : 2;
+          part_has_escape = false;
           if (name_parts > kMaxDottedParts) {
             return InvalidSql(fmt::format("A name has more than {} parts", kMaxDottedParts));
           }
@@ -182,6 +185,8 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
       case TokenKind::kWord: {
         const std::string_view word = token.In(text);
         depth.AddWord(word, i > 0 && tokens[i - 1].symbol == '.');
+        part_has_escape =
+            part_has_escape || (i >= 2 && tokens[i - 2].symbol == '.' && IsWord(word, "UESCAPE"));
         ScanWord(word, token, tokens, i);
         break;
       }

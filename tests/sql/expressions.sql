@@ -147,3 +147,6 @@ true|false
 # The grammar would take memory by the square of the length.
 statement error more than 16 parts
 RESET a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a
+
+statement error more than 16 parts
+RESET U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'
