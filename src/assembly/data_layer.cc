@@ -61,10 +61,6 @@ shard::RetentionRules DataLayer::RetentionRules() const {
 Status DataLayer::OpenFiles() {
   const storage::DataDirectory& data = runtime_.data;
   KDB_ASSIGN_OR_RETURN(restored, backup::IsRestoreStaged(data));
-  if (runtime_.node != nullptr && restored) {
-    return InvalidOperation(
-        "a backup waits to take the place of the data: start once without [cluster]");
-  }
   if (restored) {
     KDB_RETURN_IF_ERROR(backup::AdoptRestored(data));
     runtime_.log->Warn("storage", "a backup was restored; what was there is in before-restore/");

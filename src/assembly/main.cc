@@ -15,6 +15,7 @@
 #include "assembly/ending.h"
 #include "assembly/options.h"
 #include "assembly/version.h"
+#include "backup/restore.h"
 #include "base/heap_profile.h"
 #include "base/process_memory.h"
 #include "cluster/formation.h"
@@ -107,6 +108,12 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
   const cluster::NodeOptions membership =
       config.cluster.enabled ? NodeOptionsOf(config) : cluster::NodeOptions();
   if (config.cluster.enabled) {
+    // Before the directory becomes that of a member, which cannot start alone.
+    KDB_ASSIGN_OR_RETURN(const bool restored, backup::IsRestoreStaged(membership.data));
+    if (restored) {
+      return InvalidOperation(
+          "a backup waits to take the place of the data: start once without [cluster]");
+    }
     KDB_ASSIGN_OR_RETURN(node,
                          cluster::Enter(membership, options.first_node, signals, &clock, log));
   } else {

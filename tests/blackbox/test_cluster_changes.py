@@ -477,6 +477,10 @@ class TestHistory(ClusterTest):
         root = first.start().login()
         ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s'" % directory)))
         first.stop()
+        first.extra, first.options = as_member, ["--first-node"]
+        with self.assertRaisesRegex(RuntimeError, "start once without"):
+            first.start()
+        first.extra, first.options = GENEROUS, []
         first.start().stop()  # the backup takes the place of the data
         first.extra, first.options = as_member, ["--first-node"]
         first.start().stop()
