@@ -413,6 +413,11 @@ bool Authenticator::StillAdmits(const Identity& identity) {
   return impl_->users->CheckStillAdmits(identity.user, identity.role, identity.oldest_access).ok();
 }
 
+Result<int64_t> Authenticator::RoleSinceMillis(std::string_view user) {
+  KDB_ASSIGN_OR_RETURN(const AccountState account, impl_->users->FindState(user));
+  return account.role_since_millis;
+}
+
 void Authenticator::NoteNetwork(const User& user, std::string_view network) {
   impl_->logins.NoteSuccess(user, network);
 }

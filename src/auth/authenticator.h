@@ -124,6 +124,8 @@ class Authenticator {
   TokenCheck CheckForeignToken(std::string_view token);
   // Whether the account still has the rights with which it was admitted. I/O threads.
   [[nodiscard]] bool StillAdmits(const Identity& identity);
+  // AccountState::role_since_millis. I/O threads.
+  Result<int64_t> RoleSinceMillis(std::string_view user);
   // Exchanges a token of another issuer for our own tokens. Blocks: worker threads only.
   LoginResult LoginWithForeignToken(std::string_view token);
   [[nodiscard]] Issuers& issuers();

@@ -10,6 +10,7 @@ namespace {
 constexpr uint8_t kRecordVersion = 1;
 constexpr uint8_t kHasEmail = 1;
 constexpr uint8_t kHasLogins = 2;
+constexpr uint8_t kHadOtherRole = 4;  // earlier versions ignore it
 
 bool HasLogins(const User& user) {
   return user.generation != 0 || user.oldest_access != 0 || !user.networks.empty() ||
@@ -54,8 +55,9 @@ std::string EncodeUser(const User& user) {
   out.push_back(static_cast<char>(kRecordVersion));
   out.push_back(static_cast<char>(user.role));
   out.push_back(static_cast<char>(user.auth_type));
-  out.push_back(
-      static_cast<char>((user.email ? kHasEmail : 0) | (HasLogins(user) ? kHasLogins : 0)));
+  out.push_back(static_cast<char>((user.email ? kHasEmail : 0) |
+                                  (HasLogins(user) ? kHasLogins : 0) |
+                                  (user.had_other_role ? kHadOtherRole : 0)));
   AppendVarint(&out, static_cast<uint32_t>(user.failed_logins));
   for (const int64_t millis : {user.locked_until_millis, user.last_login_millis,
                                user.created_millis, user.updated_millis, user.deleted_millis}) {
@@ -86,6 +88,7 @@ Result<User> DecodeUser(std::string_view id, std::string_view record) {
     return damaged("unknown role or kind");
   }
   user.role = static_cast<Role>(role);
+  user.had_other_role = (flags & kHadOtherRole) != 0;
   user.auth_type = static_cast<AuthType>(type);
   user.failed_logins = static_cast<int32_t>(in.Varint());
   user.locked_until_millis = in.Fixed<int64_t>();

@@ -294,6 +294,7 @@ Status Users::Change(std::string_view id, const std::function<Status(User*)>& ch
     ++user.generation;
   }
   if (user.generation != existing->generation) user.families.clear();
+  if (user.role != existing->role) user.had_other_role = true;
   if (IsEdited(user, *existing)) user.updated_millis = impl_->clock->WallMillis();
   if (stored != nullptr) *stored = user;
   return impl_->Commit(user, with);

@@ -40,6 +40,9 @@ struct AccountState {
   Role role = Role::kAnonymous;
   uint32_t generation = 0;
   uint32_t oldest_access = 0;
+  // The role is unchanged since this time at least; 0: always. It is that of the last edit, because
+  // earlier versions could not read a record with one more time.
+  int64_t role_since_millis = 0;
 
   // Whether a caller who was admitted with this role and this `oldest_access` may go on.
   [[nodiscard]] bool StillAdmits(Role admitted_role, uint32_t admitted_access) const {
@@ -60,6 +63,7 @@ struct User {
   int64_t last_login_millis = 0;
   int64_t created_millis = 0, updated_millis = 0;
   int64_t deleted_millis = 0;
+  bool had_other_role = false;
   // Tokens carry the generation that they were issued in. Refresh tokens are good for the current
   // one, access tokens from `oldest_access` on.
   uint32_t generation = 0;
@@ -75,7 +79,8 @@ struct User {
             .exists = true,
             .role = role,
             .generation = generation,
-            .oldest_access = oldest_access};
+            .oldest_access = oldest_access,
+            .role_since_millis = had_other_role ? updated_millis : 0};
   }
   // Also ends a lock-out by wrong passwords.
   void SetPassword(std::string hash) {

@@ -18,24 +18,28 @@ constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
 
 // A resume from before this millisecond is too old.
-int64_t ResumableSince(const RowSubscription& s, int64_t restored_millis) {
+int64_t ResumableSince(const RowSubscription& s, const HubDeps& deps) {
   const catalog::TableInfo& table = *s.query->table;
   int64_t since =
-      std::max({table.rows_since_millis(), s.query->views.defined_millis, restored_millis});
+      std::max({table.rows_since_millis(), s.query->views.defined_millis, deps.restored_millis});
   if (const uint32_t version = s.query->meaning_version; version != 0) {
     since = std::max(since, table.version_millis[version - 1]);
   }
-  // Under other policies, or another access level, the client saw other rows.
+  // With another role the client saw other rows and values, until the change was committed.
+  const Result<int64_t> found = deps.authenticator->RoleSinceMillis(s.session->user());
+  const int64_t role_since = found.ok() ? *found : deps.clock->WallMillis();
+  if (role_since != 0) since = std::max(since, role_since + shard::kCommitMillis);
+  // So it did under other policies, or another access level.
   return IsAdmin(s.session->role()) ? since : std::max(since, table.policies_millis);
 }
 
 // A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
 // when its shard has had no write since ResumableSince. But DDL sets that time ahead of its commit,
 // so rows may get a lower _seq until it has passed.
-int64_t PositionAtBoundary(const RowSubscription& s, int64_t restored_millis, int64_t now_millis) {
-  const int64_t since = ResumableSince(s, restored_millis);
-  const bool passed =
-      since == s.query->table->created_millis || since + shard::kCommitMillis <= now_millis;
+int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
+  const int64_t since = ResumableSince(s, deps);
+  const bool passed = since == s.query->table->created_millis ||
+                      since + shard::kCommitMillis <= deps.clock->WallMillis();
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 
@@ -78,8 +82,7 @@ void Delivery::Begin(const RowSubscriptionPtr& s) {
     page.known_until = s->options->from;
     // The client's position belongs to an earlier table of this name, or lies before a TRUNCATE:
     // none of those rows exist any more.
-    bool too_old =
-        page.after > 0 && SnowflakeMillis(page.after) < ResumableSince(*s, deps().restored_millis);
+    bool too_old = page.after > 0 && SnowflakeMillis(page.after) < ResumableSince(*s, deps());
     if (!too_old && page.after > 0 && s->query->guard != nullptr) {
       const auto changed = SightChangedSince(*s->query->guard, page.after, *snapshot);
       too_old = !changed.ok() || *changed;
@@ -198,11 +201,11 @@ void Delivery::SendPage(RowSubscription& s, const Page& page) {
   control.batch_num = s.batch_num;
   control.has_more = !s.ready();
   control.last_seq = page.last_seq;
-  const bool too_old = s.ready() && page.last_seq &&
-                       SnowflakeMillis(*page.last_seq) < ResumableSince(s, deps().restored_millis);
+  const bool too_old =
+      s.ready() && page.last_seq && SnowflakeMillis(*page.last_seq) < ResumableSince(s, deps());
   if ((s.options->last_rows == 0u || too_old) && !s.options->from) {
     // The client has no row whose _seq it could resume from.
-    control.last_seq = PositionAtBoundary(s, deps().restored_millis, deps().clock->WallMillis());
+    control.last_seq = PositionAtBoundary(s, deps());
   }
   if (s.batch_num == 0) frames()->Ack(s.id, control, s.query->ShownColumns(), /*replaces=*/false);
   // Deletes of a resume stand before the batch: clients drop what comes for older rows once a

@@ -445,7 +445,8 @@ class TestKalamSubscribe(ServedCase):
         for p in (stored, with_password):
             self.line(p, "one;")
         self.root.sql("ALTER USER 'kim' SET ROLE service; INSERT INTO s.k VALUES (2, 'two;')")
-        self.assertIn("two;", self.line(with_password, ";"))
+        self.line(with_password, "RELOAD")  # with another role it may see other rows
+        self.line(with_password, "two;")
         self.assertEqual(stored.wait(30), 1)  # the new role has ended its refresh token too
 
     def test_a_resume_of_many_pages_outlasts_the_rate_limit(self):

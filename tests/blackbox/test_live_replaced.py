@@ -68,6 +68,25 @@ class Replaced(unittest.TestCase):
                 subscription = live.subscribe("SELECT id FROM default.%s WHERE n < '5'" % name, {"from": positions[name]})
                 self.assertEqual(subscription.next(timeout=5).get("code"), "RESUME_TOO_OLD")
 
+    def test_the_account_got_another_role(self):
+        self.server = Server()
+        set_clock = settable_clock(self.server)
+        self.root = self.enterContext(self.server).login()
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, who TEXT); CREATE POLICY p ON t USING (who = CURRENT_USER)")
+        roles = {"ann": ("dba", "user"), "bob": ("user", "dba"), "cid": ("user", None)}
+        for name, (before, _) in roles.items():
+            self.root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE %s" % (name, PASSWORD, before))
+        set_clock(60)  # past the time of the policy
+        position = int(self.root.value("INSERT INTO t VALUES (0, 'root') RETURNING _seq"))
+        for i, (name, (_, after)) in enumerate(roles.items(), 1):
+            with self.subTest(name):
+                self.root.sql("ALTER USER %s SET %s" % (name, "ROLE " + after if after else "EMAIL 'cid@example.com'"))
+                live = self.enterContext(contextlib.closing(Live(self.server, self.server.login(name).token)))
+                subscription = live.subscribe("SELECT id FROM default.t", {"from": position})
+                self.root.sql("INSERT INTO t VALUES ($1, $2)", [i, name])
+                message = subscription.early[0] if subscription.early else subscription.next()
+                self.assertEqual(message.get("code", message["type"]), "RESUME_TOO_OLD" if after else "change")
+
     def test_a_snapshot_of_rows_from_before_a_change_can_be_resumed(self):
         self.root.sql("ALTER TABLE t DROP n, ADD n INT")
 
