@@ -286,7 +286,7 @@ class Change {
   }
 
   // Under another type a rule might judge the same rows differently.
-  [[nodiscard]] Status CheckNoRuleReads(const Column& column) const {
+  [[nodiscard]] Status CheckNoRuleReads(const Column& column, const DataType& to) const {
     const auto check_rule = [&](std::string_view kind, const std::string& name,
                                 const std::string& text) -> Status {
       KDB_ASSIGN_OR_RETURN(const bool reads, sql::ReadsColumn(text, column.name));
@@ -296,7 +296,8 @@ class Change {
           column.name, kind, name));
     };
     for (const catalog::CheckInfo& check : table_.checks) {
-      if (check.column.empty())
+      // Within a family the rows are tested again instead.
+      if (check.column.empty() && !InOneFamily(column.type, to))
         KDB_RETURN_IF_ERROR(check_rule("constraint", check.name, check.text));
     }
     for (const catalog::PolicyInfo& policy : table_.policies) {
@@ -330,7 +331,7 @@ class Change {
         return Refuse(fmt::format("Cannot modify column '{}': an expression of index '{}' reads it",
                                   column->name, index->name));
       }
-      if (!ComputesAlike(column->type, to)) KDB_RETURN_IF_ERROR(CheckNoRuleReads(*column));
+      if (!ComputesAlike(column->type, to)) KDB_RETURN_IF_ERROR(CheckNoRuleReads(*column, to));
       const bool converts = Unmarked(column->type) != Unmarked(to);
       if (converts && !IsWidening(column->type, to)) {
         return Refuse(fmt::format("Column '{}' cannot change from {} to {}: values might be lost",

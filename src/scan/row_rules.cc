@@ -124,7 +124,7 @@ std::string RowRules::ColumnInTheWay(TableId id, const Schema& wanted) const {
       if (!ordinal || wanted.column(*ordinal).id != read.id) return read.name;
       const DataType& type = wanted.column(*ordinal).type;
       const bool wider_integer = IsInteger(type.kind) && IsInteger(read.type.kind);
-      if (!wider_integer && Unmarked(type) != Unmarked(read.type)) return read.name;
+      if (!wider_integer && type != read.type) return read.name;
     }
     for (const std::string& name : names.outer) {
       if (wanted.Find(name)) return name;

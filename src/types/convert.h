@@ -6,6 +6,7 @@
 
 #include "base/ascii.h"
 #include "types/datum.h"
+#include "types/type_marks.h"
 
 namespace kalamdb {
 
@@ -66,11 +67,15 @@ CivilTime CivilFromMicros(int64_t micros);
 // A text as a literal of SQL.
 std::string QuoteText(std::string_view text);
 
-// Whether expressions give the same results when a column's type is widened like this. From INT to
-// DECIMAL they do not: 3 / 2 is 1 only for integers.
-inline bool ComputesAlike(const DataType& from, const DataType& to) {
+inline bool InOneFamily(const DataType& from, const DataType& to) {
   const auto both = [&](auto is) { return is(from.kind) && is(to.kind); };
   return from.kind == to.kind || both(IsInteger) || both(IsDateTimeKind);
+}
+// Whether expressions give the same results when a column's type is widened like this. From INT to
+// DECIMAL they do not: 3 / 2 is 1 only for integers. Nor do they with another mark: AT TIME ZONE
+// converts a zoned time the other way.
+inline bool ComputesAlike(const DataType& from, const DataType& to) {
+  return InOneFamily(from, to) && MarkOf(from) == MarkOf(to);
 }
 // The same, and the values also keep their text: 1.5 does not become 1.50.
 inline bool ReadsAlike(const DataType& from, const DataType& to) {

@@ -137,6 +137,19 @@ class Replaced(unittest.TestCase):
         self.root.sql("ALTER TABLE t RENAME TO former; INSERT INTO former VALUES (3, 3)")
         self.assertEqual(running.next()["code"], "RESUME_TOO_OLD")
 
+    def test_a_filtered_time_got_a_zone(self):
+        self.root.sql("CREATE TABLE y (id INT PRIMARY KEY, at TIMESTAMP); INSERT INTO y VALUES (1, '2020-01-01 20:00')")
+        condition = "(at AT TIME ZONE 'Asia/Tokyo')::date = DATE '2020-01-01'"
+        self.root.sql("CREATE POLICY p ON y USING (%s)" % condition)
+        self.assertIn("policy 'p'", self.root.error("ALTER TABLE y ALTER at TYPE TIMESTAMPTZ").message)
+        self.root.sql("DROP POLICY p ON y; CREATE POLICY p ON t USING (id IN (SELECT id FROM y WHERE %s))" % condition)
+        self.assertIn("'at'", self.root.error("ALTER TABLE y ALTER at TYPE TIMESTAMPTZ").message)
+        self.root.sql("DROP POLICY p ON t")
+        subscription = self.subscribe("y WHERE " + condition)
+        self.root.sql("ALTER TABLE y ALTER at TYPE TIMESTAMPTZ")
+        self.assertEqual(subscription.next()["type"], "schema_change")
+        self.assertEqual(subscription.next().get("code"), "RESUME_TOO_OLD")
+
     def test_a_transaction_only_added_a_column(self):
         position = self.in_a_transaction("ALTER TABLE t ADD m INT")
         self.root.sql("ALTER TABLE t DROP m")
