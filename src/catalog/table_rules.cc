@@ -77,6 +77,15 @@ Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table) {
   return Meanings(table, planned.name, &planned) <= 1 ? Status() : NameIsTaken(table, planned.name);
 }
 
+bool WasNeverNullable(const TableInfo& table, const Column& column) {
+  for (uint32_t version = table.schema->version(); version > 0; --version) {
+    const Schema* const schema = table.version(version);
+    const auto ordinal = schema == nullptr ? std::nullopt : schema->FindById(column.id);
+    if (!ordinal || schema->column(*ordinal).nullable) return false;
+  }
+  return true;
+}
+
 bool ReplacesColumns(const Schema& before, const Schema& after) {
   return std::ranges::any_of(before.columns(), [&](const Column& former) {
     const std::optional<size_t> ordinal = after.Find(former.name);

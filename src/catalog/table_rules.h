@@ -22,6 +22,9 @@ Status CheckRules(const TableInfo* old, const TableInfo& wanted);
 // The rule for names, for a foreign key that the table is about to get.
 Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table);
 
+// Whether no snapshot can have a NULL in this column. After SET NOT NULL an older one may.
+bool WasNeverNullable(const TableInfo& table, const Column& column);
+
 // Whether the name of a column of `before` is gone in `after`, or reads other values there.
 bool ReplacesColumns(const Schema& before, const Schema& after);
 

@@ -1,5 +1,6 @@
 // Planning a SELECT for the row engine: what it can do is bound here, everything else is declined
 // with kNeedsAnalytics.
+#include "catalog/table_rules.h"
 #include "query/row_plan.h"
 #include "query/table_select.h"
 #include "scan/ordered_walk.h"
@@ -263,9 +264,13 @@ class RowPlanner {
     const OutputExpr& first = plan_->sort_exprs_[0];
     const SortKey key = plan_->sort_keys_[0];
     if (!first.plain || plan_->OrderOfTies().empty()) return;
-    if (key.nulls_first != key.descending && scope_.schema->column(first.ordinal).nullable) return;
-    if (std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, first.ordinal, key.descending))
-      plan_->walks_.push_back({std::move(*walk), first.ordinal});
+    const Column& column = scope_.schema->column(first.ordinal);
+    const bool needs_not_null = key.nulls_first != key.descending;
+    if (needs_not_null && column.nullable) return;
+    std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, first.ordinal, key.descending);
+    if (!walk) return;
+    const bool altered = needs_not_null && !catalog::WasNeverNullable(*walk->table, column);
+    plan_->walks_.push_back({std::move(*walk), first.ordinal, altered});
   }
 
   // By primary key when it is in the output. Most paths give rows so by themselves. The matches of

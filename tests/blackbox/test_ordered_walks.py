@@ -90,6 +90,13 @@ class OrderedWalks(unittest.TestCase):
         self.root.sql("CREATE INDEX ON t (n)")
         self.assertEqual(rows("SELECT max(n) FROM t"), [[7]])
 
+    def test_a_snapshot_may_have_nulls_in_a_column_that_is_not_null_now(self):
+        self.root.sql("UPDATE t SET at = NULL WHERE id = 1")
+        transaction = self.root.post({"sql": "BEGIN", "transaction": "begin"})[1]["transaction"]
+        self.root.sql("UPDATE t SET at = 0 WHERE id = 1; ALTER TABLE t ALTER at SET NOT NULL")
+        answer = self.root.post({"sql": "SELECT at FROM t ORDER BY at DESC NULLS LAST LIMIT 1", "transaction": transaction})[1]
+        self.assertEqual(answer["results"][0]["rows"], [[ROWS // 10]])
+
     def test_a_sequence_counts_no_row_twice(self):
         self.root.sql("CREATE SEQUENCE s")
         self.assertEqual(self.root.rows("SELECT nextval('s') FROM t WHERE id + 0 IN (1, 5999) ORDER BY at LIMIT 2"), [["1"], ["2"]])
