@@ -52,6 +52,22 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
   return query::ScanAllOwners(rows, table, stop, check);
 }
 
+Status CheckSameNames(const catalog::Catalog& catalog, const storage::ReadView& before,
+                      const catalog::TableInfo& table) {
+  KDB_ASSIGN_OR_RETURN(const TableId named,
+                       catalog.TableIdAt(table.ns, table.name, *before.snapshot()));
+  const Result<catalog::TablePtr> then = catalog.TableAt(table.id, *before.snapshot());
+  if (then.code() == ErrorCode::kTableNotFound) {
+    if (named == 0) return {};  // it is new
+  } else {
+    KDB_RETURN_IF_ERROR(then.status());
+    if (named == table.id && (*then)->schema->version() == table.schema->version()) return {};
+  }
+  return {ErrorCode::kConflict,
+          fmt::format("{} was altered or replaced since the transaction began; retry",
+                      table.qualified())};
+}
+
 Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
                      const catalog::TableInfo& table, const StopToken& stop) {
   storage::RowRange all = storage::RowsWithPrefix(storage::TablePrefix(table.id));

@@ -30,6 +30,9 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
 Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
                     const StopToken& stop);
 
+// kConflict: the names of the table or of its columns may have meant others in `before`, which has a snapshot.
+Status CheckSameNames(const catalog::Catalog& catalog, const storage::ReadView& before,
+                      const catalog::TableInfo& table);
 // kConflict: the two views differ in a row of the table.
 Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
                      const catalog::TableInfo& table, const StopToken& stop);

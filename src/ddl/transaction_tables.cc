@@ -151,9 +151,12 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
   // Once the writer answers, everything that it accepted before WatchAndCount() is in the store.
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
   const storage::ReadView newest = work_.NewestView();
-  if (relies)
-    KDB_RETURN_IF_ERROR(CheckSameRows(
-        work_.FirstView(), storage::ReadView(deps_.sources.store).Fixed(), *table.committed, stop));
+  if (relies) {
+    const storage::ReadView first = work_.FirstView();
+    KDB_RETURN_IF_ERROR(CheckSameNames(*deps_.sources.catalog, first, *table.committed));
+    KDB_RETURN_IF_ERROR(CheckSameRows(first, storage::ReadView(deps_.sources.store).Fixed(),
+                                      *table.committed, stop));
+  }
   // Others may have added rows since the statement was allowed.
   for (const std::string& user : sole_users) {
     KDB_RETURN_IF_ERROR(query::CheckOnlyOwnRows(*deps_.sources.store, user, *table.committed));

@@ -36,6 +36,20 @@ class TestTransactionalDdl(PgTest):
             self.assertEqual(self.rows("SELECT * FROM z"), [(2, 42)])
             self.db.execute("DROP TABLE z")
 
+    def test_a_copy_conflicts_with_another_table_that_takes_the_name(self):
+        self.begin("CREATE TABLE copy (id int PRIMARY KEY)", "INSERT INTO copy SELECT id FROM t")
+        self.other.execute("ALTER TABLE t RENAME TO old; ALTER TABLE p RENAME TO t")
+        self.db.execute("DROP TABLE t; ALTER TABLE copy RENAME TO t")
+        self.assertEqual(self.state("COMMIT"), "40001")
+        self.assertEqual(self.rows("SELECT id FROM t"), [(1,), (2,), (3,)])
+
+    def test_a_copy_conflicts_with_another_column_that_takes_the_name(self):
+        self.db.execute("ALTER TABLE t ADD m int DEFAULT 7")
+        self.begin("INSERT INTO p SELECT n + 10 FROM t")
+        self.other.execute("ALTER TABLE t RENAME n TO old; ALTER TABLE t RENAME m TO n")
+        self.db.execute("ALTER TABLE t DROP n")
+        self.assertEqual(self.state("COMMIT"), "40001")
+
     def test_an_insert_that_moves_to_a_worker_leaves_no_gap_in_its_sequences(self):
         self.db.execute("CREATE TABLE s (id serial PRIMARY KEY, n bigserial, v text); CREATE INDEX ON s (lower(v)); SELECT nextval('s_n_seq')")
         insert = "INSERT INTO s (v) VALUES ('x')"
