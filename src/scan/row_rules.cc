@@ -239,8 +239,8 @@ Status RowRules::Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
       failed = std::exchange(frame.error, Status());
     } else if (!d.null && !d.b) {
       failed = Status(ErrorCode::kConstraintViolation,
-                      fmt::format("CHECK constraint violation: new row of {} violates '{}'",
-                                  table.qualified(), check.name),
+                      fmt::format("CHECK constraint violation: {} row of {} violates '{}'",
+                                  is_stored ? "a" : "new", table.qualified(), check.name),
                       Reason::kCheckViolation)
                    .About({table.ns, table.name, check.name});
     }

@@ -25,9 +25,10 @@ constexpr Alias kAliases[] = {
 void ForEachTableSpec(const std::function<bool(const TableSpec&)>& visit) {
   for (const std::span<const TableSpec> family :
        {AccountTables(), CatalogTables(), JobTables(), TopicTables(), ManifestTables(),
-        SessionTables(), CostTables(), StatsTables(), MemoryTables(), SettingsTables(),
-        ServerLogTables(), ClusterTables(), DatatypeTables(), InformationSchemaTables(),
-        PgCatalogTables(), PgIndexTables(), PgTypeTables(), PgSequenceTables()}) {
+        OwnerTables(), SessionTables(), CostTables(), StatsTables(), MemoryTables(),
+        SettingsTables(), ServerLogTables(), ClusterTables(), DatatypeTables(),
+        InformationSchemaTables(), PgCatalogTables(), PgIndexTables(), PgTypeTables(),
+        PgSequenceTables()}) {
     for (const TableSpec& spec : family) {
       if (!visit(spec)) return;
     }

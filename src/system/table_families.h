@@ -14,6 +14,7 @@ CatalogTables();                         // namespaces, schemas, storages, table
 std::span<const TableSpec> JobTables();  // jobs, job_nodes
 std::span<const TableSpec> TopicTables();              // topics, and what is of them
 std::span<const TableSpec> ManifestTables();           // manifest
+std::span<const TableSpec> OwnerTables();              // table_owners
 std::span<const TableSpec> SessionTables();            // live, sessions, transactions
 std::span<const TableSpec> CostTables();               // costs, slow_statements, running_statements
 std::span<const TableSpec> StatsTables();              // stats

@@ -161,7 +161,7 @@ TEST_F(SystemTablesTest, EveryTableCanBeReadAndKeepsItsShape) {
     EXPECT_EQ(tables_->Find(spec.ns, spec.name)->admin_only(), spec.ns == "system");
     return true;
   });
-  EXPECT_EQ(names.size(), 30U + 7U + 21U);
+  EXPECT_EQ(names.size(), 31U + 7U + 21U);
 }
 
 TEST_F(SystemTablesTest, AReaderMayStopAfterOneRowOfAnyTable) {
