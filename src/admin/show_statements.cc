@@ -15,6 +15,7 @@
 #include "binder/binder.h"
 #include "cold/segment.h"
 #include "ddl/table_access.h"
+#include "query/view.h"
 #include "scan/row_rules.h"
 #include "shard/table_stats.h"
 #include "sql/names.h"
@@ -104,6 +105,34 @@ Result<query::TableLookup> FindShown(const Deps& deps, const Scope& scope,
                     Reason::kUndefinedTable);
   }
   return found;
+}
+
+// What DESCRIBE shows of a table or a view.
+struct Described {
+  std::vector<Column> columns;
+  uint32_t version = 1;
+  catalog::TablePtr table = nullptr;  // null for views and system tables
+};
+
+// Only administrators learn of views. `find` looks for a table.
+template <typename Find>
+Result<Described> FindDescribed(const Deps& deps, const Scope& scope, const sql::TableName& name,
+                                const Find& find) {
+  KDB_ASSIGN_OR_RETURN(const auto view,
+                       deps.sources.catalog->FindView(ddl::NamespaceOf(name, scope), name.table));
+  if (!view || !IsAdmin(scope.role)) {
+    KDB_ASSIGN_OR_RETURN(const query::TableLookup found, find());
+    const Schema& schema = found.table ? *found.table->schema : *found.virtual_table->schema();
+    return Described{schema.columns(), schema.version(), found.table};
+  }
+  KDB_ASSIGN_OR_RETURN(const query::SelectPlanPtr plan,
+                       query::PlanView(*view, deps.sources, deps.analytics, {}));
+  Described described;
+  uint32_t id = 0;
+  for (const query::ResultColumn& c : plan->ExpectedColumns()) {
+    described.columns.push_back({.id = ++id, .name = c.name, .type = c.type});
+  }
+  return described;
 }
 
 std::string WebSocketUrl(const ServerSection& server) {
@@ -266,8 +295,8 @@ Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns&
 
 Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTable& s,
                      query::ResultSink& rows) {
-  KDB_ASSIGN_OR_RETURN(const query::TableLookup found, FindShown(deps, scope, s.name));
-  const SchemaPtr& schema = found.table ? found.table->schema : found.virtual_table->schema();
+  const auto find = [&] { return FindShown(deps, scope, s.name); };
+  KDB_ASSIGN_OR_RETURN(const Described found, FindDescribed(deps, scope, s.name, find));
   static constexpr HandmadeColumn kColumns[] = {{"column_name", TypeKind::kText, false, true},
                                                 {"ordinal_position", TypeKind::kInt, false, true},
                                                 {"column_id", TypeKind::kBigInt, false, true},
@@ -278,8 +307,8 @@ Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTa
                                                 {"column_comment", TypeKind::kText},
                                                 {"schema_version", TypeKind::kInt, false, true}};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
-  for (size_t i = 0; i < schema->size(); ++i) {
-    const Column& c = schema->column(i);
+  for (size_t i = 0; i < found.columns.size(); ++i) {
+    const Column& c = found.columns[i];
     const std::string type = SqlTypeName(c.type);
     const std::optional<std::string> default_text = catalog::DefaultText(c);
     const Datum cells[] = {
@@ -291,7 +320,7 @@ Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTa
         Datum::Bool(found.table ? found.table->IsInPrimaryKey(c) : c.primary_key),
         default_text ? Datum::Text(*default_text) : Datum::Null(TypeKind::kText),
         c.comment.empty() ? Datum::Null(TypeKind::kText) : Datum::Text(c.comment),
-        Datum::Int(TypeKind::kInt, schema->version())};
+        Datum::Int(TypeKind::kInt, found.version)};
     KDB_RETURN_IF_ERROR(rows.Row(cells));
   }
   return {};
@@ -327,14 +356,15 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
 
 Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::DescribeColumns& s,
                        query::ResultSink& rows) {
-  KDB_ASSIGN_OR_RETURN(const query::TableLookup found,
-                       query::FindSource(deps.sources, s.name.schema, s.name.table, scope.ns));
-  const Schema& schema = found.table ? *found.table->schema : *found.virtual_table->schema();
+  const auto find = [&] {
+    return query::FindSource(deps.sources, s.name.schema, s.name.table, scope.ns);
+  };
+  KDB_ASSIGN_OR_RETURN(const Described found, FindDescribed(deps, scope, s.name, find));
   static constexpr HandmadeColumn kColumns[] = {{"column_name", TypeKind::kText},
                                                 {"data_type", TypeKind::kText},
                                                 {"is_nullable", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
-  for (const Column& c : schema.columns()) {
+  for (const Column& c : found.columns) {
     const std::string type = SqlTypeName(c.type);
     const Datum cells[] = {Datum::Text(c.name), Datum::Text(type),
                            Datum::Text(c.nullable ? "YES" : "NO")};
@@ -342,6 +372,7 @@ Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::Describe
   }
   return {};
 }
+
 std::vector<query::ResultColumn> SubscribeColumns() {
   static constexpr HandmadeColumn kColumns[] = {{"status", TypeKind::kText},
                                                 {"ws_url", TypeKind::kText},

@@ -275,3 +275,22 @@ SELECT id::text FROM all_counted ORDER BY id LIMIT 2
 ----
 1
 10
+
+user root
+
+statement ok
+CREATE VIEW described AS SELECT 1 AS one, 'a' AS letter
+
+query
+DESC described
+----
+one|INT|YES
+letter|TEXT|YES
+
+statement ok
+DESCRIBE TABLE described
+
+user alice
+
+statement error not found
+DESCRIBE TABLE described
