@@ -103,8 +103,6 @@ Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http
   request.body = std::move(body);
   KDB_ASSIGN_OR_RETURN(client::HttpResponse response, http->Send(request));
   if (response.status / 100 == 2) return std::move(response.body);
-  if (response.status == 401)
-    response.body = "(all nodes need the same auth.jwt_secret and cluster.cluster_id)";
   return Status(ErrorCode::kUnavailable, fmt::format("{} answers {} {}", http->endpoint().Url(),
                                                      response.status, response.body));
 }

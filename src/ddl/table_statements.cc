@@ -89,7 +89,8 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
     // The answer must not reveal the kind of a table that the caller may not read.
     const bool readable = query::CheckRead({*existing, nullptr}, scope.role).ok();
     if (s.if_not_exists)
-      return Report{CreatedMessage(readable ? (*existing)->kind : kind, ns, name)};
+      return Report{CreatedMessage(readable ? (*existing)->kind : kind, ns, name) +
+                    " earlier: it already exists, and is unchanged"};
     return AlreadyExists(fmt::format("Table {}.{} already exists", ns, name));
   } else if (existing.code() != ErrorCode::kTableNotFound) {
     return existing.status();

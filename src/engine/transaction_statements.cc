@@ -172,7 +172,7 @@ Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits)
       fmt::format("DDL is not allowed inside explicit transaction '{}'{}", t.id,
                   t.lasting ? ", except for tables, indexes, views, types, sequences and CREATE or "
                               "DROP NAMESPACE: run this statement by itself"
-                            : ""),
+                            : ": leave BEGIN out, or use a transaction of several requests"),
       Reason::kActiveTransaction);
 }
 

@@ -23,7 +23,9 @@ class NodeRoute : public Route {
  public:
   NodeRoute() : Route({.for_nodes = true}) {}
   std::optional<Response> Admit(Exchange* x) const override {
-    if (!x->from_node) return Response::Empty(401);
+    if (!x->from_node)
+      return Response::Text(401,
+                            "(all nodes need the same auth.jwt_secret and cluster.cluster_id)");
     cluster::Gate* const gate = x->context->deps.cluster;
     const std::optional<std::string> text =
         QueryParameter(x->head.query(), cluster::kHistoryParameter);
