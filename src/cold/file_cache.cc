@@ -5,6 +5,7 @@
 #include <chrono>
 #include <filesystem>
 
+#include "base/exception_status.h"
 #include "base/local_files.h"
 #include "cold/directory_store.h"
 
@@ -131,8 +132,8 @@ Result<LocalFile> FileCache::Get(const std::string& name, uint64_t bytes, const 
   Status fetched;
   try {
     fetched = FetchInto(name, bytes, fetch);
-  } catch (const std::exception&) {  // others wait for this entry
-    fetched = NotEnoughMemory();
+  } catch (const std::exception& e) {  // others wait for this entry
+    fetched = StatusOf(e);
   }
   lock.lock();
   fetched_.notify_all();

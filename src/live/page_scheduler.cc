@@ -1,5 +1,6 @@
 #include "live/page_scheduler.h"
 
+#include "base/exception_status.h"
 #include "live/live_session.h"
 
 namespace kalamdb::live {
@@ -22,7 +23,7 @@ Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& re
   try {
     return ReadPage(sources, request, snapshot, now_micros, &work);
   } catch (const std::exception& e) {
-    return InternalError(e.what());
+    return StatusOf(e);
   }
 }
 

@@ -2,6 +2,7 @@
 #include <cstring>
 #include <exception>
 
+#include "base/exception_status.h"
 #include "sql/lexer.h"
 #include "sql/parser.h"
 
@@ -63,8 +64,8 @@ Result<std::vector<std::string_view>> Split(std::string_view text) {
 Result<std::vector<std::string_view>> SplitBatch(std::string_view text) {
   try {
     return Split(text);
-  } catch (const std::exception&) {
-    return Status(ErrorCode::kUnavailable, "out of memory while parsing");
+  } catch (const std::exception& e) {
+    return StatusOf(e);
   }
 }
 

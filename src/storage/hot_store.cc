@@ -11,6 +11,7 @@
 #include <mutex>
 #include <thread>
 
+#include "base/exception_status.h"
 #include "storage/block.h"
 #include "storage/checkpoint.h"
 #include "storage/format_file.h"
@@ -309,8 +310,7 @@ Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<v
   try {
     KDB_RETURN_IF_ERROR(impl_->Build(batch, options.sync, &writes));
   } catch (const std::exception& e) {
-    return {ErrorCode::kUnavailable,
-            fmt::format("not enough memory for this write ({})", e.what())};
+    return StatusOf(e);
   }
   const uint64_t number = impl_->dead_ranges.BeginBatch([&batch](const auto& visit) {
     batch.ForEach([&](const BatchedWrite& w) {
