@@ -35,11 +35,11 @@ int64_t ResumableSince(const RowSubscription& s, const HubDeps& deps) {
 
 // A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
 // when its shard has had no write since ResumableSince. But DDL sets that time ahead of its commit,
-// so rows may get a lower _seq until it has passed.
+// so it must have passed before the snapshot was taken.
 int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
   const int64_t since = ResumableSince(s, deps);
   const bool passed = since == s.query->table->created_millis ||
-                      since + shard::kCommitMillis <= deps.clock->WallMillis();
+                      since + shard::kCommitMillis <= int64_t{s.pages.begun_seconds} * 1000;
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 
@@ -59,6 +59,7 @@ Result<int64_t> Delivery::Boundary(const RowSubscription& s,
 
 void Delivery::Begin(const RowSubscriptionPtr& s) {
   hub()->Register(s.get());
+  s->pages.begun_seconds = static_cast<uint32_t>(deps().clock->WallMillis() / 1000);
   // The snapshot is taken after the interest is registered. A commit in between appears in both,
   // and its _seq identifies the duplicate.
   const storage::SnapshotPtr snapshot = deps().sources.store->GetSnapshot();

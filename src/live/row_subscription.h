@@ -21,12 +21,13 @@ struct RowSubscription : Subscription {
 
   // What the pages of its snapshot have brought so far.
   struct Pages {
-    int64_t first_row = 0;  // its _seq; 0: none yet
-    uint32_t deletes = 0;
-    bool too_old = false;  // deletes are not reported: told once the snapshot is ready
+    int64_t first_row = 0;       // its _seq; 0: none yet
+    uint32_t begun_seconds = 0;  // Unix time before the snapshot was taken
+    uint32_t deletes : 30 = 0;
+    bool too_old : 1 = false;  // deletes are not reported: told once the snapshot is ready
     // A resume sent rows that the client may hold in an older version. They are sent again as
     // updates, which remove the older versions.
-    bool hold_known = false;
+    bool hold_known : 1 = false;
   };
 
   // After a TRUNCATE: the rows that the client may hold.

@@ -1,6 +1,9 @@
 """A live query, or its resume, is told when its names have come to mean another table, view or column."""
 import contextlib
+import json
 import unittest
+
+import websocket
 
 from clusters import until
 from kalamdb import PASSWORD, Live, Server, settable_clock
@@ -96,6 +99,25 @@ class Replaced(unittest.TestCase):
             return subscription.queue.empty()
 
         until(resumes, "the change is a second old")
+
+    def test_the_last_page_gives_no_position_beyond_the_changes_that_wait_for_it(self):
+        self.server = Server()
+        set_clock = settable_clock(self.server)
+        self.root = self.enterContext(self.server).login()
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT); INSERT INTO t SELECT i, repeat('x', 10000) FROM generate_series(1, 2000) i")
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; ALTER USER ann SET ROLE dba" % PASSWORD)
+        # The socket takes only some of the pages while nobody reads.
+        ws = websocket.create_connection("ws://127.0.0.1:%d/v1/ws?compress=false" % self.server.port, timeout=30, skip_utf8_validation=True,
+                                         header=["Authorization: Bearer " + self.server.login("ann").token])
+        self.addCleanup(ws.close)
+        ws.send(json.dumps({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM default.t", "options": {}}}))
+        messages = iter(lambda: json.loads(ws.recv_data()[1]), None)
+        next(m for m in messages if m["type"] == "subscription_ack")
+        held = self.root.value("INSERT INTO t VALUES (0, 'held') RETURNING _seq")
+        self.root.sql("ALTER USER ann SET EMAIL 'ann@example.com'")  # counts as a change of role, and leaves the connection open
+        set_clock(5)
+        last = next(m for m in messages if m["type"] == "initial_data_batch" and not m["batch_control"]["has_more"])
+        self.assertLess(int(last["batch_control"]["last_seq_id"]), int(held))
 
     def test_a_transaction_swapped_two_tables(self):
         position = self.in_a_transaction("ALTER TABLE t RENAME TO former", "ALTER TABLE other RENAME TO t")
