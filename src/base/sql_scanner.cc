@@ -194,22 +194,11 @@ SqlTokenKind SqlScanner::Quoted(bool escapes, SqlTokenKind kind) {
   return Unclosed(kind);
 }
 
-// PostgreSQL joins two strings that only blanks and -- comments separate, with a line break among
-// them. The second string has the escapes of the first.
+// A string that is joined to this one has its escapes too.
 void SqlScanner::FindContinuation() {
-  bool line_break = false, in_comment = false;
-  const char* q = p_;
-  for (; q < end_; ++q) {
-    if (*q == '\n' || *q == '\r') {
-      line_break = true;
-      in_comment = false;
-    } else if (*q == '-' && q + 1 < end_ && q[1] == '-') {
-      in_comment = true;
-    } else if (!in_comment && ClassOf(*q) != kSpace) {
-      break;
-    }
-  }
-  if (line_break) continuation_ = q;
+  SqlScanner ahead = *this;
+  while (!ahead.AtEnd() && (ClassOf(*ahead.p_) == kSpace || ahead.AtComment())) ahead.Advance();
+  if (JoinsStrings({p_, static_cast<size_t>(ahead.p_ - p_)})) continuation_ = ahead.p_;
 }
 
 SqlTokenKind SqlScanner::Dollar() {

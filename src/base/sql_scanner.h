@@ -77,6 +77,11 @@ class SqlScanner {
   bool open_ = false;
 };
 
+// Whether two strings are one, if only these blanks and comments stand between them.
+inline bool JoinsStrings(std::string_view gap) {
+  return gap.find_first_of("\n\r") != std::string_view::npos;
+}
+
 // Whether a name behind this token of `text` is that of a table, so that `file (a)` is no call.
 bool PrecedesTableName(std::string_view text, const SqlToken& token);
 

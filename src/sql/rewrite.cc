@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "sql/tree_depth.h"
 
 namespace kalamdb::sql {
@@ -46,13 +47,17 @@ bool ValueFollows(const Token& token, std::string_view text) {
 
 // The text from the first token to the last, with blanks for comments. The grammar's look-ahead
 // takes a comment for a token, and so refuses one within NOT IN or NULLS FIRST.
+//
+// The grammar must join the same strings as our scanner, or it would read as SQL what all checks
+// took for a string.
 std::string WithoutComments(std::string_view text, Tokens tokens) {
   const uint32_t begin = tokens.front().offset;
   std::string plain(text.substr(begin, tokens.back().end() - begin));
   for (size_t i = 1; i < tokens.size(); ++i) {
-    for (uint32_t at = tokens[i - 1].end(); at < tokens[i].offset; ++at) {
-      if (text[at] != '\n') plain[at - begin] = ' ';
-    }
+    const uint32_t from = tokens[i - 1].end();
+    const std::string_view gap = text.substr(from, tokens[i].offset - from);
+    std::fill_n(&plain[from - begin], gap.size(), ' ');
+    if (JoinsStrings(gap)) plain[from - begin] = '\n';
   }
   return plain;
 }
