@@ -13,9 +13,21 @@ namespace {
 
 constexpr size_t kMaxTokens = 100'000;
 
+// Without a blank between them. The grammar's lexer reads such a run again for each sign.
+constexpr size_t kMaxSignsInRow = 32;
+
 // A plan copies a name for each of its uses.
-Status CheckNameLengths(Tokens tokens) {
+Status CheckLengths(Tokens tokens) {
+  size_t signs = 0;
+  uint32_t previous_end = 0;
   for (const Token& token : tokens) {
+    const bool sign = token.symbol == '+' || token.symbol == '-';
+    signs = !sign ? 0 : token.offset == previous_end ? signs + 1 : 1;
+    previous_end = token.end();
+    if (signs > kMaxSignsInRow) {
+      return InvalidSql(fmt::format("There may be {} signs in a row", kMaxSignsInRow))
+          .At(token.offset);
+    }
     const bool name = token.kind == TokenKind::kWord || token.kind == TokenKind::kQuotedName;
     if (name && token.length > kMaxNameBytes) {
       return InvalidSql(fmt::format("A name may have {} bytes", kMaxNameBytes)).At(token.offset);
@@ -39,7 +51,7 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dia
   if (tokens.size() > kMaxTokens && !TokenCursor(text, tokens).Is("INSERT")) {
     return InvalidSql(fmt::format("A statement may have {} words and signs", kMaxTokens));
   }
-  KDB_RETURN_IF_ERROR(CheckNameLengths(tokens));
+  KDB_RETURN_IF_ERROR(CheckLengths(tokens));
   PgText prepared(dialect);
   if (Status bad = prepared.Prepare(text, tokens); !bad.ok()) return bad;
   Result<StatementVariant> body = Status(ErrorCode::kInternal, "not parsed");
@@ -55,6 +67,7 @@ Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dia
 }
 
 Result<ExprPtr> ParseExpressionTokens(std::string_view text, Tokens tokens) {
+  KDB_RETURN_IF_ERROR(CheckLengths(tokens));
   PgText prepared;
   if (Status bad = prepared.PrepareExpression(text, tokens); !bad.ok()) return bad;
   Result<ExprPtr> expression = Status(ErrorCode::kInternal, "not parsed");
