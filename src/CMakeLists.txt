@@ -82,6 +82,8 @@ kdb_room(sql DEPS expr LINK libpg_query.a
 target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
 # The linker must take them before it reaches the library.
 target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
+# Three functions of the library go through src/sql/parser_allowance.cc.
+target_link_options(kdb_sql INTERFACE -Wl,--wrap=palloc -Wl,--wrap=pstrdup -Wl,--wrap=pg_query_nodes_to_protobuf)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)

@@ -8,6 +8,7 @@
 #include "sql/execute_as.h"
 #include "sql/lexer.h"
 #include "sql/names.h"
+#include "sql/parser_allowance.h"
 #include "sql/plain_insert.h"
 #include "sql/query_parser.h"
 #include "sql/token_cursor.h"
@@ -21,7 +22,7 @@ Status RequireMemory(uint64_t bytes, uint64_t covered, MemoryClaim* memory) {
   return memory == nullptr || bytes <= covered ? Status() : memory->Require(bytes - covered);
 }
 // Measured with long lists of values: 340 to 420 by the grammar, up to 180 in a plain INSERT.
-constexpr uint64_t kBytesPerToken = 512, kBytesPerPlainToken = 180;
+constexpr uint64_t kBytesPerPlainToken = 180;
 
 // The tokens of one statement, its closing semicolons taken off.
 Status LexStatement(std::string_view text, std::vector<Token>* tokens) {

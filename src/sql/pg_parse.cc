@@ -11,6 +11,7 @@
 
 #include "base/characters.h"
 #include "sql/lexer.h"
+#include "sql/parser_allowance.h"
 
 // The grammar's keywords, which the library's headers do not show: a number for each, or -1, and
 // what it may name besides: 0 is anything, 1 a table or column but no function.
@@ -29,6 +30,9 @@ namespace {
 constexpr uint32_t kShallow = 128;
 // Address space only; pages are touched as deep as the statement goes.
 constexpr size_t kDeepStackBytes = size_t{64} << 20;
+// The stack on which the library may convert a tree, at 80 bytes a node. Our own passes take ten
+// times as much, so a tree that is much deeper than its estimate must end there.
+constexpr size_t kShallowConversionBytes = 128 << 10, kDeepConversionBytes = 2 << 20;
 
 // What libpg_query allocates before it can report an error. If that fails, it ends the process.
 constexpr size_t kParserStartBytes = size_t{64} << 10;
@@ -100,13 +104,18 @@ Status ReadParseTree(const PgText& text,
   if (!ParserCanStart()) return out_of_memory;
   Reader reader{&read};
   current_reader = &reader;
+  ParserAllowance allowance(
+      text.tokens(), text.sql().size(),
+      text.depth() <= kShallow ? kShallowConversionBytes : kDeepConversionBytes);
   // Never pg_query_exit(): the next parse of the thread would crash. Threads clean up by
   // themselves.
   const PgQueryProtobufParseResult result = pg_query_parse_protobuf(text.sql().c_str());
   current_reader = nullptr;
-  if (result.error == nullptr) {
+  if (result.error == nullptr || allowance.exceeded()) {
     pg_query_free_protobuf_parse_result(result);
-    return reader.failed ? out_of_memory : Status::Ok();
+    if (allowance.exceeded())
+      return InvalidSql("The statement is too complex to parse for its length");
+    return reader.failed || allowance.conversion_failed() ? out_of_memory : Status::Ok();
   }
   std::string message = fmt::format("sql parser error: {}", result.error->message);
   int position = -1;

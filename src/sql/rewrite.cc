@@ -144,6 +144,7 @@ void PgText::ScanInsert(Tokens tokens) {
 
 Status PgText::Scan(std::string_view text, Tokens tokens) {
   text_ = text;
+  tokens_ = tokens.size();
   statement_ = text.substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   TreeDepth depth;
   ScanInsert(tokens);

@@ -60,6 +60,7 @@ class PgText {
   [[nodiscard]] std::string_view RealName(std::string_view name) const;
 
   [[nodiscard]] int max_param() const { return max_param_; }
+  [[nodiscard]] size_t tokens() const { return tokens_; }
   [[nodiscard]] uint32_t depth() const { return depth_; }
 
  private:
@@ -85,6 +86,7 @@ class PgText {
   const Dialect dialect_;
   std::string_view text_;
   std::string_view statement_;
+  size_t tokens_ = 0;
   std::string sql_;
   std::vector<Edit> edits_;  // by offset
   std::vector<Star> stars_;
