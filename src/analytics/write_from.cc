@@ -39,8 +39,10 @@ std::string SqlWriter::UniqueName(std::string_view wanted) {
 
 Status SqlWriter::CheckSize() const {
   if (tables_ > kMaxTables) {
-    return InvalidSql(fmt::format(
-        "Query reads more than {} tables; a WITH query counts wherever it is named", kMaxTables));
+    return InvalidSql(
+        fmt::format("Query reads more than {} tables; a WITH query counts wherever it is named, "
+                    "and a subquery without tables as one",
+                    kMaxTables));
   }
   if (operations_ > kMaxOperations) {
     return InvalidSql(fmt::format("Query has more than {} operators and calls", kMaxOperations));

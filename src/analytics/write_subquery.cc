@@ -99,9 +99,12 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
   const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
   const ColumnUses before = CountColumnUses(scope);
+  const size_t tables_before = tables_;
   const bool joins = e.sublink == sql::SubLink::kAny || e.sublink == sql::SubLink::kAll;
   KDB_ASSIGN_OR_RETURN(Query query, joins ? WriteRelation(*e.subquery, &scope, rows)
                                           : WriteQuery(*e.subquery, &scope, rows));
+  // DuckDB makes a join of each subquery, also of one without tables.
+  if (tables_ == tables_before) ++tables_;
   const ColumnUses after = CountColumnUses(scope);
   --subquery_depth_;
   ordered_ = ordered;
