@@ -190,6 +190,9 @@ class InsertPlan::Builder final : public ResultSink {
     EncodeRow(schema_, slots_, &write.row);
     if (rules_ != nullptr) KDB_RETURN_IF_ERROR(CheckRules(write.row));
     if (!frame_.Spend(kUnitsPerInsert + write.row.size())) return std::move(frame_.error);
+    // The key counts too: each entry of an index repeats it.
+    if (pk)
+      KDB_RETURN_IF_ERROR(AppendKey(slots_[static_cast<size_t>(schema_.slot(*pk))], &write.key));
     KDB_RETURN_IF_ERROR(memory_.Add(*plan_.table_, write));
     KDB_RETURN_IF_ERROR(memory_.AddWords(*plan_.table_, nullptr, /*deletes=*/false, &write));
     if (!pk) {
@@ -199,7 +202,6 @@ class InsertPlan::Builder final : public ResultSink {
     }
     const Column& key = schema_.column(*pk);
     const Datum& key_value = slots_[static_cast<size_t>(schema_.slot(*pk))];
-    KDB_RETURN_IF_ERROR(AppendKey(key_value, &write.key));
     // Generated ids differ from each other by construction.
     const bool may_repeat = !generated && !single_;
     const bool repeats = may_repeat && keys_.contains(write.key);

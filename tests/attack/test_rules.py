@@ -74,7 +74,7 @@ class TestRules(AttackTest):
         for i in range(32):
             self.mallory.sql("CREATE INDEX x%d ON bag.i (v)" % i)
         rows = "INSERT INTO bag.i (v) SELECT REPEAT('x', %d) FROM generate_series(1, %d) g(i)"
-        self.assertEqual(self.attack(rows % (10, 50)), {None})
+        self.assertEqual(self.attack(rows % (10, 45)), {None})
         self.assertEqual(self.attack(rows % (1000, 10)), {None})
         self.assertNotIn(None, self.attack(rows % (1000, 50000)))
 
@@ -90,6 +90,12 @@ class TestRules(AttackTest):
         upsert = ("INSERT INTO bag.k (id, u) SELECT i + 1000000, i FROM generate_series(1, 1000) g(i) "
                   "ON CONFLICT (u) DO UPDATE SET n = LENGTH($1) + LENGTH($2) + LENGTH($3)")
         self.attack(upsert, ["x" * 500000] * 3)
+
+    def test_long_keys_count_in_each_index(self):
+        self.mallory.sql("CREATE TABLE bag.k (id TEXT PRIMARY KEY, n INT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.k (n)")
+        insert = "INSERT INTO bag.k SELECT REPEAT('k', %d) || i, i FROM generate_series(1, 500) g(i)"
+        self.mallory.sql(insert % 1)
+        self.assertIn("execution.max_user_writes", self.mallory.error(insert % 1000).message)
 
     def test_large_rows_by_their_keys(self):
         self.mallory.sql("CREATE TABLE bag.f (id BIGINT PRIMARY KEY, v TEXT, n INT) WITH (TYPE = 'USER')")
