@@ -29,10 +29,8 @@ Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std:
   KDB_ASSIGN_OR_RETURN(const auth::UserPtr user, deps.users->Find(target));
   const Role target_role = user == nullptr ? Role::kUser : user->role;
   const bool allowed = MayTarget(actor.actor_role, target_role, target == actor.actor);
-  auth::AuditEntry entry;
-  entry.actor = actor.actor;
-  entry.action = allowed ? "EXECUTE_AS_USER" : "EXECUTE_AS_USER_DENIED";
-  entry.target = "user:" + target;
+  auth::AuditEntry entry = ddl::MakeAuditEntry(
+      actor, allowed ? "EXECUTE_AS_USER" : "EXECUTE_AS_USER_DENIED", "user:" + target);
   entry.subject_user = target;
   entry.details =
       fmt::format(R"({{"actor_role":"{}",{}"success":{}}})", RoleTitle(actor.actor_role),

@@ -92,27 +92,27 @@ Result<cold::Uploads::Hold> FileService::Store(SqlRequest* request,
   return hold;
 }
 
-static Scope ScopeOfReader(const auth::Identity& reader) {
+static Scope ScopeOfReader(const FileReader& reader) {
   Scope scope;
-  scope.user = scope.actor = reader.user;
-  scope.role = scope.actor_role = reader.role;
+  scope.user = scope.actor = reader.identity.user;
+  scope.role = scope.actor_role = reader.identity.role;
+  scope.client_ip = reader.client_ip;
   return scope;
 }
 
-Status FileService::CheckMayActAs(const auth::Identity& reader, const std::string& user) const {
-  if (user == reader.user) return {};
+Status FileService::CheckMayActAs(const FileReader& reader, const std::string& user) const {
+  if (user == reader.identity.user) return {};
   return ImpersonatedScope(deps_, ScopeOfReader(reader), user).status();
 }
 
-Result<cold::Upload> FileService::Find(const auth::Identity& reader,
-                                       const FileAddress& address) const {
+Result<cold::Upload> FileService::Find(const FileReader& reader, const FileAddress& address) const {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                        FindTable(address.ns, address.table, "File storage is"));
   Scope scope = ScopeOfReader(reader);
   if (address.user && !table->owned()) {
     return BadFileRequest("user_id is only valid for user tables");
   }
-  if (address.user && *address.user != reader.user) {
+  if (address.user && *address.user != reader.identity.user) {
     KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScope(deps_, scope, *address.user));
   }
   KDB_RETURN_IF_ERROR(query::CheckRead({table, nullptr}, scope.role));

@@ -23,6 +23,12 @@ struct FileAddress {
   std::optional<std::string> user;  // the owner, in a USER table; none: the reader
 };
 
+// Who asks for a file.
+struct FileReader {
+  auth::Identity identity;
+  std::string client_ip;  // for the audit log
+};
+
 // Thread-safe. Calls block.
 class FileService {
  public:
@@ -42,9 +48,9 @@ class FileService {
                                     StagedFiles* files) const;
 
   // Returns kNotFound if there is no such file, and also if the reader sees no row that names it.
-  Result<cold::Upload> Find(const auth::Identity& reader, const FileAddress& address) const;
+  Result<cold::Upload> Find(const FileReader& reader, const FileAddress& address) const;
   // Whether the reader may have the files of this account, by the rule of EXECUTE AS USER. Audited.
-  Status CheckMayActAs(const auth::Identity& reader, const std::string& user) const;
+  Status CheckMayActAs(const FileReader& reader, const std::string& user) const;
   // A read of the whole file fails before its last piece if the file is damaged.
   // It does not wait for an object store once `client_gone` is set.
   Status Read(const cold::Upload& upload, const cold::FileRead& read,

@@ -49,7 +49,8 @@ class ExportRoute final : public Route {
     const ServerDeps& deps = x->context->deps;
     if (deps.files == nullptr) return x->Answer(NotThere());
     const std::string path = backup::ExportPath(x->context->data, {*user, *id});
-    const auto send = [&deps, path, name = *id, reader = x->identity, owner = *user,
+    const engine::FileReader reader{x->identity, x->client.ToString()};
+    const auto send = [&deps, path, name = *id, reader, owner = *user,
                        refusal](const std::shared_ptr<ReplyChannel>& channel) {
       if (!deps.files->CheckMayActAs(reader, owner).ok())
         return channel->Complete(Response(refusal));

@@ -42,7 +42,7 @@ std::optional<engine::FileAddress> ParseFileAddress(std::string_view path) {
 // Runs on a worker.
 struct Download {
   const ServerDeps* deps;
-  auth::Identity reader;
+  engine::FileReader reader;
   engine::FileAddress address;
   std::string range, if_none_match;
   std::optional<std::string> if_range;
@@ -107,7 +107,7 @@ struct Download {
       AppendJsonString(&body, status.message());
       return Response::Json(404, body + "}");
     }
-    return ErrorResponse(status, reader.role);
+    return ErrorResponse(status, reader.identity.role);
   }
 };
 
@@ -128,7 +128,7 @@ class FileRoute final : public Route {
       address->user = QueryParameter(head.query(), "user_id").value_or("");
     }
     Download download{&deps,
-                      x->identity,
+                      {x->identity, x->client.ToString()},
                       std::move(*address),
                       std::string(head.value(net::Header::kRange)),
                       std::string(head.value(net::Header::kIfNoneMatch)),

@@ -177,7 +177,7 @@ class TestAccounts(unittest.TestCase):
             count = 0
             while count == 0 and time.time() < deadline:
                 count = int(self.root.value("SELECT count(*) FROM system.audit_log WHERE action = 'EXECUTE_AS_USER' "
-                                            "AND target = 'user:%s'" % name))
+                                            "AND target = 'user:%s' AND ip_address = '127.0.0.1'" % name))
             self.assertEqual(count, 1, name)
 
     def test_an_alias_does_not_unmask_a_credential(self):

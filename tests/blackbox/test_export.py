@@ -71,7 +71,7 @@ class Export(unittest.TestCase):
             owner.sql("INSERT INTO app.notes VALUES (1)")
             ended(self.root, job_of(owner.sql("EXPORT USER DATA")))
             self.assertEqual(boss.get(owner.dicts("SHOW EXPORT")[0]["download_url"])[0], status)
-        wait_for(lambda: len(self.root.rows("SELECT 1 FROM system.audit_log WHERE action LIKE 'EXECUTE_AS_USER%'")) == 2)
+        wait_for(lambda: len(self.root.rows("SELECT 1 FROM system.audit_log WHERE action LIKE 'EXECUTE_AS_USER%' AND ip_address = '127.0.0.1'")) == 2)
 
     def test_an_archive_stays_until_the_next_one_is_complete(self):
         ann = self.person("ann")
