@@ -40,12 +40,9 @@ Result<TransactionPtr> TransactionBook::Begin(const std::string& owner, Role rol
       deps_.store, deps_.shards,
       std::min(deps_.config->max_transaction_buffer_bytes, deps_.config->execution.max_write_bytes),
       lasting ? t->memory.get() : deps_.memory);
-  if (lasting) {
-    ++lasting_;
-  } else {
-    lock.lock();
-  }
+  if (!lasting) lock.lock();
   open_.emplace(t->id, t);
+  if (lasting) ++lasting_;
   return t;
 }
 
@@ -205,16 +202,21 @@ jobs::RecurringType TransactionTimeouts(TransactionBook* book) {
 std::vector<TransactionBook::Info> TransactionBook::List() const {
   std::vector<Info> all;
   const int64_t now = deps_.clock->MonotonicMicros();
-  const std::lock_guard lock(mutex_);
-  for (const auto& [id, t] : open_) {
-    const int64_t idle = t->taken ? 0 : now - t->used_micros;
-    int64_t snapshot_seq = 0;
-    if (t->work != nullptr) {
-      const Result<int64_t> read = t->work->SnapshotSeq();
-      snapshot_seq = read.ok() ? *read : 0;
+  std::vector<storage::ReadView> views;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, t] : open_) {
+      const int64_t idle = t->taken ? 0 : now - t->used_micros;
+      views.push_back(t->work != nullptr ? t->work->FirstView() : storage::ReadView());
+      all.push_back({id, t->owner, t->lasting, StateOf(*t), (now - t->begun_micros) / 1000,
+                     idle / 1000, t->rows, t->bytes, t->tables, 0});
     }
-    all.push_back({id, t->owner, t->lasting, StateOf(*t), (now - t->begun_micros) / 1000,
-                   idle / 1000, t->rows, t->bytes, t->tables, snapshot_seq});
+  }
+  // Without the lock: I/O threads and the commit thread wait for it, and this reads the store.
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (views[i].snapshot() == nullptr) continue;
+    const Result<int64_t> seq = shard::NewestSeq(*deps_.store, deps_.shards, views[i].snapshot());
+    if (seq.ok()) all[i].snapshot_seq = *seq;
   }
   return all;
 }

@@ -367,8 +367,4 @@ Command Transaction::TakeWrites() {
   return all;
 }
 
-Result<int64_t> Transaction::SnapshotSeq() const {
-  return NewestSeq(*store_, shards_, snapshot_.get());
-}
-
 }  // namespace kalamdb::shard

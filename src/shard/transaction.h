@@ -88,8 +88,6 @@ class Transaction {
   [[nodiscard]] size_t rows() const { return staged_.size(); }
   [[nodiscard]] size_t bytes() const { return staged_.bytes(); }
   [[nodiscard]] size_t tables() const { return parts_.size(); }
-  // The highest _seq of any shard that it sees.
-  [[nodiscard]] Result<int64_t> SnapshotSeq() const;
 
  private:
   struct Part {
