@@ -117,11 +117,11 @@ Status RequestRun::EnterTransaction() {
     return InvalidOperation("a request of a transaction over several requests cannot be atomic");
   }
   KDB_RETURN_IF_ERROR(call_.AttachTransaction());
-  // One statement is atomic by itself.
-  const bool atomic = request.atomic && count() > 1;
-  if (atomic && controls_transaction_) {
+  if (request.atomic && controls_transaction_) {
     return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
   }
+  // One statement is atomic by itself.
+  const bool atomic = request.atomic && count() > 1;
   return atomic ? BeginTransaction(call_.deps, &call_.session, false).status() : Status();
 }
 
