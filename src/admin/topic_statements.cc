@@ -13,6 +13,26 @@
 namespace kalamdb::admin {
 namespace {
 
+// By name, because the catalog stores the numbers of its own values.
+catalog::Operation OperationOf(const sql::ChangeTopicSource& s) {
+  using Written = sql::ChangeTopicSource::Operation;
+  if (s.operation == Written::kInsert) return catalog::Operation::kInsert;
+  return s.operation == Written::kUpdate ? catalog::Operation::kUpdate
+                                         : catalog::Operation::kDelete;
+}
+
+catalog::Payload PayloadOf(const sql::ChangeTopicSource& s) {
+  using Written = sql::ChangeTopicSource::Payload;
+  if (s.payload == Written::kFull) return catalog::Payload::kFull;
+  return s.payload == Written::kKey ? catalog::Payload::kKey : catalog::Payload::kDiff;
+}
+
+topics::Start::Kind StartOf(const sql::Consume& s) {
+  using Kind = topics::Start::Kind;
+  if (s.from == sql::Consume::From::kLatest) return Kind::kLatest;
+  return s.from == sql::Consume::From::kEarliest ? Kind::kEarliest : Kind::kOffset;
+}
+
 // The writer makes a message of a changed row for each of them.
 constexpr size_t kMaxTopicsOfTable = 16;
 constexpr int64_t kMaxRetentionSeconds = int64_t{100} * 365 * 24 * 3600;
@@ -114,7 +134,7 @@ Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(catalog::TopicInfo topic, deps.sources.catalog->FindTopic(s.topic));
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, ddl::FindToAlter(deps, scope, s.table));
-  const auto operation = static_cast<catalog::Operation>(s.operation);
+  const auto operation = OperationOf(s);
   const std::string source =
       fmt::format("{} ON {}", table->qualified(), catalog::OperationTitle(operation));
   catalog::TableInfo wanted = *table;
@@ -132,12 +152,8 @@ Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
     if (table->kind == TableKind::kStream && operation != catalog::Operation::kInsert) {
       return InvalidOperation("A STREAM table publishes its inserts only");
     }
-    wanted.routes.push_back({topic.name,
-                             topic.id,
-                             topic.partitions,
-                             operation,
-                             static_cast<catalog::Payload>(s.payload),
-                             {s.filter, nullptr}});
+    wanted.routes.push_back(
+        {topic.name, topic.id, topic.partitions, operation, PayloadOf(s), {s.filter, nullptr}});
     if (wanted.messages_per_row() > kMaxTopicsOfTable) {
       return InvalidOperation(
           fmt::format("One kind of change of a table may feed {} topics", kMaxTopicsOfTable));
@@ -235,7 +251,7 @@ Status Consume(const Deps& deps, const Scope& scope, const sql::Consume& s,
   fetch.group = s.group;
   fetch.consumer = topics::ConsumerNamed("account " + scope.user);
   fetch.partition = s.partition;
-  fetch.start = {static_cast<topics::Start::Kind>(s.from), s.offset};
+  fetch.start = {StartOf(s), s.offset};
   fetch.limit = s.limit;
   fetch.ordered = s.ordered;
   const Result<topics::Batch> batch = deps.topics->ConsumeNow(fetch);
