@@ -362,10 +362,9 @@ std::string WhatStays(const Context& context, const Status& status, const Batch&
                        status.code() == ErrorCode::kUnauthorized ||
                        status.code() == ErrorCode::kInvalidInput;
   if (refused || batch.waiting() == 0) {
-    return fmt::format("{} rows are in the table", batch.sent());
+    return fmt::format("{} rows were copied", batch.sent());
   }
-  return fmt::format("{} rows are in the table, and perhaps {} more", batch.sent(),
-                     batch.waiting());
+  return fmt::format("{} rows were copied, and perhaps {} more", batch.sent(), batch.waiting());
 }
 
 Status CopyIntoTable(Context* context, const CopyRequest& request) {

@@ -122,7 +122,7 @@ class TestCopy(ServedCase):
         path = self.write("many.txt", "id,b\n" + "".join("%d,row %d\n" % (i, i) for i in range(1200)) + "x,y\n")
         error = self.fails("-c", "\\copy default.copy FROM %s csv" % path)
         self.assertIn("'x' is not a valid BIGINT", error)
-        self.assertIn("1000 rows are in the table", error)
+        self.assertIn("1000 rows were copied", error)
         self.assertEqual(len(self.rows("copy")), 1000)
         path = self.write("short.csv", "id,b\n5000,a\n5001\n")
         self.assertIn("line 3: 1 fields, and 2 columns", self.fails("-c", "\\copy default.copy FROM %s" % path))
