@@ -15,7 +15,7 @@ export const messageOf = (error: unknown) => {
   if (!(error instanceof KalamError)) return String(error);
   const text = error.message.replace(/^Statement 1 failed: /, '');
   const place = error.details?.match(/^line \d+, column \d+/)?.[0];
-  return place ? `${text} (${place})` : text;
+  return place ? `${text.replace(/ at Line: \d+, Column: \d+$/, '')} (${place})` : text;
 };
 
 /** A name as SQL has it. */
