@@ -86,7 +86,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
 
   // Any thread, except an I/O thread that is inside a call of a session.
   std::vector<LiveInfo> List() const;
-  // KILL LIVE QUERY: kNotFound for an unknown connection, kInvalidSql for an id that is none. A
+  // KILL LIVE QUERY: kNotFound for an unknown connection. A
   // known connection without that subscription is fine.
   Status Kill(std::string_view live_id);
   [[nodiscard]] HubCounters counters() const;

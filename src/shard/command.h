@@ -1,8 +1,8 @@
 // What a statement asks of the writer.
 //
 // A command is prepared outside, on a snapshot: rows are selected, encoded and coerced there. The
-// writer only compares versions by key, gives every changed row its _seq and commits. Everything
-// that depends on time, chance or a scan is settled in the command before it is submitted.
+// writer only compares versions by key, gives every changed row its _seq and commits. Scans
+// and the statement's time are settled in the command before it is submitted.
 #pragma once
 
 #include <functional>
