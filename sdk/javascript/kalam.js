@@ -572,6 +572,8 @@ class LiveQuery {
     this.#apply(message);
     this.#halfway = message.has_more;
     if (batch?.has_more) this.send({type: 'next_batch', subscription_id: this.#subscription, last_seq_id: batch.last_seq_id});
+    // Rows from before a new policy or role are no position to resume from.
+    if (batch?.status === 'ready' && this.#seq && isLater(batch.last_seq_id ?? this.#seq, this.#seq)) this.#seq = batch.last_seq_id;
     if (batch?.status === 'ready' && (this.#whole || !this.#size)) this.#complete = true;
     this.#fit();
     this.#plan();
