@@ -13,6 +13,11 @@
 namespace kalamdb::admin {
 namespace {
 
+// A statement knows no token, so all logins of an account are one consumer.
+topics::ConsumerId ConsumerOf(const Scope& scope) {
+  return topics::ConsumerNamed("account " + scope.user);
+}
+
 // By name, because the catalog stores the numbers of its own values.
 catalog::Operation OperationOf(const sql::ChangeTopicSource& s) {
   using Written = sql::ChangeTopicSource::Operation;
@@ -249,7 +254,7 @@ Status Consume(const Deps& deps, const Scope& scope, const sql::Consume& s,
   topics::Fetch fetch;
   fetch.topic = s.topic;
   fetch.group = s.group;
-  fetch.consumer = topics::ConsumerNamed("account " + scope.user);
+  fetch.consumer = ConsumerOf(scope);
   fetch.partition = s.partition;
   fetch.start = {StartOf(s), s.offset};
   fetch.limit = s.limit;
@@ -291,7 +296,7 @@ Status Ack(const Deps& deps, const Scope& scope, const sql::Ack& s, shard::Trans
     return PermissionDenied("Only service, dba, or system roles can acknowledge topic offsets");
   }
   KDB_RETURN_IF_ERROR(CheckGroupName(s.group));
-  const topics::Acknowledgement ack{s.topic, s.group, 0, s.partition, s.upto};
+  const topics::Acknowledgement ack{s.topic, s.group, ConsumerOf(scope), s.partition, s.upto};
   if (transaction != nullptr) {
     Result<shard::TopicWrite> write = deps.topics->PrepareAcknowledgeOnce(ack, s.first);
     KDB_RETURN_IF_ERROR(InStatement(write.status()));

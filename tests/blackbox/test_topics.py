@@ -403,6 +403,16 @@ class Statements(TopicCase):
         self.assertEqual(self.acknowledged(), [["g", 0, "2"]])
         self.assertEqual([len(self.bot.rows("CONSUME FROM %s %s" % (self.topic, rest))) for rest in ("FROM 1", "FROM 1", "", "FROM EARLIEST LIMIT 0")], [2, 2, 0, 0])
 
+    def test_a_late_ack_does_not_cover_what_the_next_holder_has_besides(self):
+        self.make()
+        self.insert(4)
+        self.consumer().poll(limit=4, visibility_timeout_seconds=SOON)
+        holder, held = self.consumer(client=self.root, limit=2), []
+        while len(held) < 4:
+            held += holder.offsets(timeout_seconds=20)
+        self.bot.sql("ACK %s GROUP g UPTO OFFSET 3" % self.topic)
+        self.assertEqual(self.acknowledged(), [])
+
     def test_an_acknowledgement_in_a_transaction_happens_once_with_its_rows(self):
         self.make()
         self.insert(6)
