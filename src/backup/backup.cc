@@ -85,6 +85,13 @@ class Backup {
   }
 
   [[nodiscard]] Status CheckPlace() const {
+    // The next backup to that directory would remove this one with the copy around it.
+    for (fs::path part = directory_.parent_path(); part.has_relative_path();
+         part = part.parent_path()) {
+      if (NumberOfCopy(part.filename().string()) && ReadMark(part.parent_path()).ok()) {
+        return InvalidOperation(fmt::format("'{}' is within another backup", directory_.string()));
+      }
+    }
     if (!source_.data.InAnyPart(directory_)) return {};
     return InvalidOperation(
         fmt::format("'{}' is in a directory that the server itself changes", directory_.string()));

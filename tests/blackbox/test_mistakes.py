@@ -243,6 +243,10 @@ class TestBackups(MistakeTest):
         self.assertEqual(inner["status"], "completed")
         self.assertIn("holds other files", self.backup()["message"])
 
+    def test_a_backup_does_not_go_into_the_copy_of_another(self):
+        self.backup()
+        self.assertIn("within another backup", self.backup(self.elsewhere + "/copy-1/inner")["message"])
+
     def test_a_backup_that_fails_keeps_a_copy_whose_mark_is_lost(self):
         self.backup()
         os.remove(self.elsewhere + "/BACKUP")
