@@ -21,7 +21,7 @@ namespace {
 Status RequireMemory(uint64_t bytes, uint64_t covered, MemoryClaim* memory) {
   return memory == nullptr || bytes <= covered ? Status() : memory->Require(bytes - covered);
 }
-// Measured with long lists of values: 340 to 420 by the grammar, up to 180 in a plain INSERT.
+// Measured with long lists of values in a plain INSERT. The grammar takes 340 to 420: kBytesPerToken.
 constexpr uint64_t kBytesPerPlainToken = 180;
 
 // The tokens of one statement, its closing semicolons taken off.

@@ -8,8 +8,8 @@
 
 // Of libpg_query, whose headers do not show them.
 extern "C" {
-extern __thread sigjmp_buf*
-    PG_exception_stack;  // where an error jumps to; null: it ends the process
+// Where an error jumps to; null: it ends the process.
+extern __thread sigjmp_buf* PG_exception_stack;
 void FlushErrorState();
 void* __real_palloc(size_t bytes);
 PgQueryProtobuf __real_pg_query_nodes_to_protobuf(const void* tree);
