@@ -73,7 +73,7 @@ class TestSubqueryArguments(unittest.TestCase):
     def tearDownClass(cls):
         cls.server.__exit__()
 
-    def ask(self, cases):
+    def ask(self, cases, least_answers=500):
         answers = refusals = 0
         for statement, params in cases:
             try:
@@ -86,7 +86,7 @@ class TestSubqueryArguments(unittest.TestCase):
                 self.fail("no answer to %s with %s: %r" % (statement, params, e))
         self.assertIsNone(self.server.process.poll())
         print("%d answers, %d refusals" % (answers, refusals))
-        self.assertGreater(answers, 400)
+        self.assertGreater(answers, least_answers)
 
     def test_every_function_answers_or_refuses(self):
         self.ask((form.format(expression), None) for expression in expressions(self.functions) for form in PLACES.values())
@@ -94,9 +94,10 @@ class TestSubqueryArguments(unittest.TestCase):
     def test_every_function_answers_or_refuses_with_parameters(self):
         values = ("b", "2", 2)
         # In the short form an expression still meets every join and every value, but not every pair of them.
-        self.ask((form.format(expression), [values[(i + k + turn) % len(values)]])
+        cases = ((form.format(expression), [values[(i + k + turn) % len(values)]])
                  for i, expression in enumerate(expressions(self.functions, ["$1"])) for k, form in enumerate(JOINS)
                  for turn in range(sized(1, len(values))))
+        self.ask(cases, least_answers=sized(400, 500))
 
     def test_the_value_of_the_subquery_counts(self):
         self.user.sql("INSERT INTO a.t (id, n, v) VALUES (2, 2, 'two')")
