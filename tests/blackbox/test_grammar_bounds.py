@@ -2,6 +2,7 @@
 import unittest
 
 from kalamdb import Server
+from test_memory import status
 
 MOST_MIB = 100
 
@@ -23,9 +24,7 @@ class GrammarBounds(unittest.TestCase):
         for _ in range(12):
             self.assertIn(why, self.root.error(sql).message)
         self.assertEqual(self.root.value("SELECT 'parsed'"), "parsed")
-        with open("/proc/%d/status" % self.server.process.pid) as f:
-            peak_kib, = (int(line.split()[1]) for line in f if line.startswith("VmHWM"))
-        self.assertLess(peak_kib, MOST_MIB << 10)
+        self.assertLess(status(self.server, "VmHWM")[0], MOST_MIB)
 
     def test_both_lexers_join_the_same_strings(self):
         for gap in ("\n", "\r", " -- a\n ", "/*\n*/", "/**/\n", "--/*\n", "--\r/* /*\r*/ */"):

@@ -16,6 +16,13 @@ class Replaced(unittest.TestCase):
         self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, n INT); CREATE TABLE other (id INT PRIMARY KEY, n INT); INSERT INTO other VALUES (10, 0)")
         self.root.sql("INSERT INTO t VALUES (1, 1), (2, 2)")
 
+    def serve_with_a_settable_clock(self):
+        """Goes on with a new, empty server, and returns the function that sets its clock."""
+        self.server = Server()
+        set_clock = settable_clock(self.server)
+        self.root = self.enterContext(self.server).login()
+        return set_clock
+
     def subscribe(self, name="t", options=None):
         live = self.enterContext(contextlib.closing(Live(self.server, self.root.token)))
         return live.subscribe("SELECT * FROM default." + name, options)
@@ -50,9 +57,7 @@ class Replaced(unittest.TestCase):
 
     def test_a_position_ahead_of_the_clock_is_before_each_later_change(self):
         """As that of a write which is committed while the change is prepared."""
-        self.server = Server()
-        set_clock = settable_clock(self.server)
-        self.root = self.enterContext(self.server).login()
+        set_clock = self.serve_with_a_settable_clock()
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
         ann = self.server.login("ann")
         shared = "CREATE TABLE {0} (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = '%s');"
@@ -72,9 +77,7 @@ class Replaced(unittest.TestCase):
                 self.assertEqual(subscription.next(timeout=5).get("code"), "RESUME_TOO_OLD")
 
     def test_the_account_got_another_role(self):
-        self.server = Server()
-        set_clock = settable_clock(self.server)
-        self.root = self.enterContext(self.server).login()
+        set_clock = self.serve_with_a_settable_clock()
         self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, who TEXT); CREATE POLICY p ON t USING (who = CURRENT_USER)")
         roles = {"ann": ("dba", "user"), "bob": ("user", "dba"), "cid": ("user", None)}
         for name, (before, _) in roles.items():
@@ -101,9 +104,7 @@ class Replaced(unittest.TestCase):
         until(resumes, "the change is a second old")
 
     def test_the_last_page_gives_no_position_beyond_the_changes_that_wait_for_it(self):
-        self.server = Server()
-        set_clock = settable_clock(self.server)
-        self.root = self.enterContext(self.server).login()
+        set_clock = self.serve_with_a_settable_clock()
         self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, v TEXT); INSERT INTO t SELECT i, repeat('x', 10000) FROM generate_series(1, 2000) i")
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; ALTER USER ann SET ROLE dba" % PASSWORD)
         # The socket takes only some of the pages while nobody reads.
