@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "base/json_text.h"
@@ -13,7 +14,7 @@ namespace {
 
 // Waits that end at about the same time share one call of the timer.
 constexpr int64_t kTimerStepMillis = 50;
-// A group that has acknowledged nothing is known to memory alone. It is forgotten when it has not
+// A group without a stored offset is known to memory alone. It is forgotten when it has not
 // asked for so long, and sooner when there is no room for a new one.
 constexpr int64_t kUnusedMillis = 24 * 3'600'000, kUnusedWhenFullMillis = 600'000;
 
@@ -27,6 +28,13 @@ Batch EmptyBatch(const Fetch& fetch, int64_t next_offset) {
   batch.partition = fetch.partition.value_or(0);
   batch.next_offset = next_offset;
   return batch;
+}
+
+// The partition that a request names, or all.
+std::vector<uint32_t> PartitionsOf(const catalog::TopicInfo& topic, std::optional<uint32_t> named) {
+  std::vector<uint32_t> partitions(named ? 1 : topic.partitions);
+  std::iota(partitions.begin(), partitions.end(), named.value_or(0));
+  return partitions;
 }
 
 shard::TopicWrite OffsetWrite(shard::TopicWrite::Op op, const catalog::TopicInfo& topic,
@@ -65,8 +73,8 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
                         std::optional<uint32_t> partition) {
   if (group.empty()) return {};
   size_t missing = 0;
-  const uint32_t first = partition.value_or(0), count = partition ? 1 : state->info.partitions;
-  for (uint32_t i = 0; i < count; ++i) missing += state->Find(group, first + i) == nullptr ? 1 : 0;
+  for (const uint32_t each : PartitionsOf(state->info, partition))
+    missing += state->Find(group, each) == nullptr ? 1 : 0;
   const auto full = [&] { return missing != 0 && cursors_at_most_ + missing > kMaxCursors; };
   if (full() && Now() >= next_trim_) {
     Trim(kUnusedWhenFullMillis, state);
@@ -240,17 +248,17 @@ void Broker::Work() {
   }
 }
 
-// A group that reads from any partition may never acknowledge anything in a quiet one. Without a
-// stored start, it would begin there at a later "latest" after a restart.
+// Without a stored start, a group that has acknowledged nothing in a partition would begin there at
+// a later "latest" after a restart, or with the next leader.
 Status Broker::StoreStart(const Fetch& fetch) {
-  if (fetch.partition || fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
+  if (fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
   shard::Command command;
   {
     const std::lock_guard lock(mutex_);
     KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
     TopicState& state = topic->state;
     KDB_RETURN_IF_ERROR(MakeRoom(&state, fetch.group, fetch.partition));
-    for (uint32_t partition = 0; partition < state.info.partitions; ++partition) {
+    for (const uint32_t partition : PartitionsOf(state.info, fetch.partition)) {
       KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
                            state.CursorOf(fetch.group, partition, fetch.start, Now()));
       if (cursor->stored) continue;

@@ -332,6 +332,16 @@ class Groups(TopicCase):
         consumer = self.consumer(partition_id="any", start="Latest")
         self.assertEqual(sum(len(consumer.offsets()) for _ in range(4)), 20)
 
+    def test_a_group_of_one_partition_remembers_where_it_began(self):
+        self.make()
+        self.insert(2)
+        self.assertEqual(self.consumer(start="Latest").offsets(), [])
+        self.assertEqual(self.acknowledged(), [])
+        self.server.kill()
+        self.server.start()
+        self.insert(1)
+        self.assertEqual(self.consumer(start="Latest").offsets(), [2])
+
     def test_a_group_gets_what_comes_behind_a_clear_and_nothing_from_before_commits_again(self):
         self.make()
         consumer = self.consumer(start="Latest")
