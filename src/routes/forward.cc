@@ -1,4 +1,5 @@
 // What a follower does with the requests that only the leader can answer.
+#include "base/inflate.h"
 #include "cluster/gate.h"
 #include "routes/auth_route.h"
 #include "routes/forwarder.h"
@@ -48,8 +49,12 @@ constexpr int64_t kFetchAgainMillis = 200;
 // How long the request waits for messages; 0: it is no such request.
 int64_t WaitOfFetch(const Exchange& x) {
   if (x.head.path() != topics::kConsumePath) return 0;
-  const Result<topics::Fetch> fetch =
-      topics::ParseFetch(x.body.substr(0, topics::kMaxRequestBytes));
+  std::string plain(x.body.substr(0, topics::kMaxRequestBytes));
+  if (x.body.starts_with(kGzipMagic) &&
+      InflateGzip(x.body, topics::kMaxRequestBytes, &plain) != InflateOutcome::kOk) {
+    return 0;
+  }
+  const Result<topics::Fetch> fetch = topics::ParseFetch(plain);
   if (!fetch.ok() || fetch->limit == 0) return 0;
   // Without a group, "latest" would be another place each time.
   const bool moves = fetch->group.empty() && fetch->start.kind == topics::Start::Kind::kLatest;

@@ -1,5 +1,6 @@
 """A consumer of a topic over HTTP, as the tests of topics need it."""
 import base64
+import gzip
 import json
 
 
@@ -19,12 +20,15 @@ class Consumer:
             self.names["consumer_id"] = members.pop("consumer_id")
         self.members = members
 
-    def send(self, route, body):
+    def send(self, route, body, packed=False):
+        body = json.dumps({**self.names, **body}).encode()
+        headers = {"Content-Type": "application/json", "Authorization": "Bearer " + self.client.token}
+        if packed:
+            body, headers["Content-Encoding"] = gzip.compress(body), "gzip"
         if self.connection is None:
             self.connection = self.client.server.connect()
         try:
-            self.connection.request("POST", "/v1/api/topics/" + route, json.dumps({**self.names, **body}),
-                                    {"Content-Type": "application/json", "Authorization": "Bearer " + self.client.token})
+            self.connection.request("POST", "/v1/api/topics/" + route, body, headers)
         except BaseException:
             self.close()
             raise
@@ -40,9 +44,9 @@ class Consumer:
             raise TopicError(response.status, body)
         return body
 
-    def begin_poll(self, **more):
+    def begin_poll(self, packed=False, **more):
         """receive() gives the answer."""
-        self.send("consume", {**self.members, **more})
+        self.send("consume", {**self.members, **more}, packed)
 
     def poll(self, **more):
         self.begin_poll(**more)

@@ -146,8 +146,8 @@ class Delivery(unittest.TestCase):
             self.assertTrue(logs[0] == logs[1] == logs[2])
             # More consumers wait at a follower than it has threads for one account.
             waiting = [Consumer(cluster.nodes[0].login(), "app.changes", "late%d" % i, partition_id="any") for i in range(40)]
-            for consumer in waiting:
-                consumer.begin_poll(timeout_seconds=25)
+            for i, consumer in enumerate(waiting):
+                consumer.begin_poll(timeout_seconds=25, packed=i % 2 == 1)
             root = cluster.nodes[0].login()
             until(lambda: root.value("SELECT COUNT(*) FROM system.consumer_groups WHERE group_id LIKE 'late%'") == str(40 * PARTITIONS), "all have asked")
             root.sql("INSERT INTO app.counts VALUES (-1, 1)")
