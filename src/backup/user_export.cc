@@ -72,13 +72,6 @@ Status DeleteFiles(const storage::DataDirectory& data, cold::FileReplicas* repli
 // when there is nothing. `scratch` is the temporary file for each of them.
 Result<bool> AddTable(const ExportSource& source, const cold::RowsToWrite& rows,
                       const std::string& scratch, ZipFile* archive, const StopToken& stop) {
-  // Tables that only others use cost nothing, and cannot fail the export. Flushed rows keep their
-  // keys in the store.
-  WorkMeter work(&stop);
-  const std::string prefix = storage::OwnerPrefix(rows.table->id, rows.owner);
-  storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);
-  KDB_ASSIGN_OR_RETURN(const bool has_keys, keys.Next());
-  if (!has_keys) return false;
   KDB_ASSIGN_OR_RETURN(const uint64_t written, source.files->Write(rows, scratch, &stop));
   if (written == 0) return false;
   std::string directory;
@@ -90,6 +83,7 @@ Result<bool> AddTable(const ExportSource& source, const cold::RowsToWrite& rows,
   cold::AppendPathName(rows.table->name, &name);
   KDB_RETURN_IF_ERROR(archive->Add(name + ".parquet", scratch, stop));
   const storage::Snapshot* const snapshot = rows.snapshot.get();
+  const std::string prefix = storage::OwnerPrefix(rows.table->id, rows.owner);
   KDB_RETURN_IF_ERROR(cold::ForEachUpload(
       *source.store, snapshot, prefix, [&](const cold::Upload& upload) -> Status {
         KDB_ASSIGN_OR_RETURN(const bool in_use,
@@ -104,24 +98,41 @@ Result<bool> AddTable(const ExportSource& source, const cold::RowsToWrite& rows,
   return true;
 }
 
-// The number of tables in it.
+// The tables in which the owner of `rows` has keys; flushed rows keep theirs in the store. So tables
+// that only others use cost nothing, and cannot fail the export.
+Result<std::vector<std::pair<TableId, std::string>>> TablesOfOwner(const ExportSource& source,
+                                                                   const cold::RowsToWrite& rows,
+                                                                   const StopToken& stop) {
+  WorkMeter work(&stop);
+  std::vector<std::pair<TableId, std::string>> tables;
+  KDB_RETURN_IF_ERROR(source.catalog->ForEachTableAt(
+      *rows.snapshot, "", [&](const catalog::TableInfo& table) -> Result<bool> {
+        if (table.kind != TableKind::kUser) return true;
+        const std::string prefix = storage::OwnerPrefix(table.id, rows.owner);
+        storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);
+        KDB_ASSIGN_OR_RETURN(const bool has_keys, keys.Next());
+        if (has_keys) tables.emplace_back(table.id, table.qualified());
+        return true;
+      }));
+  return tables;
+}
+
+// Returns the number of tables in the archive.
 Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
                             const std::string& path, const std::string& scratch,
                             const StopToken& stop) {
-  std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(source.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-    if (table.kind == TableKind::kUser) ids.push_back(table.id);
-    return true;
-  }));
   KDB_ASSIGN_OR_RETURN(ZipFile archive, ZipFile::Create(path));
   cold::RowsToWrite rows;
   rows.owner = user;
   rows.snapshot = source.store->GetSnapshot();
   rows.until = std::numeric_limits<int64_t>::max();
+  KDB_ASSIGN_OR_RETURN(const auto tables, TablesOfOwner(source, rows, stop));
   size_t files = 0;
-  for (const TableId id : ids) {
+  for (const auto& [id, name] : tables) {
     KDB_ASSIGN_OR_RETURN(rows.table, source.catalog->FindTableOrNull(id));
-    if (rows.table == nullptr) continue;  // dropped meanwhile
+    // Its rows may have moved to a table that the snapshot lacks. The job is tried again.
+    if (rows.table == nullptr)
+      return Status(ErrorCode::kRetry, name + " was dropped or emptied during the export");
     const Result<bool> added = AddTable(source, rows, scratch, &archive, stop);
     if (!added.ok()) return added.status().Prefixed(rows.table->qualified() + ": ");
     files += *added ? 1 : 0;

@@ -119,14 +119,18 @@ Result<TablePtr> Catalog::FindTableOrNull(TableId id) {
 }
 
 Status Catalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
-  const storage::SnapshotPtr snapshot = impl_->store->GetSnapshot();
+  return ForEachTableAt(*impl_->store->GetSnapshot(), ns, visit);
+}
+
+Status Catalog::ForEachTableAt(const storage::Snapshot& snapshot, std::string_view ns,
+                               const TableVisitor& visit) const {
   const std::string prefix = TableNamePrefix(ns);
   storage::Iterator it =
-      impl_->store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), snapshot.get());
+      impl_->store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), &snapshot);
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
     KDB_ASSIGN_OR_RETURN(const TablePtr table,
-                         TableAt(LoadBigEndian32(it.value().data()), *snapshot));
+                         TableAt(LoadBigEndian32(it.value().data()), snapshot));
     KDB_ASSIGN_OR_RETURN(const bool more, visit(*table));
     if (!more) return {};
   }

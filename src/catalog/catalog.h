@@ -96,6 +96,9 @@ class Catalog : public MetaListener {
   // for each until it returns false or an error.
   using TableVisitor = std::function<Result<bool>(const TableInfo&)>;
   virtual Status ForEachTable(std::string_view ns, const TableVisitor& visit);
+  // The same for the committed tables of that moment.
+  Status ForEachTableAt(const storage::Snapshot& snapshot, std::string_view ns,
+                        const TableVisitor& visit) const;
   Result<size_t> CountTables(std::string_view ns);
   // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);

@@ -90,6 +90,16 @@ class Export(unittest.TestCase):
         self.assertEqual(ended(self.root, job_of(ann.sql("EXPORT USER DATA")))["status"], "completed")
         self.assertEqual(len(glob.glob(self.server.directory + "/**/exports/*/*", recursive=True)), 1)
 
+    def test_a_table_that_is_replaced_meanwhile_is_not_left_out(self):
+        self.root.sql("CREATE USER TABLE app.a_long (id INT PRIMARY KEY, v TEXT); CREATE USER TABLE app.notes (id INT PRIMARY KEY)")
+        self.root.sql("INSERT INTO app.a_long SELECT i, md5(i::text) FROM generate_series(1, 50000) s(i); INSERT INTO app.notes VALUES (1)")
+        job = job_of(self.root.sql("EXPORT USER DATA"))
+        wait_for(lambda: glob.glob(self.server.directory + "/**/exports/*/*", recursive=True))
+        self.root.sql("CREATE USER TABLE app.moved (id INT PRIMARY KEY); INSERT INTO app.moved SELECT id FROM app.notes; DROP TABLE app.notes")
+        self.assertEqual(ended(self.root, job)["status"], "completed")
+        names = self.archive(self.root, self.root.dicts("SHOW EXPORT")[0]["download_url"]).namelist()
+        self.assertTrue({"app/notes/notes.parquet", "app/moved/moved.parquet"} & set(names), names)
+
     def test_who_has_no_rows_gets_no_archive(self):
         ben = self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
