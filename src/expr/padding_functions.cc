@@ -42,7 +42,9 @@ Datum Repeat(const ScalarCall& call, Args a) {
   const size_t size = s.size() * static_cast<size_t>(a[1].i);
   char* const out = call.Allocate(size);
   if (out == nullptr) return call.Null();
-  for (size_t at = 0; at < size; at += s.size()) std::memcpy(out + at, s.data(), s.size());
+  std::memcpy(out, s.data(), s.size());
+  for (size_t at = s.size(); at < size; at *= 2)
+    std::memcpy(out + at, out, std::min(at, size - at));
   return call.View({out, size});
 }
 
