@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Runs the attacks, or those that are named: run.py test_statements. ATTACK_SECONDS: how long each lasts (2)."""
+"""Runs the attacks, or those that are named: run.py test_statements. ATTACK_SECONDS: how long each lasts (1; in the long form 2)."""
 import os
 import sys
 

@@ -14,10 +14,10 @@ import msgpack
 import websocket
 
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, sized
 
 CONNECTIONS = 64
-SECONDS = 3
+SECONDS = sized(1.5, 3)
 
 
 def rows(count):

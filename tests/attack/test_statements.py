@@ -13,7 +13,7 @@ from statements import ENDLESS_PLANS, LIVE_FILTER, ROWS, STATEMENTS
 
 COPIES = 4
 # execution.handler_timeout_seconds, and how much later a statement may end.
-SECONDS = int(os.environ.get("ATTACK_SECONDS", "2"))
+SECONDS = int(os.environ.get("ATTACK_SECONDS", sized(1, 2)))
 GRACE_SECONDS = 1.0
 # What goes wrong here must not take the machine's memory.
 UNDER = ("prlimit", "--as=%d" % (8 << 30))

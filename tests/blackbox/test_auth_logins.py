@@ -5,7 +5,7 @@ import threading
 import time
 import unittest
 
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, sized
 
 HOME, ELSEWHERE = "198.51.100.7", "203.0.113.%d"
 
@@ -51,7 +51,7 @@ class TestLogins(unittest.TestCase):
             attacker = threading.Thread(target=lambda: [self.login(user, "x", ELSEWHERE % 1) for _ in iter(over.is_set, True)])
             attacker.start()
             try:
-                for _ in range(20):
+                for _ in range(sized(5, 20)):
                     self.assertEqual(self.login(user, password, HOME)[0], 200, user)
                 # A busy machine takes so long for those logins that the account has a guess again.
                 self.assertIn(429, self.guess(user, 10, lambda i: ELSEWHERE % (100 + i)))

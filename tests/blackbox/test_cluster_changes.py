@@ -22,6 +22,7 @@ from test_history import compact, flush
 from test_jobs import ended, fill, job_of
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
+WAITS = True
 
 TABLE = "CREATE TABLE t (id BIGINT PRIMARY KEY, n BIGINT) WITH (TYPE = 'SHARED')"
 

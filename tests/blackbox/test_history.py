@@ -11,7 +11,7 @@ import tempfile
 import threading
 import unittest
 
-from kalamdb import GENEROUS, Live, Server, SqlError
+from kalamdb import GENEROUS, Live, Server, SqlError, sized
 from parquet import read_parquet
 from test_jobs import ended, job, job_of, wait_for
 
@@ -455,7 +455,8 @@ class History(unittest.TestCase):
     def test_conditions_mean_the_same_for_rows_in_files(self):
         atoms = ["x = {v}", "x > {v}", "x <> {v}", "x IS NULL", "x IS DISTINCT FROM {v}", "x IS NOT DISTINCT FROM {v}", "COALESCE(x, {v}) = {v}",
                  "(x > {v}) IS NOT TRUE", "x IN ({v}, {w})", "x NOT IN ({v}, {w})", "x BETWEEN {w} AND {v}", "NULLIF(x, {v}) IS NULL"]
-        forms = atoms + ["NOT (%s)" % atom for atom in atoms] + ["%s %s %s" % (a, op, b) for a in atoms for b in atoms for op in ("OR", "AND")]
+        pairs = ["%s %s %s" % (a, op, b) for a in atoms for b in atoms for op in ("OR", "AND")]
+        forms = atoms + ["NOT (%s)" % atom for atom in atoms] + pairs[::sized(5, 1)]
         for kind, v, w, other in (("INT", "5", "3", "7"), ("REAL", "'0.1'", "'5'", "'1e-10'")):
             for fill, values in (("nulls", ["NULL"] * 3), ("mixed", [v, "NULL", other])):
                 table = "h.%s_%s" % (fill, kind.lower())

@@ -1,5 +1,6 @@
 #include <limits>
 
+#include "../base/sized.h"
 #include "build.h"
 #include "expr/functions.h"
 #include "expr/user_functions.h"
@@ -90,14 +91,13 @@ class EveryCall : public testing::Test {
     }
   }
   void TryAll(std::string_view name, int min, int max) {
-    const size_t n = values_.size();
+    const size_t n = values_.size(), step = Sized(67, 23);  // of the third operand
     if (min <= 0) Try(name, {});
     for (size_t a = 0; a < n && max >= 1; ++a) {
       Try(name, {a});
       for (size_t b = 0; b < n && max >= 2; ++b) {
         Try(name, {a, b});
-        // A third operand is taken from one in 23, so that this ends soon.
-        for (size_t c = (a + b) % 23; c < n && max >= 3; c += 23) Try(name, {a, b, c});
+        for (size_t c = (a + b) % step; c < n && max >= 3; c += step) Try(name, {a, b, c});
       }
     }
   }

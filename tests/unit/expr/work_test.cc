@@ -1,6 +1,7 @@
 // What evaluating may cost: every function ends soon, or the meter ends it.
 #include <ctime>
 
+#include "../base/sized.h"
 #include "build.h"
 #include "expr/functions.h"
 
@@ -72,12 +73,12 @@ class Work : public testing::Test {
     if (frame.error.code() == ErrorCode::kNeedsPool) ++stopped_;
   }
   void TryAll(std::string_view name, int min, int max) {
-    const size_t n = values_.size();
+    const size_t n = values_.size(), step = Sized(31, 11);  // of the third operand
     for (size_t a = 0; a < n && max >= 1; ++a) {
       if (min <= 1) Try(name, {a});
       for (size_t b = 0; b < n && max >= 2; ++b) {
         if (min <= 2) Try(name, {a, b});
-        for (size_t c = (a + b) % 11; c < n && max >= 3; c += 11) Try(name, {a, b, c});
+        for (size_t c = (a + b) % step; c < n && max >= 3; c += step) Try(name, {a, b, c});
       }
     }
   }

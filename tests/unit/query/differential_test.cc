@@ -357,7 +357,7 @@ TEST_F(DifferentialTest, EveryShapeAloneMeansTheSameInBothEngines) {
   for (const Shape& shape : kShapes) {
     Generator generator(1);
     std::set<std::string> seen;
-    for (int round = 0; round < 6; ++round) {
+    for (int round = 0; round < Sized(3, 6); ++round) {
       const std::string expression = generator.Expand(shape, 0);
       if (!seen.insert(expression).second) continue;
       const std::string difference =
@@ -373,7 +373,7 @@ TEST_F(DifferentialTest, WhatFailsForARowFailsInBothEngines) {
   for (const Shape& shape : kShapes) {
     if (!shape.may_fail) continue;
     Generator generator(2);
-    for (int round = 0; round < 12; ++round) {
+    for (int round = 0; round < Sized(6, 12); ++round) {
       const std::string text =
           fmt::format("SELECT {} AS e FROM v WHERE id = {}", generator.Expand(shape, 0),
                       static_cast<int>(generator.Below(kRows)) - 3);

@@ -2,13 +2,13 @@
 // twice, none half, none undone.
 #include <random>
 
+#include "../base/sized.h"
 #include "../storage/unsynced_env.h"
 #include "shard_fixture.h"
 
 namespace kalamdb::shard {
 namespace {
 
-constexpr int kCrashes = 30;  // each combination of the troubles below
 constexpr int kSubmitters = 4;
 constexpr int kIds = 24;  // per submitter
 constexpr uint64_t kSeed = 20240229;
@@ -203,7 +203,8 @@ void CrashTest::CheckOrder(const catalog::TableInfo& table, std::string_view own
 
 TEST_F(CrashTest, EveryAcknowledgedCommandSurvivesWholeAndOnce) {
   std::mt19937_64 random(kSeed);
-  for (int crash = 0; crash < kCrashes; ++crash) {
+  const int crashes = Sized(10, 30);  // 30 make each combination of the troubles below
+  for (int crash = 0; crash < crashes; ++crash) {
     SCOPED_TRACE(fmt::format("crash {}", crash));
     FindTables();
     until_crash_ = 1 + static_cast<int>(random() % 400);
