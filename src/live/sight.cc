@@ -1,7 +1,7 @@
 #include "live/sight.h"
 
 #include <algorithm>
-#include <map>
+#include <unordered_set>
 #include <utility>
 
 #include "base/snowflake.h"
@@ -83,6 +83,12 @@ Result<bool> ChangedSince(const query::LookedUpTable& of, const Guard& guard, in
   return false;
 }
 
+std::vector<RowSubscription*> EachOnce(std::vector<RowSubscription*> subscriptions) {
+  std::ranges::sort(subscriptions);
+  subscriptions.erase(std::unique(subscriptions.begin(), subscriptions.end()), subscriptions.end());
+  return subscriptions;
+}
+
 }  // namespace
 
 Result<bool> SightChangedSince(const Guard& guard, int64_t seq, const storage::Snapshot& snapshot) {
@@ -99,52 +105,42 @@ Result<bool> SightChangedSince(const Guard& guard, int64_t seq, const storage::S
 
 void SightIndex::Add(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
-  for (const auto& [table, user_column] : s->query->guard->looked_up) {
-    watchers_[table->id].push_back({s, user_column});
-  }
+  for (const auto& [table, user_column] : s->query->guard->looked_up)
+    watchers_.insert({table->id, user_column, s->query->guard->user, s});
 }
 
 void SightIndex::Remove(RowSubscription* s) {
   if (s->query->guard == nullptr) return;
-  for (const auto& [table, user_column] : s->query->guard->looked_up) {
-    const auto found = watchers_.find(table->id);
-    if (found == watchers_.end()) continue;
-    std::erase_if(found->second, [s](const Watcher& w) { return w.subscription == s; });
-    if (found->second.empty()) watchers_.erase(found);
-  }
+  for (const auto& [table, user_column] : s->query->guard->looked_up)
+    watchers_.erase({table->id, user_column, s->query->guard->user, s});
 }
 
 std::vector<RowSubscription*> SightIndex::AffectedBy(const shard::ChangeSet& changes) const {
+  const TableId table = changes.table->id;
   std::vector<RowSubscription*> concerned;
-  const auto found = watchers_.find(changes.table->id);
-  if (found == watchers_.end()) return concerned;
-  std::map<uint32_t, Users> by_column;
-  for (const Watcher& w : found->second) {
-    bool told = !w.user_column;
-    if (!told) {
-      const auto known = by_column.find(*w.user_column);
-      const Users& users =
-          known != by_column.end()
-              ? known->second
-              : by_column.emplace(*w.user_column, UsersOf(changes, *w.user_column)).first->second;
-      told = !users || users->contains(w.subscription->query->guard->user);
+  auto next = watchers_.lower_bound({table, std::nullopt});
+  while (next != watchers_.end() && next->table == table) {
+    const std::optional<uint32_t> column = next->user_column;
+    const auto begin =
+        std::exchange(next, watchers_.lower_bound({table, column ? *column + 1 : 0}));
+    const Users users = column ? UsersOf(changes, *column) : std::nullopt;
+    if (!users) {
+      for (auto w = begin; w != next; ++w) concerned.push_back(w->subscription);
+      continue;
     }
-    if (told && (concerned.empty() || concerned.back() != w.subscription)) {
-      concerned.push_back(w.subscription);
+    for (const std::string& user : *users) {
+      for (auto w = watchers_.lower_bound({table, column, user}); w != next && w->user == user; ++w)
+        concerned.push_back(w->subscription);
     }
   }
-  return concerned;
+  return EachOnce(std::move(concerned));
 }
 
 std::vector<RowSubscription*> SightIndex::All(TableId table) const {
   std::vector<RowSubscription*> all;
-  const auto found = watchers_.find(table);
-  if (found == watchers_.end()) return all;
-  // The watchers of one subscription are neighbours.
-  for (const Watcher& w : found->second) {
-    if (all.empty() || all.back() != w.subscription) all.push_back(w.subscription);
-  }
-  return all;
+  auto w = watchers_.lower_bound({table, std::nullopt});
+  for (; w != watchers_.end() && w->table == table; ++w) all.push_back(w->subscription);
+  return EachOnce(std::move(all));
 }
 
 }  // namespace kalamdb::live

@@ -4,10 +4,8 @@
 #pragma once
 
 #include <optional>
-#include <string>
+#include <set>
 #include <string_view>
-#include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 #include "live/row_subscription.h"
@@ -30,10 +28,15 @@ class SightIndex {
 
  private:
   struct Watcher {
-    RowSubscription* subscription;
+    TableId table;
     std::optional<uint32_t> user_column;  // as query::LookedUpTable has it
+    std::string_view user = {};           // owned by the subscription's guard
+    RowSubscription* subscription = nullptr;
+
+    auto operator<=>(const Watcher&) const = default;
   };
-  std::unordered_map<TableId, std::vector<Watcher>> watchers_;
+  // Sorted, so that a change costs nothing for the users that it does not concern.
+  std::set<Watcher> watchers_;
 };
 
 }  // namespace kalamdb::live
