@@ -272,6 +272,8 @@ Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
 Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns& s,
                    query::ResultSink& rows) {
   const std::string_view ns = ddl::NamespaceOf(s.name, scope);
+  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
+  if (view) return NotImplemented("SHOW COLUMNS is for tables; DESC shows those of a view");
   KDB_RETURN_IF_ERROR(query::FindSource(deps.sources, ns, s.name.table, scope.ns).status());
   static constexpr HandmadeColumn kColumns[] = {
       {"table_catalog", TypeKind::kText}, {"table_schema", TypeKind::kText},

@@ -290,6 +290,9 @@ letter|TEXT|YES
 statement ok
 DESCRIBE TABLE described
 
+statement error DESC shows those of a view
+SHOW COLUMNS FROM described
+
 user alice
 
 statement error not found
