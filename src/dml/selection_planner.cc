@@ -51,9 +51,11 @@ class SelectionPlanner {
     if (update && info.kind == TableKind::kStream) {
       return InvalidOperation("UPDATE not supported for STREAM tables");
     }
-    const Status missing = InvalidOperation(update ? "UPDATE requires a WHERE clause"
-                                                   : "DELETE requires a WHERE clause");
-    if (s.where == nullptr) return missing;
+    const auto missing = [update] {
+      return InvalidOperation(fmt::format("{} requires a WHERE clause; WHERE 1 = 1 means all rows",
+                                          update ? "UPDATE" : "DELETE"));
+    };
+    if (s.where == nullptr) return missing();
     plan_->joined_ = !s.from.empty();
     scope_.SetTable(info);
     scope_.alias = s.alias;
@@ -67,7 +69,7 @@ class SelectionPlanner {
       KDB_RETURN_IF_ERROR(CheckIsCondition(e, "WHERE"));
       if (rules.requires_where && e.node() == expr::Node::kConstant && !e.constant().null() &&
           e.constant().datum().b) {
-        return InvalidOperation(fmt::format("{}; WHERE 1 = 1 means all rows", missing.message()));
+        return missing();
       }
       plan_->scan_.predicate = *predicate;
     }

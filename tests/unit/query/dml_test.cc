@@ -212,10 +212,11 @@ TEST_F(DmlTest, AKeyWithAFurtherConditionIsStillChecked) {
 }
 
 TEST_F(DmlTest, UpdateRefusesKeysSystemColumnsAndAMissingWhere) {
-  EXPECT_EQ(Error("UPDATE t SET n = 1"), "UPDATE requires a WHERE clause");
+  EXPECT_EQ(Error("UPDATE t SET n = 1"),
+            "UPDATE requires a WHERE clause; WHERE 1 = 1 means all rows");
   EXPECT_EQ(Error("UPDATE t SET n = 1 WHERE true"),
             "UPDATE requires a WHERE clause; WHERE 1 = 1 means all rows");
-  EXPECT_EQ(Error("DELETE FROM t"), "DELETE requires a WHERE clause");
+  EXPECT_EQ(Error("DELETE FROM t"), "DELETE requires a WHERE clause; WHERE 1 = 1 means all rows");
   EXPECT_EQ(Error("UPDATE t SET id = 2 WHERE id = 1"),
             "UPDATE cannot modify primary key column 'id'");
   EXPECT_EQ(Run("UPDATE t SET _seq = 2 WHERE id = 1").status.code(), ErrorCode::kSystemColumn);
