@@ -74,13 +74,16 @@ ServerVersion AskVersion(Context* context) {
 }
 
 Status ShowHealth(Context* context) {
-  KDB_ASSIGN_OR_RETURN(const client::HttpResponse health,
-                       context->session->Get("/v1/api/healthcheck"));
-  KDB_ASSIGN_OR_RETURN(const client::HttpResponse cluster,
-                       context->session->Get("/v1/api/cluster/health"));
+  const auto get = [context](const char* path) -> Result<client::HttpResponse> {
+    Result<client::HttpResponse> response = context->session->Get(path);
+    if (!response.ok()) return WithDiagnostics(*context, response.status());
+    return response;
+  };
+  KDB_ASSIGN_OR_RETURN(const client::HttpResponse health, get("/v1/api/healthcheck"));
+  KDB_ASSIGN_OR_RETURN(const client::HttpResponse cluster, get("/v1/api/cluster/health"));
   if (health.status == kForbidden && cluster.status == kForbidden) {
-    PrintLine("Health endpoints are localhost-only for this connection");
-    return Status::Ok();
+    // A script must not take this for good health.
+    return PermissionDenied("Health endpoints are localhost-only for this connection");
   }
   const Result<boost::json::value> document = client::ParseJson(cluster.body);
   const bool described = cluster.status == 200 && document.ok() && document->is_object();

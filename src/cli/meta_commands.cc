@@ -116,9 +116,7 @@ Status Stats(Context* context, std::string_view) {
       "SELECT metric_name, metric_value FROM system.stats ORDER BY metric_name LIMIT 5000");
 }
 
-Status Health(Context* context, std::string_view) {
-  return WithDiagnostics(*context, ShowHealth(context));
-}
+Status Health(Context* context, std::string_view) { return ShowHealth(context); }
 
 Status Tables(Context* context, std::string_view rest) {
   return ListTables(context, WithoutSemicolon(rest));
