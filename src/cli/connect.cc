@@ -43,17 +43,30 @@ Status LogInOnce(Context* context, const std::string& user, std::string_view pas
   return Status::Ok();
 }
 
+// Whether a person who has typed a wrong password is asked once more. If so, this tells why.
+bool AsksAgain(const client::Session& session, const Status& login, int attempt) {
+  constexpr int kAttempts = 3;
+  if (login.code() != ErrorCode::kUnauthorized || session.setup_required() || attempt == kAttempts)
+    return false;
+  PrintDiagnostic(login.message());
+  return true;
+}
+
 Status LogInWithOptions(Context* context, bool may_ask) {
   const Options& options = context->options;
-  KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, may_ask));
+  const bool typed =
+      may_ask && !options.password_file && !options.password && !std::getenv(kPasswordVariable);
   Login::Password again;
   // One that was typed cannot be read again.
-  if (!may_ask || options.password_file || options.password || std::getenv(kPasswordVariable)) {
-    again = [&options] { return PasswordOf(options, /*may_ask=*/false); };
-  }
+  if (!typed) again = [&options] { return PasswordOf(options, /*may_ask=*/false); };
   BeginLogin(context, *options.user, {}, std::move(again));
   if (options.save_credentials) ShareLogin(context);
-  const Status status = context->session->Login(*options.user, password);
+  Status status;
+  for (int attempt = 1;; ++attempt) {
+    KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, may_ask));
+    status = context->session->Login(*options.user, password);
+    if (!typed || !AsksAgain(*context->session, status, attempt)) break;
+  }
   if (context->session->setup_required()) {
     if (may_ask) return RunSetupWizard(context);
     return {ErrorCode::kUnauthorized, fmt::format("Server setup required: {}", status.message())};
@@ -125,11 +138,14 @@ Status AskForLogin(Context* context) {
   PrintLine("No authentication credentials found.");
   PrintLine(
       fmt::format("Please enter your credentials to connect to: {}", context->endpoint.Url()));
-  const std::optional<std::string> user = AskLine("User: ");
-  const std::optional<std::string> password = user ? AskPassword("Password: ") : std::nullopt;
-  if (!user || !password) return {ErrorCode::kUnauthorized, "Configuration error: login cancelled"};
-  if (const Status status = LogInOnce(context, *user, *password); !status.ok()) {
-    return ConfigurationError(WithDiagnostics(*context, status));
+  for (int attempt = 1;; ++attempt) {
+    const std::optional<std::string> user = AskLine("User: ");
+    const std::optional<std::string> password = user ? AskPassword("Password: ") : std::nullopt;
+    if (!password) return {ErrorCode::kUnauthorized, "Configuration error: login cancelled"};
+    const Status status = LogInOnce(context, *user, *password);
+    if (status.ok()) break;
+    if (!AsksAgain(session, status, attempt))
+      return ConfigurationError(WithDiagnostics(*context, status));
   }
   const std::optional<std::string> save = AskLine("Save credentials for future use? (y/N): ");
   return save && AsciiLower(*save).rfind('y', 0) == 0 ? SaveLogin(context) : Status::Ok();

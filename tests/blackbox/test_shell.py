@@ -327,6 +327,24 @@ class TestShellEditing(ShellCase):
         self.assertEqual(t.exit_status(), 0)
         self.assertNotIn(PASSWORD, t.text())
 
+    def test_a_mistyped_password_is_asked_for_again(self):
+        for given, answers in ((["--user", "root"], []), ([], ["root"])):
+            t = Terminal([KALAM, "-u", "http://127.0.0.1:%d" % self.server.port, *given, "-c", "SELECT 40 + 2 AS answer"],
+                         {**os.environ, "HOME": self.home, "TERM": "xterm"})
+            self.addCleanup(t.close)
+            for attempt, password in enumerate(("wrong", PASSWORD), 1):
+                for user in answers:
+                    t.wait(lambda t: t.text().count("User:") == attempt, "the question for the user")
+                    t.send(user + "\r")
+                t.wait(lambda t: t.text().count("Password:") == attempt and not t.is_restored(), "the question for the password")
+                t.send(password + "\r")
+            if answers:
+                t.wait_for("Save credentials")
+                t.send("n\r")
+            t.wait_for("answer")
+            self.assertEqual(t.exit_status(), 0)
+            self.assertIn("invalid credentials", t.text())
+
     def test_a_stopped_shell_goes_on_where_it_was(self):
         t = self.shell()
         t.send("SELECT 4")
