@@ -175,6 +175,10 @@ class TypedShell {
     }
     const std::string_view command =
         whole_command.substr(0, whole_command.find_first_of(" \t\r\n;"));
+    if (command == "\\h" && Trim(whole_command).size() > command.size() + 1) {
+      PrintLine("\\h opens the history. \\help lists the commands, and docs/sql.md describes SQL.");
+      return true;
+    }
     if (command == "\\history" || command == "\\h") {
       if (history_.entries().empty()) PrintLine("The history is empty");
       editor_.OpenMenu();
