@@ -496,7 +496,8 @@ void LookAtServer(Context* context, Report* report) {
   }
   if (!health.ok()) {
     return report->Bad(health.status().message(),
-                       "Is it running? systemctl status kalamdb; its log says why it ended.");
+                       "Is it running? systemctl status kalamdb; its log says why it ended, or "
+                       "that it waits for a cluster's leader.");
   }
   const Result<boost::json::value> document = client::ParseJson(health->body);
   const bool is_ours = document.ok() && document->is_object();  // proxies answer with pages

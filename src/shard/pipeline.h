@@ -60,7 +60,7 @@ class Pipeline : public CommandExecutor {
   void AddMetaListener(catalog::MetaListener* listener) final {
     applier_.AddMetaListener(listener);
   }
-  // Set before the first commit; not owned. Null: none.
+  // Set before clients connect, while nothing is being committed; not owned. Null: none.
   void set_listener(ChangeListener* listener) { applier_.set_change_listener(listener); }
   [[nodiscard]] const ShardMap& shards() const { return options_.shards; }
 
