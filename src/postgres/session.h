@@ -38,7 +38,9 @@ class Host {
   virtual void Compute(size_t bytes, std::function<void()> work) = 0;
   virtual void Listen(const std::string& channel) = 0;
   virtual void Unlisten(const std::string& channel) = 0;  // empty: all
-  // Takes the price of one notification from the account's rate; kTooMany.
+  // Takes so many statements from the account's rate; kTooMany.
+  virtual Status Admit(size_t statements) = 0;
+  // The same for the price of one notification.
   virtual Status AdmitNotification() = 0;
   virtual void Publish(const Notify& notification) = 0;
   // Ends the connection behind what out() has.
@@ -201,6 +203,8 @@ class Session {
   void Adopt(SettingsPtr settings);
   void WarnIfIgnored(std::string_view name, std::string_view value);
   bool Change(const SetSetting& change);
+  // A statement that changes many settings counts towards the rate. False: it has failed.
+  bool AdmitChanges(size_t changes);
   bool Send(Notify notification);
   void Run(const BeginBlock& s, const PortalPtr& portal);
   void Run(const EndOfBlock& s, const PortalPtr& portal);

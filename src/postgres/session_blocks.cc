@@ -65,6 +65,15 @@ void Session::WarnIfIgnored(std::string_view name, std::string_view value) {
   Warn(kWarning, fmt::format("{} stays \"{}\" here", name, *settings_->Get(name)));
 }
 
+bool Session::AdmitChanges(size_t changes) {
+  // Drivers and pools change a few settings for each request, and do not retry.
+  constexpr size_t kFreeChanges = 12, kChangesPerStatement = 4;
+  if (changes <= kFreeChanges) return true;
+  const Status admitted = host_->Admit(changes / kChangesPerStatement);
+  if (!admitted.ok()) Fail(admitted);
+  return admitted.ok();
+}
+
 bool Session::Change(const SetSetting& change) {
   const std::string name = sql::FoldCase(change.name);
   const bool local =

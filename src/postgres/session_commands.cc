@@ -61,6 +61,7 @@ void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::
 }
 
 void Session::Run(const SetSettings& s, const PortalPtr& portal) {
+  if (!AdmitChanges(s.changes.size())) return;
   for (const SetSetting& change : s.changes) {
     if (!Change(change)) return;
   }
@@ -88,6 +89,8 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
                                             s.calls[0].function, kLongestArgument)));
     }
   }
+  const auto changes = std::ranges::count(s.calls, "set_config", &SessionCalls::Call::function);
+  if (!AdmitChanges(static_cast<size_t>(changes))) return;
   std::vector<std::string> row;
   for (const SessionCalls::Call& call : s.calls) {
     if (block_ == nullptr && call.function == "set_config") OpenBlock(/*implicit=*/true);

@@ -78,6 +78,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void Compute(size_t bytes, std::function<void()> work) override;
   void Listen(const std::string& channel) override;
   void Unlisten(const std::string& channel) override;
+  // Ends the connection if the account has changed.
+  Status Admit(size_t statements) override;
   Status AdmitNotification() override;
   void Publish(const postgres::Notify& notification) override;
 
@@ -100,9 +102,6 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   [[nodiscard]] bool AccountChanged() const;
   // The reason why the account may not continue; empty: it may.
   [[nodiscard]] std::string_view ReasonToDisconnect() const;
-  // Takes so many statements from the account's rate. Ends the connection if the account has
-  // changed.
-  Status Admit(size_t statements);
   void Refuse(std::string_view state, std::string_view message, std::string_view hint = {});
   std::shared_ptr<ReplyChannel> Defer();
   // Runs `job` on `pool`, and then OnFinished here. False: the pool is full.

@@ -106,6 +106,16 @@ class TestLogins(PgTest):
                 db.execute("SELECT 1")
             self.assertGreater((datetime.datetime.now() - begun).total_seconds(), 0.4)
 
+    def test_a_statement_that_changes_many_settings_counts_for_the_rate(self):
+        with PgServer("[rate_limit]\nmax_queries_per_sec = 20\n") as server:
+            wire = Wire(server)
+
+            def refused(calls):
+                sql = "SELECT " + ", ".join("set_config('a.k', '%d', false)" % i for i in range(calls))
+                return sum(wire.ask(message("Q", sql)).startswith("E") for _ in range(50))
+            self.assertEqual(refused(12), 0)
+            self.assertGreater(refused(64), 0)
+
     def test_a_statement_that_waits_for_the_rate_is_cancelled(self):
         with PgServer("[rate_limit]\nmax_queries_per_sec = 1\n") as server:
             wire = Wire(server)
