@@ -148,10 +148,18 @@ Result<Session::PortalPtr> Session::BindValues(const PreparedPtr& prepared, cons
   portal->prepared = prepared;
   portal->values.reserve(bind.values.size());
   portal->types.reserve(bind.values.size());
+  // Binary arrays become text, which can be many times as long.
+  constexpr size_t kMostGrowthBytes = 16 << 20;
+  size_t sent = 0, read = 0;
   for (size_t i = 0; i < bind.values.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(
         Parameter parameter,
         ReadParameter(bind.values[i], IsBinary(bind.formats, i), prepared->types[i]));
+    if (bind.values[i] && parameter.value.datum().has_bytes()) {
+      sent += bind.values[i]->size();
+      read += parameter.value.datum().text().size();
+    }
+    if (read > sent + kMostGrowthBytes) return LimitExceeded("the parameters are too long as text");
     portal->values.push_back(std::move(parameter.value));
     portal->types.push_back(parameter.type);
   }

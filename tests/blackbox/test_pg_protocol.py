@@ -299,6 +299,14 @@ class TestMessages(PgTest):
         self.assertEqual(self.db.execute("SELECT count(*) FROM done").fetchone(), (0,))
         self.db.execute("INSERT INTO done VALUES (1); ALTER NAMESPACE public SET OPTIONS (users_create_tables = true)")
 
+    def test_binary_parameters_do_not_grow_without_bound(self):
+        long_zero = struct.pack("!ihhhh", 8, 0, 16, 0, 64)
+        array = struct.pack("!iiiii", 1, 0, 1700, 7000, 1) + long_zero * 7000
+        wire = Wire(self.server)
+        self.addCleanup(wire.close)
+        for count, answer in ((2, "1 2 Z"), (40, "1 E54000 Z")):
+            self.assertEqual(wire.ask(parse("SELECT 1", "", [1231] * count), bind(*[array] * count, binary=True), SYNC), answer)
+
     def test_explain_takes_what_the_wire_takes(self):
         self.db.execute("CREATE TABLE explained (id INT PRIMARY KEY)")
         for sql, params in (("DELETE FROM explained", None), ("SELECT pg_table_is_visible(id) FROM explained", None),
