@@ -34,7 +34,9 @@ bool LongRows::Take(const std::string& account, uint64_t bytes,
   std::unique_lock lock(mutex_);
   const auto has_room = [&] {
     const auto own = by_account_.find(account);
-    return taken_ + bytes <= limit_ && (own == by_account_.end() || own->second + bytes <= share());
+    const bool first = own == by_account_.end();
+    const uint64_t reserved = first && bytes <= limit_ / 24 ? 0 : limit_ / 6;
+    return taken_ + bytes + reserved <= limit_ && (first || own->second + bytes <= share());
   };
   if (!given_.wait_for(lock, patience, has_room)) return false;
   by_account_[account] += bytes;

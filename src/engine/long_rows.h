@@ -21,7 +21,9 @@ class LongRows {
   // Shorter rows are not counted.
   static constexpr uint64_t kFreeBytes = 1 << 20;
 
-  // `limit`: bytes of all accounts together. One account may have two thirds of it.
+  // `limit`: bytes of all accounts together. One account may have two thirds of it. The last sixth
+  // is for accounts that hold nothing and ask for a 24th at most, so that two slow readers cannot
+  // keep everybody else out.
   explicit LongRows(uint64_t limit) : limit_(limit) {}
 
   // Runs `send` while `bytes` are charged to the account. A row that exceeds an account's share
