@@ -245,6 +245,9 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
 Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
                             bool* truncated) const {
   const idx_t width = api.column_count(result);
+  // DuckDB makes a column of each field. The type of the argument is not always known before.
+  if (width > statement_.columns.size())
+    return InvalidSql("unnest takes an array, not a row value");
   if (width != statement_.columns.size()) return InternalError("DuckDB answers other columns");
   std::vector<VectorType> types;
   std::vector<query::ResultColumn> columns;

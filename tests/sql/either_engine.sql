@@ -458,3 +458,6 @@ SELECT * FROM unnest(DISTINCT ARRAY[1, 1])
 
 statement error side that can be missing
 SELECT t.id FROM t LEFT JOIN meeting m ON m.id = t.id AND t.a IN (SELECT id FROM meeting)
+
+statement error unnest takes an array
+SELECT unnest((true, 1))
