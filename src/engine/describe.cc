@@ -48,6 +48,19 @@ Status BeginRowsOf(const StatementSteps& steps, sql::Statement statement, Statem
   return DescribeAction(steps, statement, rows);
 }
 
+Result<std::vector<DataType>> ParametersOf(const StatementSteps& steps,
+                                           const sql::Statement& statement) {
+  const SqlRequest& request = steps.session().request;
+  if (const auto* explain = std::get_if<sql::Explain>(&statement.body)) {
+    KDB_ASSIGN_OR_RETURN(const sql::Statement explained,
+                         ParseAndTranslate(steps.deps(), request, explain->query,
+                                           {steps.params(), request.declared}, /*memory=*/nullptr));
+    return ParametersOf(steps, explained);
+  }
+  return query::ParameterTypes(statement, steps.deps().sources, steps.scope().ns, request.declared,
+                               static_cast<size_t>(statement.max_param));
+}
+
 }  // namespace
 
 Value NullParameter(const DataType& type) {
@@ -62,9 +75,7 @@ Value NullParameter(const DataType& type) {
 Result<Description> DescribeStatement(const StatementSteps& steps, const sql::Statement& written) {
   const SqlRequest& request = steps.session().request;
   Description described;
-  described.parameters =
-      query::ParameterTypes(written, steps.deps().sources, steps.scope().ns, request.declared,
-                            static_cast<size_t>(written.max_param));
+  KDB_ASSIGN_OR_RETURN(described.parameters, ParametersOf(steps, written));
   std::vector<Value> params;
   for (const DataType& type : described.parameters) params.push_back(NullParameter(type));
   // A copy, translated as it will be when its parameters have these types.

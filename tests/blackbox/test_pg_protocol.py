@@ -312,6 +312,10 @@ class TestMessages(PgTest):
         for sql, params in (("DELETE FROM explained", None), ("SELECT pg_table_is_visible(id) FROM explained", None),
                             ("SELECT id FROM explained WHERE id = ANY(%s)", [[1, 2]])):
             self.assertTrue(self.db.execute("EXPLAIN " + sql, params).fetchall(), sql)
+        wire = Wire(self.server)
+        self.addCleanup(wire.close)
+        answer = wire.ask(parse("EXPLAIN SELECT * FROM explained WHERE id = $1"), bind(struct.pack("!i", 5), binary=True), execute(), SYNC)
+        self.assertRegex(answer, "^1 2 .*C Z$")
 
     def test_settings_belong_to_their_session_and_transaction(self):
         self.db.execute("BEGIN; SET app.kept = 'a'")
