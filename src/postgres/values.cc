@@ -307,8 +307,8 @@ void FitDecimal(std::string_view number, DataType* type) {
 
 // Where the +05:30 behind a date or a time begins; npos: it has none.
 size_t OffsetAt(std::string_view text) {
-  constexpr size_t kLongest = 40;
-  if (text.size() > kLongest || text.find_first_not_of("0123456789+-:. T") != text.npos)
+  constexpr size_t kLongest = 64;
+  if (text.size() > kLongest || text.find_first_not_of("0123456789+-:. Tt") != text.npos)
     return text.npos;
   return text.find_first_of("+-", text.find_first_of(" :"));
 }
