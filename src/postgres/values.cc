@@ -120,6 +120,10 @@ DataType ElementOf(const DataType& list) {
   return list.element().kind == TypeKind::kNull ? DataType::Of(TypeKind::kText) : list.element();
 }
 
+bool IsInnerList(std::string_view member, const DataType& list) {
+  return list.element().kind == TypeKind::kNull && member.starts_with('[');
+}
+
 Status AppendBinaryList(std::string* out, std::string_view list, const DataType& type) {
   const DataType element = ElementOf(type);
   const int64_t size = expr::JsonCount(list);
@@ -134,7 +138,9 @@ Status AppendBinaryList(std::string* out, std::string_view list, const DataType&
   Arena arena;
   expr::JsonForEach(list, [&](std::string_view, std::string_view member) {
     if (arena.bytes() > 0) arena.Reset();
-    appended = AppendCell(out, ListElement(member, element, &text, &arena), element, true);
+    appended = IsInnerList(member, type)
+                   ? NotImplemented("an array of several dimensions has no binary form here")
+                   : AppendCell(out, ListElement(member, element, &text, &arena), element, true);
     return appended.ok();
   });
   return appended;
@@ -148,7 +154,7 @@ void AppendListText(std::string* out, std::string_view list, const DataType& typ
   const size_t first = out->size();
   expr::JsonForEach(list, [&](std::string_view, std::string_view member) {
     if (out->size() != first) out->push_back(',');
-    if (type.element().kind == TypeKind::kNull && member.starts_with('[')) {
+    if (IsInnerList(member, type)) {
       AppendListText(out, member, type);
     } else if (const Datum d = ListElement(member, element, &text, &arena); d.null) {
       out->append("NULL");

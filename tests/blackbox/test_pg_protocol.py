@@ -299,6 +299,11 @@ class TestMessages(PgTest):
         self.assertEqual(self.db.execute("SELECT count(*) FROM done").fetchone(), (0,))
         self.db.execute("INSERT INTO done VALUES (1); ALTER NAMESPACE public SET OPTIONS (users_create_tables = true)")
 
+    def test_an_array_of_two_dimensions_is_sent_as_text_only(self):
+        sql = "SELECT ARRAY[[1, 2], [3, 4]]"
+        self.assertEqual(self.db.execute(sql).fetchone(), ([["1", "2"], ["3", "4"]],))
+        self.assertRaises(psycopg.errors.FeatureNotSupported, self.db.execute, sql, binary=True)
+
     def test_binary_parameters_do_not_grow_without_bound(self):
         long_zero = struct.pack("!ihhhh", 8, 0, 16, 0, 64)
         array = struct.pack("!iiiii", 1, 0, 1700, 7000, 1) + long_zero * 7000
