@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 
 #include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
@@ -220,22 +221,33 @@ class Translation final : public sql::TreeWalk {
       *count = BuildLiteral(*value);
   }
 
-  // Whether GROUP BY names the item with this index, by its position or its name. A column of that
-  // name goes first, and an aggregate is no key.
-  static bool GroupsBy(const sql::Select& select, size_t index) {
-    const sql::SelectItem& item = select.items[index];
-    const std::string name = AsciiLower(item.alias.empty() ? item.expr->name : item.alias);
-    const bool named_otherwise =
-        query::ContainsAggregate(*item.expr) || sql::AnyNode(*item.expr, [&](const Expr& node) {
-          return node.kind == ExprKind::kColumn && node.path.back() == name;
-        });
-    return std::ranges::any_of(select.group_by, [&](const sql::GroupItem& group) {
-      if (group.expr == nullptr) return false;
-      if (const auto position = group.expr->whole_number())
-        return std::cmp_equal(*position, index + 1);
-      return !named_otherwise && group.expr->path.size() == 1 && group.expr->path[0] == name;
-    });
-  }
+  // The positions and the plain names that GROUP BY lists.
+  struct GroupKeys {
+    explicit GroupKeys(const sql::Select& select) {
+      for (const sql::GroupItem& group : select.group_by) {
+        if (group.expr == nullptr) continue;
+        if (const auto position = group.expr->whole_number()) {
+          positions.insert(*position);
+        } else if (group.expr->path.size() == 1) {
+          names.insert(group.expr->path[0]);
+        }
+      }
+    }
+
+    // Whether they name the item with this index. A column of that name goes first, and an
+    // aggregate is no key.
+    [[nodiscard]] bool Name(const sql::SelectItem& item, size_t index) const {
+      if (positions.contains(static_cast<int64_t>(index) + 1)) return true;
+      const std::string name = AsciiLower(item.alias.empty() ? item.expr->name : item.alias);
+      return names.contains(name) && !query::ContainsAggregate(*item.expr) &&
+             !sql::AnyNode(*item.expr, [&](const Expr& node) {
+               return node.kind == ExprKind::kColumn && node.path.back() == name;
+             });
+    }
+
+    std::set<int64_t> positions;
+    std::set<std::string_view> names;
+  };
 
   // Functions that give rows in a select list go in step, as long as the longest. The engine does
   // that for unnest and generate_series. They become a join with a table of positions only where
@@ -245,6 +257,7 @@ class Translation final : public sql::TreeWalk {
     if (!calls_for_rows_) return;
     size_t calls = 0, series = 0, subscripts = 0;
     bool groups = false, sees_join = false;
+    const GroupKeys keys(*select);
     for (size_t i = 0; i < select->items.size(); ++i) {
       const Expr* const e = select->items[i].expr.get();
       const size_t own = sql::CountNodes(*e, GivesRows);
@@ -253,7 +266,7 @@ class Translation final : public sql::TreeWalk {
           sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, "generate_series"); });
       subscripts +=
           sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, kSubscriptFunctions); });
-      groups = groups || (own != 0 && GroupsBy(*select, i));
+      groups = groups || (own != 0 && keys.Name(select->items[i], i));
       sees_join = sees_join || (e->kind == ExprKind::kStar && e->path.empty()) ||
                   query::ContainsAggregate(*e) ||
                   sql::CountNodes(*e, [](const Expr& node) { return node.over != nullptr; }) != 0;
