@@ -125,11 +125,22 @@ template <Mode mode>
 Datum DoubleToWhole(const ScalarCall& call, Args a) {
   return call.Real(AdjustDouble<mode>(ToDouble(a[0])));
 }
+// A long integer, such as an id, must not silently become its neighbour.
+template <Mode mode>
+Datum IntegerTo(const ScalarCall& call, int64_t value, int64_t digits) {
+  const Int128 unit = PowerOfTen(static_cast<int>(std::clamp<int64_t>(-digits, 0, 20)));
+  const Int128 exact = Adjust(value, unit, mode) * unit;
+  if (static_cast<Int128>(static_cast<double>(exact)) == exact)
+    return call.Real(static_cast<double>(exact));
+  return call.Fail("the result is too long for a DOUBLE: cast the integer to DECIMAL(19, 0)",
+                   Reason::kOutOfRange);
+}
 // By the decimal digits that the number is written with, so that 2.345 gives 2.35.
 template <Mode mode>
 Datum DoubleTo(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
   const int64_t digits = std::clamp(a[1].i, -kMostDigits, kMostDigits);
+  if (IsInteger(a[0].kind)) return IntegerTo<mode>(call, a[0].i, digits);
   if (!std::isfinite(x)) return call.Real(x);
   const DecimalDigits decimal = ShortestDigits(x);
   if (digits >= decimal.scale) return call.Real(x);

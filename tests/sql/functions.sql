@@ -539,3 +539,11 @@ query
 SELECT ARRAY[1.25::numeric(10, 2)] = '{1.251}', ARRAY[1.25::numeric(10, 2)] < '{1.251}', ARRAY[1.25::numeric(10, 2)] = '{1.250}'
 ----
 false|true|true
+
+query
+SELECT round(1250, -2) = 1300, trunc(-1299, -2) = -1200, round(7, 2) = 7, round(9007199254740993, -3) = 9007199254741000, round(5, -30) = 0
+----
+true|true|true|true|true
+
+statement error too long for a DOUBLE
+SELECT round(9007199254740993, 0)
