@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "expr/time_pattern.h"
 #include "types/convert.h"
 
 namespace kalamdb::expr {
@@ -61,8 +62,8 @@ Result<NumberPattern> ReadNumberPattern(std::string_view text) {
       p.places.push_back({0, ' '});  // the server has no currency
     } else if (take("EEEE") || take("RN") || take("TH") || take("V")) {
       return NotImplemented("TO_CHAR of a number with EEEE, RN, TH or V is not supported");
-    } else if (take("\"")) {
-      for (; !text.empty() && !take("\""); text.remove_prefix(1)) p.places.push_back({0, text[0]});
+    } else if (std::string quoted; TakeQuoted(&text, &quoted)) {
+      for (const char c : quoted) p.places.push_back({0, c});
     } else {
       p.places.push_back({0, text[0]});
       text.remove_prefix(1);

@@ -547,3 +547,8 @@ true|true|true|true|true
 
 statement error too long for a DOUBLE
 SELECT round(9007199254740993, 0)
+
+query
+SELECT to_char(5, '"a\"b"9')
+----
+a"b 5
