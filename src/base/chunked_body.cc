@@ -2,6 +2,7 @@
 #include "base/chunked_body.h"
 
 #include <algorithm>
+#include "base/ascii.h"
 
 namespace kalamdb {
 
@@ -14,16 +15,9 @@ bool IsControl(unsigned char c) { return (c < 0x20 && c != '\t') || c == 0x7F; }
 }  // namespace
 
 bool ChunkedBody::SizeDigit(unsigned char c) {
-  unsigned digit;
-  if (c >= '0' && c <= '9') {
-    digit = c - '0';
-  } else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f') {
-    digit = (c | 0x20) - 'a' + 10;
-  } else {
-    return false;
-  }
-  if (++digits_ > 16) return false;
-  size_ = size_ << 4 | digit;
+  const int digit = HexDigit(static_cast<char>(c));
+  if (digit < 0 || ++digits_ > 16) return false;
+  size_ = size_ << 4 | static_cast<unsigned>(digit);
   return true;
 }
 

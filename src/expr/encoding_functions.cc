@@ -51,18 +51,13 @@ bool DecodeBase64(std::string_view in, std::string* out) {
   return bytes.has_value();
 }
 
-bool Is(std::string_view format, std::string_view lower) {
-  return format.size() == lower.size() &&
-         std::equal(format.begin(), format.end(), lower.begin(),
-                    [](char x, char y) { return AsciiLower(x) == y; });
-}
-
 Datum Encode(const ScalarCall& call, Args a) {
   const std::string_view in = a[0].text(), format = a[1].text();
   if (in.size() > kMaxTextBytes / 4) return call.TooLong();
-  if (Is(format, "hex")) return call.Copy(HexEncode(in));
-  if (Is(format, "base64")) return call.Copy(EncodeBase64(in));
-  if (!Is(format, "escape")) return call.Fail(fmt::format("unrecognized encoding: \"{}\"", format));
+  if (EqualsIgnoreCase(format, "hex")) return call.Copy(HexEncode(in));
+  if (EqualsIgnoreCase(format, "base64")) return call.Copy(EncodeBase64(in));
+  if (!EqualsIgnoreCase(format, "escape"))
+    return call.Fail(fmt::format("unrecognized encoding: \"{}\"", format));
   std::string out;
   for (const char c : in) {
     const auto b = static_cast<unsigned char>(c);
@@ -80,7 +75,7 @@ Datum Encode(const ScalarCall& call, Args a) {
 Datum Decode(const ScalarCall& call, Args a) {
   const std::string_view in = a[0].text(), format = a[1].text();
   std::string out;
-  if (Is(format, "hex")) {
+  if (EqualsIgnoreCase(format, "hex")) {
     int high = -1;
     for (const char c : in) {
       if (c == ' ' || c == '\n' || c == '\r' || c == '\t') continue;
@@ -96,11 +91,12 @@ Datum Decode(const ScalarCall& call, Args a) {
     if (high >= 0) return call.Fail("invalid hexadecimal data: odd number of digits");
     return call.Copy(out);
   }
-  if (Is(format, "base64")) {
+  if (EqualsIgnoreCase(format, "base64")) {
     if (!DecodeBase64(in, &out)) return call.Fail("invalid base64 end sequence");
     return call.Copy(out);
   }
-  if (!Is(format, "escape")) return call.Fail(fmt::format("unrecognized encoding: \"{}\"", format));
+  if (!EqualsIgnoreCase(format, "escape"))
+    return call.Fail(fmt::format("unrecognized encoding: \"{}\"", format));
   for (size_t i = 0; i < in.size(); ++i) {
     if (in[i] != '\\') {
       out.push_back(in[i]);

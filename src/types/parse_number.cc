@@ -15,14 +15,6 @@ namespace {
 
 constexpr std::string_view kBlanks = " \t\n\r\f\v";
 
-bool EqualsIgnoringCase(std::string_view text, std::string_view lower) {
-  if (text.size() != lower.size()) return false;
-  for (size_t i = 0; i < text.size(); ++i) {
-    if (AsciiLower(text[i]) != lower[i]) return false;
-  }
-  return true;
-}
-
 // The whole of a trimmed text as a number, by from_chars; a leading plus is fine, "nan(...)" is
 // not.
 template <typename Number>
@@ -152,7 +144,7 @@ bool ParseBool(std::string_view text, bool* out) {
                                     {"no", false},
                                     {"off", false},
                                     {"0", false}}) {
-    if (!EqualsIgnoringCase(text, word.substr(0, text.size()))) continue;
+    if (!EqualsIgnoreCase(text, word.substr(0, text.size()))) continue;
     *out = value;
     return true;
   }
