@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <limits>
+#include <utility>
 
 #include "base/whole_number.h"
 #include "client/json.h"
@@ -82,6 +83,17 @@ TimestampFormat TimestampFormatByName(std::string_view name) {
   return TimestampFormat::kIso8601;
 }
 
+namespace {
+
+// There was no year 0: the calendar's year 0 is the year 1 BC.
+int64_t YearInEra(const CivilTime& date) { return date.year > 0 ? date.year : 1 - date.year; }
+std::string_view EraOf(const CivilTime& date) { return date.year > 0 ? "" : " BC"; }
+std::string DayText(const CivilTime& date) {
+  return fmt::format("{:04}-{:02}-{:02}", YearInEra(date), date.month, date.day);
+}
+
+}  // namespace
+
 std::string InstantText(int64_t micros, TimestampFormat format) {
   int64_t days = micros / kMicrosPerDay;
   int64_t rest = micros % kMicrosPerDay;
@@ -91,10 +103,8 @@ std::string InstantText(int64_t micros, TimestampFormat format) {
   }
   CivilTime date{};
   CivilDateFromDays(days, &date);
-  // There was no year 0: the calendar's year 0 is the year 1 BC.
-  const int64_t year_number = date.year > 0 ? date.year : 1 - date.year;
-  const std::string_view era = date.year > 0 ? "" : " BC";
-  const std::string day_text = fmt::format("{:04}-{:02}-{:02}", year_number, date.month, date.day);
+  const std::string_view era = EraOf(date);
+  const std::string day_text = DayText(date);
   const int64_t second = rest / kMicrosPerSecond;
   const std::string clock =
       fmt::format("{:02}:{:02}:{:02}", second / 3600, second / 60 % 60, second % 60);
@@ -120,7 +130,7 @@ std::string InstantText(int64_t micros, TimestampFormat format) {
       return Relative(micros);
     case TimestampFormat::kRfc2822:
       return fmt::format("{}, {:02} {} {:04} {} +0000{}", kDays[(days % 7 + 7) % 7], date.day,
-                         kMonths[date.month - 1], year_number, clock, era);
+                         kMonths[date.month - 1], YearInEra(date), clock, era);
     case TimestampFormat::kRfc3339:
       return fmt::format("{}T{}+00:00{}", day_text, clock, era);
   }
@@ -137,7 +147,12 @@ std::string CellText(const boost::json::value& cell, std::string_view data_type,
   if (data_type == "Date") {
     const std::optional<int64_t> days = Integer(cell);
     constexpr int64_t kMaxDays = std::numeric_limits<int64_t>::max() / kMicrosPerDay;
-    if (!days || *days > kMaxDays || *days < -kMaxDays) return "NULL";
+    if (!days || !std::in_range<int32_t>(*days)) return "NULL";
+    if (*days > kMaxDays || *days < -kMaxDays) {  // no instant is so far away
+      CivilTime date{};
+      CivilDateFromDays(*days, &date);
+      return DayText(date).append(EraOf(date));
+    }
     // A day has no time of day to show.
     const bool by_default = format == TimestampFormat::kIso8601;
     return InstantText(*days * kMicrosPerDay, by_default ? TimestampFormat::kIso8601Date : format);
