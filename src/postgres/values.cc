@@ -196,7 +196,8 @@ void AppendBinaryScalar(std::string* out, const Datum& d, const DataType& type) 
       return AppendNumeric(out, d.decimal(), d.scale);
     case TypeKind::kTimestamp:
     case TypeKind::kDateTime:
-      return AppendInt64(out, d.i - kEpochMicros);
+      // The least number means -infinity, which also stands for instants that are too early.
+      return AppendInt64(out, std::max(d.i, INT64_MIN + kEpochMicros) - kEpochMicros);
     case TypeKind::kDate:
       return AppendInt32(out, d.i - kEpochDays);
     case TypeKind::kTime:
