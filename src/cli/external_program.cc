@@ -51,7 +51,7 @@ int Run(const std::string& command, int input) {
   while (waitpid(child, &status, 0) < 0) {
     if (errno != EINTR) return kNotFound;
   }
-  // Any other end is the person's.
+  // A signal, usually from Ctrl+C, counts as a failure.
   return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 

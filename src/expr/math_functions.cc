@@ -295,13 +295,13 @@ Datum Radians(const ScalarCall& call, Args a) {
 
 using Unary = double (*)(double);
 template <Unary fn>
-Datum Everywhere(const ScalarCall& call, Args a) {
+Datum FailsOnOverflow(const ScalarCall& call, Args a) {
   const double x = ToDouble(a[0]);
   return Checked(call, fn(x), x);
 }
 // The limit is the answer where the value leaves the range.
 template <Unary fn>
-Datum Unbounded(const ScalarCall& call, Args a) {
+Datum MayReturnInfinity(const ScalarCall& call, Args a) {
   return call.Real(fn(ToDouble(a[0])));
 }
 template <Unary fn>
@@ -380,12 +380,12 @@ constexpr Overload kMathFunctions[] = {
     {"cot", "d", 'd', kPlain, Periodic<CotangentOf>},
     {"asin", "d", 'd', kPlain, WithinOne<std::asin>},
     {"acos", "d", 'd', kPlain, WithinOne<std::acos>},
-    {"atan", "d", 'd', kPlain, Everywhere<std::atan>},
+    {"atan", "d", 'd', kPlain, FailsOnOverflow<std::atan>},
     {"atan2", "dd", 'd', kPlain, Atan2},
-    {"sinh", "d", 'd', kPlain, Unbounded<std::sinh>},
-    {"cosh", "d", 'd', kPlain, Unbounded<std::cosh>},
-    {"tanh", "d", 'd', kPlain, Everywhere<std::tanh>},
-    {"asinh", "d", 'd', kPlain, Everywhere<std::asinh>},
+    {"sinh", "d", 'd', kPlain, MayReturnInfinity<std::sinh>},
+    {"cosh", "d", 'd', kPlain, MayReturnInfinity<std::cosh>},
+    {"tanh", "d", 'd', kPlain, FailsOnOverflow<std::tanh>},
+    {"asinh", "d", 'd', kPlain, FailsOnOverflow<std::asinh>},
     {"acosh", "d", 'd', kPlain, Acosh},
     {"atanh", "d", 'd', kPlain, WithinOne<std::atanh>},
     {"random", "", 'd', kPerRow, Random},

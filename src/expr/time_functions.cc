@@ -95,7 +95,7 @@ Datum UnknownUnit(const ScalarCall& call, std::string_view name) {
   return call.Fail(fmt::format("unit \"{}\" not recognized", CutAtCharacter(name, 64)));
 }
 
-// Of a count of `step` microseconds each, which the start of a period may carry below the range.
+// Returns `count` times `step` microseconds. The start of a period may lie below the range.
 Datum Instant(const ScalarCall& call, int64_t count, int64_t step) {
   int64_t micros = 0;
   if (__builtin_mul_overflow(count, step, &micros))

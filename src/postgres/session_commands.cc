@@ -8,7 +8,7 @@ namespace kalamdb::postgres {
 
 namespace {
 
-// NULL is no text.
+// NULL becomes the empty text.
 std::string TextOf(const Argument& argument, const std::vector<Value>& values) {
   if (argument.parameter == 0 || argument.parameter > values.size())
     return argument.text.value_or("");

@@ -28,7 +28,7 @@ Parsed Is(Own statement) {
   return std::make_unique<const SessionStatement>(std::move(statement));
 }
 
-Parsed IsTheEngines() { return std::unique_ptr<const SessionStatement>(); }
+Parsed LeaveToEngine() { return std::unique_ptr<const SessionStatement>(); }
 
 // A text, or whatever one token is.
 std::string ValueOf(TokenCursor* cursor) {
@@ -111,7 +111,7 @@ Parsed ParseSet(TokenCursor* cursor) {
 Parsed ParseShow(TokenCursor* cursor) {
   KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(cursor));
   if (!cursor->AtEnd() || IsAmong(name, "tables namespaces storages manifest export"))
-    return IsTheEngines();
+    return LeaveToEngine();
   return Is(ShowSetting{std::move(name)});
 }
 
@@ -164,12 +164,12 @@ Parsed ParseCalls(TokenCursor* cursor) {
                                                          : 0;
     const std::string function = sql::FoldCase(ValueOf(cursor));
     std::optional<std::vector<Argument>> arguments = ParseArguments(cursor);
-    if (!arguments || arguments->size() != takes) return IsTheEngines();
+    if (!arguments || arguments->size() != takes) return LeaveToEngine();
     acts = acts || takes > 1;
     select.calls.push_back(
         {function, cursor->Accept("AS") ? ValueOf(cursor) : function, std::move(*arguments)});
   } while (select.calls.size() < kMostListed && cursor->AcceptSymbol(','));
-  return acts && cursor->AtEnd() ? Is(std::move(select)) : IsTheEngines();
+  return acts && cursor->AtEnd() ? Is(std::move(select)) : LeaveToEngine();
 }
 
 Parsed ParseSavepoint(TokenCursor* cursor, Savepoint::Action action) {
@@ -428,7 +428,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   // Most statements are the engine's, and are not read here.
   if (tag == "SELECT" ? text.size() > kLongestOwn || text.find('(') == std::string_view::npos
                       : IsAmong(tag, "INSERT UPDATE DELETE"))
-    return IsTheEngines();
+    return LeaveToEngine();
   std::vector<Token> tokens;
   KDB_RETURN_IF_ERROR(sql::Lex(text, &tokens));
   TokenCursor cursor(text, tokens, sql::Dialect::kPostgres);
@@ -439,7 +439,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Action::kRelease);
   if (tag == "SET") return ParseSet(&cursor);
   if (tag == "RESET") {
-    if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return IsTheEngines();
+    if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return LeaveToEngine();
     if (cursor.Accept("ROLE") || cursor.AcceptAll({"SESSION", "AUTHORIZATION"})) {
       KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
       return Is(Nothing{});
@@ -453,7 +453,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (tag == "PREPARE") return ParsePrepare(&cursor);
   if (tag == "DECLARE") return ParseDeclare(&cursor);
   if (tag == "COPY") return ParseCopy(&cursor);
-  if (tag == "EXECUTE" && cursor.Is("AS")) return IsTheEngines();
+  if (tag == "EXECUTE" && cursor.Is("AS")) return LeaveToEngine();
   if (text.size() > kLongestOwn && IsAmong(tag, "EXECUTE LISTEN UNLISTEN NOTIFY")) {
     return LimitExceeded(fmt::format("{} may have {} bytes", tag, kLongestOwn));
   }
@@ -475,7 +475,7 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
     if (cursor.Peek(1).kind != TokenKind::kEnd) cursor.Accept("NAMESPACE");
     return Is(UseNamespace{ValueOf(&cursor)});
   }
-  return IsAmong(tag, "VACUUM ANALYZE CHECKPOINT") ? Is(Nothing{}) : IsTheEngines();
+  return IsAmong(tag, "VACUUM ANALYZE CHECKPOINT") ? Is(Nothing{}) : LeaveToEngine();
 }
 
 }  // namespace kalamdb::postgres

@@ -250,7 +250,7 @@ int64_t ReadInt64(MessageReader* in) {
   return in->ok() ? static_cast<int64_t>(LoadBigEndian64(eight.data())) : 0;
 }
 
-// Of the types whose binary form is a value as we hold it.
+// Decodes the binary values that map directly to a Datum.
 Result<Datum> ReadBinaryDatum(MessageReader* in, int32_t oid) {
   const auto within = [&](int64_t n, int64_t epoch, int64_t first, int64_t last) -> Result<Datum> {
     if (n < first - epoch || n > last - epoch) return BadParameter("date or time out of range");

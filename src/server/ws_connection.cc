@@ -11,7 +11,7 @@ namespace {
 constexpr uint64_t kMaxFirstMessage = 16 << 10;
 // Beyond it a message that arrives in parts counts among the requests that take memory.
 constexpr size_t kSmallMessage = 16 << 10;
-// Between two looks at the clock.
+// Bytes that are parsed between two checks of the time slice.
 constexpr size_t kFedAtOnce = 256;
 
 }  // namespace

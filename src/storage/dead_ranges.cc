@@ -70,7 +70,7 @@ void DeadRanges::Add(ScanKind kind, std::string_view begin, std::string_view end
   for (const auto& [first, range] : ranges) tables |= TableBit(first);
 }
 
-// Splits a range that is not believed yet, so that one part of it can be believed.
+// Splits a range that no snapshot has confirmed yet, so that one part of it can be believed.
 void DeadRanges::SplitAt(Ranges& ranges, std::string_view key) {
   const auto it = FirstEndingBehind(ranges, key);
   if (it == ranges.end() || it->first >= key || it->second.since != kNotYet) return;

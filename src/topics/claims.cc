@@ -52,7 +52,7 @@ std::optional<Claims::Claim> Claims::Take(const Request& request, int64_t end) {
               request.ordered, claim.end == claim.begin + 1,      request.batch};
   if (again) {
     std::vector<std::pair<int64_t, Range>> replaced(first, ranges_.lower_bound(claim.end));
-    // These count as delivered, so the history is one step deep.
+    // Only the newest claim can be undone, so the older ones forget what they replaced.
     for (auto& [begin, former] : replaced) {
       former.replaced = nullptr;
       former.batch = UINT32_MAX;
