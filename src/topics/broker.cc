@@ -261,7 +261,7 @@ Status Broker::StoreStart(const Fetch& fetch) {
     for (const uint32_t partition : PartitionsOf(state.info, fetch.partition)) {
       KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
                            state.CursorOf(fetch.group, partition, fetch.start, Now()));
-      if (cursor->stored) continue;
+      if (cursor->stored || !cursor->began_at_latest) continue;
       command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kBegin, state.info, fetch.group,
                                            partition, cursor->claims.floor()));
     }

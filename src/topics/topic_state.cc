@@ -53,7 +53,8 @@ Result<Cursor*> TopicState::CursorOf(const std::string& group, uint32_t partitio
     KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> stored,
                          log_->OffsetOf({info.id, partition}, group));
     const Claims claims(stored.value_or(OffsetOf(start, span)));
-    cursor = &cursors_.emplace(std::pair(group, partition), Cursor{claims, stored}).first->second;
+    const Cursor fresh{claims, stored, start.kind == Start::Kind::kLatest};
+    cursor = &cursors_.emplace(std::pair(group, partition), fresh).first->second;
   }
   cursor->used = now;
   return cursor;

@@ -342,6 +342,14 @@ class Groups(TopicCase):
         self.insert(1)
         self.assertEqual(self.consumer(start="Latest").offsets(), [2])
 
+    def test_no_other_start_is_stored(self):
+        self.make()
+        self.insert(2)
+        self.assertEqual([self.consumer(start=start).offsets() for start in ({"Offset": 1000}, "Latest")], [[], []])
+        self.server.kill()
+        self.server.start()
+        self.assertEqual(self.consumer().offsets(), [0, 1])
+
     def test_a_group_gets_what_comes_behind_a_clear_and_nothing_from_before_commits_again(self):
         self.make()
         consumer = self.consumer(start="Latest")
