@@ -41,6 +41,14 @@ bool PoliciesRead(const SubscriptionQuery& query, TableId id) {
          });
 }
 
+// A query that is bound anew names the tables of today. If one of those that its policies read was
+// emptied meanwhile, the news of that no longer finds the subscription.
+bool LooksIntoOtherTables(const SubscriptionQuery& before, const SubscriptionQuery& now) {
+  const auto id = [](const query::LookedUpTable& other) { return other.table->id; };
+  return before.guard != nullptr && now.guard != nullptr &&
+         !std::ranges::equal(before.guard->looked_up, now.guard->looked_up, {}, id, id);
+}
+
 }  // namespace
 
 void Rebinder::Begin(Inbox::TableChange change, bool late) {
@@ -153,6 +161,7 @@ void Rebinder::Rebind(RowSubscription* s) {
   const bool guarded = s->query->guard != nullptr || query->guard != nullptr;
   const bool sees_others =
       (guarded && s->query->table->policies_millis != table()->policies_millis) ||
+      LooksIntoOtherTables(*s->query, *query) ||
       query->meaning_version > s->query->table->schema->version();
   feeds_.Replace(s, std::move(query));
   // Held changes are encoded with the former columns.

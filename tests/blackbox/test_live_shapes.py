@@ -43,6 +43,16 @@ class TestLiveShapes(unittest.TestCase):
             self.assertEqual(s.next()["code"], "RESUME_TOO_OLD")
             live.close()
 
+    def test_a_subscriber_reloads_when_one_commit_alters_its_table_and_empties_that_of_a_policy(self):
+        self.root.sql("CREATE POLICY p ON a.t USING (%s); INSERT INTO a.t VALUES (1, 'x', '')" % MEMBERS)
+        for i, order in enumerate((1, -1)):
+            self.root.sql("INSERT INTO a.members VALUES (1, 'x', 'ann')")
+            s = self.connect().subscribe("SELECT id FROM a.t")
+            changes = ["TRUNCATE a.members", "ALTER TABLE a.t ADD COLUMN c%d INT" % i][::order]
+            status, body = self.root.post({"sql": "; ".join(["BEGIN", *changes, "COMMIT"]), "transaction": "begin"})
+            self.assertEqual(status, 200, body)
+            self.assertEqual(s.next()["code"], "RESUME_TOO_OLD")
+
     def test_equal_subscriptions_get_no_hidden_values_when_a_policy_begins_to_look_up(self):
         self.root.sql("CREATE POLICY p ON a.t USING (room = 'lobby')")
         live = self.connect()
