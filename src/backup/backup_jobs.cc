@@ -52,8 +52,8 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::Flus
   restore.run = [=](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
     if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-    KDB_RETURN_IF_ERROR(
-        StageBackup(directory, source.data, source.clock->WallMillis() / 1000, context.stop));
+    KDB_RETURN_IF_ERROR(StageBackup(directory, source.data, source.clock->WallMillis() / 1000,
+                                    context.stop, context.refuse_kill));
     return jobs::JobOutcome::Completed(fmt::format(
         "Restore staged from '{}'. Restart server to activate restored data.", directory));
   };

@@ -58,7 +58,7 @@ Status MoveIfThere(const fs::path& from, const fs::path& to) {
 }
 
 Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_t now_seconds,
-                  const StopToken& stop) {
+                  const StopToken& stop, const std::function<bool()>& may_complete) {
   const CopyRules rules = DatabaseFiles(&stop);
   for (const DataPart& one : {part::kStore, part::kFormat}) {
     KDB_RETURN_IF_ERROR(CopyTree(from.Path(one), staged.Path(one), rules));
@@ -75,6 +75,7 @@ Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_
   KDB_RETURN_IF_ERROR(
       WriteSmallFile(staged.Path(part::kFirstSegment), fmt::format("{}\n", now_seconds)));
   KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
+  if (!may_complete()) return InvalidOperation("the restore was cancelled");
   KDB_RETURN_IF_ERROR(WriteSmallFile(staged.CompleteMark(), ""));
   return SyncFileSystem(staged.root());
 }
@@ -94,7 +95,7 @@ Status CheckBackup(const std::string& directory) {
 }
 
 Status StageBackup(const std::string& directory, const DataDirectory& data, int64_t now_seconds,
-                   const StopToken& stop) {
+                   const StopToken& stop, const std::function<bool()>& may_complete) {
   KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
   KDB_ASSIGN_OR_RETURN(const DirectoryLock lock, LockDirectoryToRead(directory));
   KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
@@ -106,7 +107,7 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
     KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
   if (!error) fs::remove_all(staged.root(), error);
   if (error) return FileError("delete", staged.root(), error);
-  const Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop);
+  const Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop, may_complete);
   if (!copied.ok()) {
     // The next start must not adopt it, and the disk may be full.
     fs::remove(staged.CompleteMark(), error);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/status.h"
@@ -16,8 +17,10 @@ namespace kalamdb::backup {
 Status CheckBackup(const std::string& directory);
 // Copies the backup to the place where AdoptRestored looks for it. `now_seconds`: Unix time.
 // kInvalidOperation: a file of the backup is missing, or has changed.
+// `may_complete` is asked before the step after which the next start adopts the copy.
 Status StageBackup(const std::string& directory, const storage::DataDirectory& data,
-                   int64_t now_seconds, const StopToken& stop);
+                   int64_t now_seconds, const StopToken& stop,
+                   const std::function<bool()>& may_complete);
 
 Result<bool> IsRestoreStaged(const storage::DataDirectory& data);
 // Before the store is opened, if IsRestoreStaged: puts the backup in the place of the data, which

@@ -34,6 +34,9 @@ struct JobContext {
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
   FileLease* files = nullptr;
+  // For a job's last step, if that cannot be undone. From now on KILL JOB is refused. False: the job
+  // was killed already, and must not take the step.
+  std::function<bool()> refuse_kill = nullptr;
 };
 
 // The result of a run. An error instead fails the job; after a transient one it is tried again,

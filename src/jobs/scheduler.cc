@@ -252,6 +252,10 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
   stop.WatchServer(&entry->stopped);
   JobContext context{job.id,         job.parameters,           job.progress, stop,
                      entry->stopped, deps.reclaim_on_replicas, files};
+  context.refuse_kill = [&] {
+    const std::lock_guard change(changing);
+    return entry->refuses_kill = !entry->killed;
+  };
   const Result<JobOutcome> outcome = CallHandler(entry->type->run, &context);
   job.progress = std::move(context.progress);
   if (outcome.ok()) {
@@ -293,6 +297,7 @@ void Jobs::Impl::RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t 
     changed = record.progress != entry->record.progress || record.retries != entry->record.retries;
   }
   const bool finished = IsFinished(record.status);
+  if (!finished) entry->refuses_kill = false;
   record.updated_millis = deps.clock->WallMillis();
   Status saved;
   if (!entry->killed && !cut_off) {

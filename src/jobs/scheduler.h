@@ -39,6 +39,7 @@ struct Jobs::Impl {
     std::shared_ptr<Status> failure;   // JobRequest::failure
     int64_t due_micros = 0;            // by the monotonic clock
     bool killed = false;               // set under both locks
+    bool refuses_kill = false;         // JobContext::refuse_kill; under `changing`
     std::atomic<bool> stopped{false};  // asked to end
     bool needs_files = false;          // the next run begins with the FileLease; under `mutex`
   };

@@ -710,6 +710,25 @@ class Backups(unittest.TestCase):
             wait_for(lambda: root.rows("SELECT status FROM system.jobs WHERE job_type = 'backup'") == [["completed"]], 20)
             self.assertFalse(os.path.exists(server.directory + "/data/restore"))
 
+    def test_a_cancelled_restore_replaces_nothing(self):
+        with Server() as server:
+            root = server.login()
+            self.backup(root, server.directory + "/backup")
+            staged, cancelled = server.directory + "/data/restore/", 0
+            for _ in range(20):
+                job = job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory))
+                # The last file before the mark.
+                while not os.path.exists(staged + "FIRST_SEGMENT"):
+                    pass
+                root.post({"sql": "KILL JOB '%s'" % job})
+                was_cancelled = ended(root, job)["status"] == "cancelled"
+                cancelled += was_cancelled
+                self.backup(root, server.directory + "/other")  # it waits for the restore's thread
+                self.assertEqual(os.path.exists(staged + "COMPLETE"), not was_cancelled)
+                shutil.rmtree(staged, ignore_errors=True)
+                if cancelled == 3:
+                    break
+
     def test_a_store_on_a_mount_point_works_and_refuses_a_restore(self):
         server = Server()
         store = server.directory + "/data/rocksdb"
