@@ -101,13 +101,16 @@ class Backup {
   [[nodiscard]] Result<std::vector<uint64_t>> ListCopies() const {
     std::vector<uint64_t> numbers;
     KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(directory_));
+    // Even a backup that was cut off has left its lock file.
+    const bool marked = std::ranges::any_of(
+        entries, [](const fs::path& entry) { return IsMarkName(entry.filename().string()); });
     for (const fs::path& entry : entries) {
       const std::string name = entry.filename();
       if (const std::optional<uint64_t> number = NumberOfCopy(name)) {
         // Another backup, whose directory happens to have such a name.
         const Result<BackupMark> mark = ReadMark(entry);
         if (IsTransient(mark.code())) return mark.status();
-        if (mark.ok()) return HoldsOtherFiles(name);
+        if (mark.ok() || !marked) return HoldsOtherFiles(name);
         numbers.push_back(*number);
       } else if (!IsMarkName(name) && !IsLostAndFound(name)) {
         return HoldsOtherFiles(name);

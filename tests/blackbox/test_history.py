@@ -729,6 +729,14 @@ class Backups(unittest.TestCase):
                 if cancelled == 3:
                     break
 
+    def test_a_backup_deletes_no_folder_that_only_has_the_name_of_a_copy(self):
+        with Server() as server:
+            root = server.login()
+            os.makedirs(server.directory + "/mine/copy-1/thesis")
+            done = ended(root, job_of(root.sql("BACKUP DATABASE TO '%s/mine'" % server.directory)))
+            self.assertIn("holds other files", done["message"])
+            self.assertEqual(os.listdir(server.directory + "/mine/copy-1"), ["thesis"])
+
     def test_a_store_on_a_mount_point_works_and_refuses_a_restore(self):
         server = Server()
         store = server.directory + "/data/rocksdb"
