@@ -87,6 +87,11 @@ AnswerBook::~AnswerBook() = default;
 SharedAnswerPtr AnswerBook::Join(Question question, AnswerLoop* loop, const std::string& account) {
   const std::lock_guard lock(mutex_);
   auto found = answers_.find(question);
+  const Answer* const kept = found == answers_.end() ? nullptr : found->second->current.get();
+  if (kept != nullptr && kept->query->reads_clock) {
+    question.serial = ++last_id_;
+    found = answers_.end();
+  }
   const bool first = found == answers_.end();
   if (first) {
     auto made = std::make_shared<SharedAnswer>(&deps_, question, ++last_id_, loop);

@@ -201,6 +201,7 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
     bound->personal = true;
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(sources, *table));
     if (rules == nullptr) continue;
+    bound->reads_clock |= rules->reads_clock();
     for (const query::LookedUpTable& other : rules->looked_up()) {
       AddAnswerTable(other.table, bound.get());
     }

@@ -24,7 +24,8 @@ struct Question {
   std::string default_ns;  // empty: every table has to be named with its namespace
   Role role = Role::kUser;
   Serialization serialization = Serialization::kJson;
-  std::string user;  // empty unless the answer is known to be personal
+  std::string user;     // empty unless the answer is known to be personal
+  uint64_t serial = 0;  // set by the book for a subscriber who cannot share the kept answer
   auto operator<=>(const Question&) const = default;
 };
 
@@ -43,6 +44,7 @@ struct AnswerQuery {
   // Another account of the same role may get another answer: the query reads rows that have owners
   // or policies, or it asks who the user is.
   bool personal = false;
+  bool reads_clock = false;  // through a policy: a kept answer may show rows whose right has ended
   std::optional<uint64_t> views_version;  // of the catalog; none: it reads no view
   size_t memory_bytes = 0;                // about, without `plan`
 

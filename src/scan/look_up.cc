@@ -377,6 +377,8 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
     unindexed_.push_back(scan.table->qualified());
   }
   tables_.push_back({scan.table, UserColumn(*scan.table->schema, scan.predicate)});
+  reads_clock_ |= scan.predicate != nullptr && !scan.predicate->deterministic();
+  for (const ExprPtr& value : names.values) reads_clock_ |= !value->deterministic();
   LookUpNames& meant = names_.emplace_back();
   meant.table = scan.table->id;
   meant.outer = std::move(names.ambiguous);

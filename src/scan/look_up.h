@@ -78,6 +78,8 @@ class LookUpBinder final : public OuterBinder {
   // Every table that something was bound to.
   [[nodiscard]] const std::vector<LookedUpTable>& tables() const { return tables_; }
   [[nodiscard]] const std::vector<LookUpNames>& names() const { return names_; }
+  // Whether the outcome of a look-up can change without a commit, as with NOW().
+  [[nodiscard]] bool reads_clock() const { return reads_clock_; }
   // The tables that a look-up must scan, because they have no suitable index.
   [[nodiscard]] const std::vector<std::string>& unindexed() const { return unindexed_; }
 
@@ -88,6 +90,7 @@ class LookUpBinder final : public OuterBinder {
   std::vector<LookUpNames> names_;
   std::vector<std::string> unindexed_;
   std::set<const sql::Expr*> null_is_false_;
+  bool reads_clock_ = false;
 };
 
 }  // namespace kalamdb::query

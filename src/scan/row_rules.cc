@@ -112,6 +112,7 @@ Result<std::shared_ptr<const RowRules>> RowRules::Compile(const Sources& sources
   }
   rules->looked_up_ = look_ups.tables();
   rules->look_up_names_ = look_ups.names();
+  rules->reads_clock_ = look_ups.reads_clock();
   if (unindexed != nullptr) *unindexed = look_ups.unindexed();
   return std::shared_ptr<const RowRules>(std::move(rules));
 }

@@ -35,6 +35,8 @@ class RowRules final : public catalog::TableExtension {
 
   // Tables that policies look into.
   [[nodiscard]] const std::vector<LookedUpTable>& looked_up() const { return looked_up_; }
+  // Whether a right can begin or end without a commit.
+  [[nodiscard]] bool reads_clock() const { return reads_clock_; }
   // The name of a column that would break the look-ups into table `id`, or change their meaning, if
   // that table had the columns `wanted`. Empty: there is none.
   [[nodiscard]] std::string ColumnInTheWay(TableId id, const Schema& wanted) const;
@@ -71,6 +73,7 @@ class RowRules final : public catalog::TableExtension {
   Policies users_, services_;
   std::vector<LookedUpTable> looked_up_;
   std::vector<LookUpNames> look_up_names_;
+  bool reads_clock_ = false;
   // The sequence number of a snapshot that has passed CheckSnapshot; so do all newer ones, until
   // the table is stale.
   mutable std::atomic<uint64_t> fits_since_{UINT64_MAX};

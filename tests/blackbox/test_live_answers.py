@@ -43,6 +43,21 @@ class TestAnswers(unittest.TestCase):
     def follow(self, sql, who=None, **more):
         return Followed(self.live(who), sql, **more)
 
+    def test_a_new_subscriber_gets_no_rows_whose_right_has_expired(self):
+        grants = self.table(None, "who TEXT PRIMARY KEY, until TIMESTAMP")
+        self.root.sql("INSERT INTO %s VALUES ('ann', NOW() + INTERVAL '3 seconds')" % grants)
+        end = self.root.value("SELECT until::text FROM " + grants)
+        queries = []
+        for policy in ("EXISTS (SELECT 1 FROM %s WHERE who = CURRENT_USER AND until > NOW())" % grants,
+                       "(NOW() < TIMESTAMP '%s') IN (SELECT who = 'ann' FROM %s WHERE who = CURRENT_USER)" % (end, grants)):
+            t = self.table()
+            self.root.sql("CREATE POLICY p ON %s USING (%s)" % (t, policy))
+            queries.append("SELECT id FROM %s ORDER BY id" % t)
+            self.assertEqual(len(self.live().subscribe(queries[-1]).rows), 3)
+        for sql in queries:
+            until(lambda: self.ann.rows(sql) == [], "the right has expired")
+            self.assertEqual(self.live().subscribe(sql).rows, [])
+
     def test_errors_show_no_value_of_a_hidden_row(self):
         t = self.table("(1, 'ann', '1')", "id INT PRIMARY KEY, owner TEXT, level TEXT", "TYPE = 'SHARED'")
         self.root.sql("CREATE POLICY p ON %s FOR SELECT USING (owner = CURRENT_USER OR level::int < 3)" % t)
