@@ -28,8 +28,9 @@ Result<bool> SegmentReader::Has(const storage::Snapshot* snapshot, std::string_v
   return last.has_value();
 }
 
-Status SegmentReader::Fill(const storage::Snapshot* snapshot,
-                           std::span<storage::ColdRow* const> rows, const StopToken* stop) {
+Result<size_t> SegmentReader::Fill(const storage::Snapshot* snapshot,
+                                   std::span<storage::ColdRow* const> rows, size_t most_bytes,
+                                   const StopToken* stop) {
   // Files that a merge has replaced stay for as long as somebody holds a snapshot that names them.
   storage::SnapshotPtr own;
   if (snapshot == nullptr) snapshot = (own = store_->GetSnapshot()).get();
@@ -44,6 +45,7 @@ Status SegmentReader::Fill(const storage::Snapshot* snapshot,
   std::sort(wanted.begin(), wanted.end(), [](const Wanted& a, const Wanted& b) {
     return std::tie(a.scope, a.seq) < std::tie(b.scope, b.seq);
   });
+  Tally tally{most_bytes};
   for (size_t begin = 0; begin < wanted.size();) {
     const Wanted& first = wanted[begin];
     KDB_ASSIGN_OR_RETURN(const Segment segment,
@@ -53,13 +55,17 @@ Status SegmentReader::Fill(const storage::Snapshot* snapshot,
            wanted[end].seq <= segment.until) {
       ++end;
     }
-    KDB_RETURN_IF_ERROR(FillFrom(segment, std::span(wanted).subspan(begin, end - begin), stop));
+    const Status read =
+        FillFrom(segment, std::span(wanted).subspan(begin, end - begin), &tally, stop);
+    if (tally.exceeded()) return tally.rows;
+    KDB_RETURN_IF_ERROR(read);
     begin = end;
   }
-  return {};
+  for (Wanted& row : wanted) row.row->row = std::move(row.whole);
+  return rows.size();
 }
 
-Status SegmentReader::FillFrom(const Segment& segment, std::span<const Wanted> rows,
+Status SegmentReader::FillFrom(const Segment& segment, std::span<Wanted> rows, Tally* tally,
                                const StopToken* stop) {
   const auto table = catalog_->FindTableById(LoadBigEndian32(rows[0].scope.data()));
   if (table.code() == ErrorCode::kTableNotFound) return {ErrorCode::kRetry, "a table was dropped"};
@@ -73,12 +79,14 @@ Status SegmentReader::FillFrom(const Segment& segment, std::span<const Wanted> r
   size_t filled = 0;
   std::string encoded;
   const auto fill = [&](size_t index, std::span<const Datum> slots) -> Status {
-    std::string& stored = rows[index].row->row;
-    KDB_ASSIGN_OR_RETURN(const RowView header, RowView::Parse(stored));
+    KDB_ASSIGN_OR_RETURN(const RowView header, RowView::Parse(rows[index].row->row));
     encoded.clear();
     EncodeRow(*schema, slots, &encoded);
     PatchColdRow(encoded.data(), header);
-    stored = encoded;
+    tally->bytes += encoded.size();
+    if (tally->exceeded()) return LimitExceeded("the rows are too long together");
+    rows[index].whole = encoded;
+    ++tally->rows;
     ++filled;
     return {};
   };

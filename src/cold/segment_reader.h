@@ -22,8 +22,8 @@ class SegmentReader final : public storage::ColdRows {
   SegmentReader(const storage::HotStore* store, catalog::Catalog* catalog, Storages* storages,
                 SegmentFiles* files);
 
-  Status Fill(const storage::Snapshot* snapshot, std::span<storage::ColdRow* const> rows,
-              const StopToken* stop) override;
+  Result<size_t> Fill(const storage::Snapshot* snapshot, std::span<storage::ColdRow* const> rows,
+                      size_t most_bytes, const StopToken* stop) override;
   Result<bool> Has(const storage::Snapshot* snapshot, std::string_view scope) const override;
   // Call it before the first segment is committed.
   void NoteSegments() { any_.store(true, std::memory_order_release); }
@@ -33,9 +33,16 @@ class SegmentReader final : public storage::ColdRows {
     std::string_view scope;
     int64_t seq;
     storage::ColdRow* row;
+    std::string whole = {};  // once it is read
+  };
+  // What one Fill has read so far.
+  struct Tally {
+    size_t most_bytes, bytes = 0, rows = 0;
+    [[nodiscard]] bool exceeded() const { return bytes > most_bytes; }
   };
   // Rows of one segment, in the order of their _seq.
-  Status FillFrom(const Segment& segment, std::span<const Wanted> rows, const StopToken* stop);
+  Status FillFrom(const Segment& segment, std::span<Wanted> rows, Tally* tally,
+                  const StopToken* stop);
 
   const storage::HotStore* const store_;
   catalog::Catalog* const catalog_;

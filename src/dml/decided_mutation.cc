@@ -34,7 +34,6 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
     return DecideMutations(sources, fixed, kind, command, memory);
   }
   constexpr size_t kMostTogether = 256, kBytesTogether = 8 << 20;
-  size_t together = 4;
   std::string prefix;
   AppendVisiblePrefix(*command->table, context, &prefix);
   std::vector<shard::RowWrite>& writes = command->writes;
@@ -46,7 +45,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
   const bool insert = kind == DmlKind::kInsert;
   StoredRow old(table), fresh(table);
   for (size_t begin = 0, end = 0; begin < writes.size(); begin = end) {
-    end = std::min(begin + together, writes.size());
+    end = std::min(begin + kMostTogether, writes.size());
     newest.clear();
     size_t bytes = 0;
     for (size_t i = begin; i < end; ++i) {
@@ -59,16 +58,12 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
       bytes += row.row.size();
       if (bytes > kBytesTogether) end = i + 1;
     }
-    KDB_RETURN_IF_ERROR(context.view.Complete(newest, context.work));
-    // The size of cold rows is unknown until they are read, so start with a few.
-    bytes = 0;
-    for (const storage::ColdRow& row : newest) bytes += row.row.size();
-    together = bytes > kBytesTogether / 4 ? 1 : std::min(4 * together, kMostTogether);
     size_t next = 0;
     for (size_t i = begin; i < end; ++i) {
       shard::RowWrite& write = writes[i];
       const StoredRow* replaced = nullptr;
       if (write.op == shard::WriteOp::kMutate) {
+        KDB_RETURN_IF_ERROR(context.view.CompleteRow(newest, next, context.work));
         const std::string& stored = newest[next++].row;
         RowView row;
         if (!stored.empty()) {

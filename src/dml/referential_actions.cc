@@ -28,8 +28,12 @@ class Cascade {
     AppendVisiblePrefix(*command.table, context_, &prefix);
     std::vector<storage::ColdRow> rows;
     const auto read = [&]() -> Status {
-      KDB_RETURN_IF_ERROR(context_.view.Complete(rows, context_.work));
-      for (storage::ColdRow& row : rows) pending_.push_back({command.table, std::move(row.row)});
+      for (size_t i = 0; i < rows.size(); ++i) {
+        // The rows of one read are freed before the next.
+        if (i != 0 && IsColdHeader(rows[i].row)) KDB_RETURN_IF_ERROR(Follow());
+        KDB_RETURN_IF_ERROR(context_.view.CompleteRow(rows, i, context_.work));
+        pending_.push_back({command.table, rows[i].row});
+      }
       rows.clear();
       return Follow();
     };

@@ -138,9 +138,9 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
   }
   // After the last row: adds the cold ones that were kept to be read together.
   Status AddCold() {
-    KDB_RETURN_IF_ERROR(context_.view.Complete(cold_, context_.work));
     std::vector<Datum> cells;
     for (size_t i = 0; i < cold_.size(); ++i) {
+      KDB_RETURN_IF_ERROR(context_.view.CompleteRow(cold_, i, context_.work));
       cells.clear();
       for (const Value& cell : cold_cells_[i]) cells.push_back(cell.datum());
       KDB_RETURN_IF_ERROR(

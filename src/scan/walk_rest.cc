@@ -77,8 +77,9 @@ Result<bool> WalkRest::Arrange(std::vector<std::string>* keys, const storage::Re
   size_t bytes = 0;
   StoredRow row(table_);
   const auto add_rows = [&]() -> Status {
-    KDB_RETURN_IF_ERROR(view.Complete(rows, work));
-    for (storage::ColdRow& one : rows) {
+    for (size_t i = 0; i < rows.size(); ++i) {
+      KDB_RETURN_IF_ERROR(view.CompleteRow(rows, i, work));
+      storage::ColdRow& one = rows[i];
       KDB_RETURN_IF_ERROR(row.Set(one.row));
       KDB_ASSIGN_OR_RETURN(auto place,
                            PlaceOf(std::string_view(one.key).substr(prefix_.size()), row));

@@ -7,6 +7,7 @@
 
 #include "base/status.h"
 #include "base/stop_token.h"
+#include "base/work_meter.h"
 
 namespace kalamdb::storage {
 
@@ -20,13 +21,21 @@ struct ColdRow {
 class ColdRows {
  public:
   virtual ~ColdRows() = default;
-  // Completes `rows`, which were read at `snapshot`; null means the newest state. Reads files, so
-  // it may take long. Thread-safe. `stop` may be null.
-  virtual Status Fill(const Snapshot* snapshot, std::span<ColdRow* const> rows,
-                      const StopToken* stop) = 0;
+  // Completes `rows`, which were read at `snapshot`; null means the newest state. Returns their
+  // number. If they have more than `most_bytes`, it changes none, and returns how many had fitted.
+  // Reads files, so it may take long. Thread-safe. `stop` may be null.
+  virtual Result<size_t> Fill(const Snapshot* snapshot, std::span<ColdRow* const> rows,
+                              size_t most_bytes, const StopToken* stop) = 0;
   // Whether some rows of `scope` (OwnerPrefix) are cold at that moment. Cheap while no table has
   // cold rows.
   virtual Result<bool> Has(const Snapshot* snapshot, std::string_view scope) const = 0;
 };
+
+// If `rows[at]` is a cold header, completes it, and as many of the following rows as fit into a few
+// MiB: many rows in one read cost little more than one. The rows before `at` then lose their values.
+// `source` may be null. If `work` has a budget, a cold row uses it up, because a thread that others
+// wait for must not read files; `work` may be null.
+Status CompleteRow(ColdRows* source, const Snapshot* snapshot, std::span<ColdRow> rows, size_t at,
+                   WorkMeter* work);
 
 }  // namespace kalamdb::storage

@@ -12,9 +12,17 @@ constexpr size_t kGrowth = 4;
 
 }  // namespace
 
+Result<bool> CompleteWalk::CompleteCurrent() {
+  KDB_RETURN_IF_ERROR(store_->CompleteRow(snapshot_.get(), ahead_->rows, ahead_->at, work_));
+  ahead_->bytes += ahead_->rows[ahead_->at].row.size();
+  return true;
+}
+
 Result<bool> CompleteWalk::NextAhead() {
-  if (++ahead_->at < ahead_->rows.size()) return true;
+  if (++ahead_->at < ahead_->rows.size()) return CompleteCurrent();
   if (ahead_->at_end) return false;
+  const size_t fitting = kBatchBytes / std::max<size_t>(ahead_->bytes / ahead_->rows.size(), 1);
+  batch_ = std::clamp(std::min(batch_ * kGrowth, fitting), size_t{16}, kMaxBatch);
   ahead_.reset();
   return Next();
 }
@@ -40,17 +48,8 @@ Result<bool> CompleteWalk::ReadAhead() {
       break;
     }
   }
-  std::vector<ColdRow*> cold;
-  for (ColdRow& row : ahead->rows) {
-    if (IsColdHeader(row.row)) cold.push_back(&row);
-  }
-  KDB_RETURN_IF_ERROR(store_->FillColdRows(snapshot_.get(), cold, work_->stop()));
-  bytes = 0;
-  for (const ColdRow* row : cold) bytes += row->row.size();
-  const size_t fitting = kBatchBytes / std::max<size_t>(bytes / cold.size(), 1);
-  batch_ = std::clamp(std::min(batch_ * kGrowth, fitting), size_t{16}, kMaxBatch);
   ahead_ = std::move(ahead);
-  return true;
+  return CompleteCurrent();
 }
 
 }  // namespace kalamdb::storage

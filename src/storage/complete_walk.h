@@ -51,9 +51,11 @@ class CompleteWalk {
     std::vector<ColdRow> rows;         // cold or not, in the order of the walk
     std::vector<std::string> entries;  // of a walk by an index
     size_t at = 0;                     // the one at hand
+    size_t bytes = 0;                  // of the whole rows up to it
     bool at_end = false;               // nothing is behind them
   };
 
+  Result<bool> CompleteCurrent();
   Result<bool> NextAhead();
   // Reads ahead, starting with the current row, which is cold.
   Result<bool> ReadAhead();

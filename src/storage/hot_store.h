@@ -135,11 +135,10 @@ class HotStore {
   Result<bool> HasColdRows(const Snapshot* snapshot, std::string_view scope) const {
     return cold_ != nullptr ? cold_->Has(snapshot, scope) : Result<bool>(false);
   }
-  // As ColdRows::Fill.
-  Status FillColdRows(const Snapshot* snapshot, std::span<ColdRow* const> rows,
-                      const StopToken* stop) const {
-    return cold_ != nullptr ? cold_->Fill(snapshot, rows, stop)
-                            : Corruption("a row is in a segment, and this build reads none");
+  // As storage::CompleteRow.
+  Status CompleteRow(const Snapshot* snapshot, std::span<ColdRow> rows, size_t at,
+                     WorkMeter* work) const {
+    return storage::CompleteRow(cold_, snapshot, rows, at, work);
   }
   // What scans have learned; for RowWalk.
   [[nodiscard]] DeadRanges& dead_ranges() const;

@@ -6,19 +6,6 @@
 
 namespace kalamdb::storage {
 
-Status ReadView::Complete(std::span<ColdRow> rows, WorkMeter* work) const {
-  std::vector<ColdRow*> cold;
-  for (ColdRow& row : rows) {
-    if (IsColdHeader(row.row)) cold.push_back(&row);
-  }
-  if (cold.empty()) return {};
-  if (work != nullptr && work->bounded()) {
-    (void)work->Spend(UINT64_MAX);
-    return work->status();
-  }
-  return store_->FillColdRows(snapshot_.get(), cold, work == nullptr ? nullptr : work->stop());
-}
-
 Result<bool> ReadView::FindByEntry(const std::string& entry, std::string_view scope,
                                    std::string* key, Keep keep) const {
   if (staged_ != nullptr) {

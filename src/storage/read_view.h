@@ -34,7 +34,7 @@ class ReadView {
     KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, work, keep));
     if (!found || !IsColdHeader(*row)) return found;
     ColdRow cold{std::string(key), std::move(*row)};
-    KDB_RETURN_IF_ERROR(Complete({&cold, 1}, work));
+    KDB_RETURN_IF_ERROR(CompleteRow({&cold, 1}, 0, work));
     *row = std::move(cold.row);
     return true;
   }
@@ -60,9 +60,10 @@ class ReadView {
   [[nodiscard]] bool Replaces(std::string_view key) const {
     return staged_ != nullptr && staged_->Find(key) != nullptr;
   }
-  // Completes the `rows` for which GetHeader returned only a header. Many rows in one call cost
-  // little more than one.
-  Status Complete(std::span<ColdRow> rows, WorkMeter* work) const;
+  // For `rows` from GetHeader: see storage::CompleteRow. Call it before each row is used.
+  Status CompleteRow(std::span<ColdRow> rows, size_t at, WorkMeter* work) const {
+    return store_->CompleteRow(snapshot_.get(), rows, at, work);
+  }
   // The moment of its reads; null: each reads the newest state.
   [[nodiscard]] const Snapshot* snapshot() const { return snapshot_.get(); }
   [[nodiscard]] bool of_transaction() const { return staged_ != nullptr; }

@@ -3,6 +3,8 @@ import json
 import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
+from test_history import flush
+from test_memory import status
 
 MEASURES = True
 TIMES = 1000  # of a value of 1 MB
@@ -20,8 +22,7 @@ class TestLongValues(unittest.TestCase):
         self.ann.sql("CREATE USER TABLE m.t (id INT PRIMARY KEY, body TEXT); INSERT INTO m.t VALUES (1, repeat('a', 1000000))")
 
     def peak_mib(self):
-        with open("/proc/%d/status" % self.server.process.pid) as f:
-            return int(dict(line.split(":", 1) for line in f)["VmHWM"].split()[0]) >> 10
+        return status(self.server, "VmHWM")[0]
 
     def test_sorts_and_aggregates(self):
         for sql in ("SELECT id FROM m.t ORDER BY " + BODIES, "SELECT %s FROM m.t" % MAXIMA):
@@ -29,6 +30,23 @@ class TestLongValues(unittest.TestCase):
                 self.start()
                 self.ann.post({"sql": sql})  # the analytical engine may or may not have room for it
                 self.assertLess(self.peak_mib(), MOST_MIB)
+
+    def test_flushed_rows_are_read_a_few_at_a_time(self):
+        """The short rows make the scan read far ahead, and their headers do not tell that the next ones are long."""
+        self.start("[execution]\nmax_user_writes = 10000\n")
+        root = self.server.login()
+        self.ann.sql("CREATE USER TABLE m.mixed (id INT PRIMARY KEY, v TEXT); INSERT INTO m.mixed SELECT i, 'x' FROM generate_series(1, 5456) s(i)")
+        for first in range(10000, 10250, 10):
+            self.ann.sql("INSERT INTO m.mixed VALUES " + ", ".join("(%d, repeat('y', 1000000) || %d)" % (i, i) for i in range(first, first + 10)))
+            flush(root, "m.mixed")
+        long_ones = ", ".join(map(str, range(10000, 10250)))
+        for where in ("id >= 0", "id IN (%s)" % long_ones):
+            self.server.stop()
+            self.server.start()
+            rows = self.server.login("ann").rows("SELECT id, right(v, 5) FROM m.mixed WHERE %s AND v <> 'x' ORDER BY id" % where)
+            self.assertEqual(rows, [[i, str(i)] for i in range(10000, 10250)])
+            print("       peak with %s: %d MiB" % (where[:7], self.peak_mib()))
+            self.assertLess(self.peak_mib(), 200)
 
     def test_rows_that_nobody_reads(self):
         self.start()
