@@ -9,6 +9,7 @@ import shutil
 import socket
 import tempfile
 import threading
+import time
 import unittest
 
 from kalamdb import GENEROUS, Live, Server, SqlError, sized
@@ -718,8 +719,9 @@ class Backups(unittest.TestCase):
             for _ in range(20):
                 job = job_of(root.sql("RESTORE DATABASE FROM '%s/backup'" % server.directory))
                 # The last file before the mark.
+                deadline = time.monotonic() + 60
                 while not os.path.exists(staged + "FIRST_SEGMENT"):
-                    pass
+                    self.assertLess(time.monotonic(), deadline, "the restore stages nothing")
                 root.post({"sql": "KILL JOB '%s'" % job})
                 was_cancelled = ended(root, job)["status"] == "cancelled"
                 cancelled += was_cancelled

@@ -45,7 +45,7 @@ class TestAnswers(unittest.TestCase):
 
     def test_a_new_subscriber_gets_no_rows_whose_right_has_expired(self):
         grants = self.table(None, "who TEXT PRIMARY KEY, until TIMESTAMP")
-        self.root.sql("INSERT INTO %s VALUES ('ann', NOW() + INTERVAL '3 seconds')" % grants)
+        self.root.sql("INSERT INTO %s VALUES ('ann', NOW() + INTERVAL '5 seconds')" % grants)
         end = self.root.value("SELECT until::text FROM " + grants)
         queries = []
         for policy in ("EXISTS (SELECT 1 FROM %s WHERE who = CURRENT_USER AND until > NOW())" % grants,
