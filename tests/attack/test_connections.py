@@ -5,11 +5,11 @@ import time
 import unittest
 
 from bystanders import AttackTest, Bystanders, Connection
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, sized
 
 FILES = 2000
 # How long an attack is held up while the others are measured.
-HOLD_SECONDS = 3
+HOLD_SECONDS = sized(2, 3)
 
 
 def head(path, size, token=None):

@@ -7,10 +7,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from bystanders import AttackTest, Bystanders, Connection
-from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError, long_only
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError, long_only, sized
 
 COPIES = 4
-SECONDS = 1.5
+SECONDS = sized(1, 1.5)
 MOST_WRITES = 2000  # execution.max_user_writes, as it is by default
 # datafusion.memory_limit, and what may stand beside it.
 MOST_MIB = 128 + 96
@@ -97,6 +97,7 @@ class TestRules(AttackTest):
         self.mallory.sql(insert % 1)
         self.assertIn("execution.max_user_writes", self.mallory.error(insert % 1000).message)
 
+    @long_only
     def test_large_rows_by_their_keys(self):
         self.mallory.sql("CREATE TABLE bag.f (id BIGINT PRIMARY KEY, v TEXT, n INT) WITH (TYPE = 'USER')")
         for i in range(60):

@@ -12,12 +12,12 @@ import unittest
 import websocket
 
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS
+from kalamdb import GENEROUS, sized
 from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
 from test_floods import post
 from test_statements import fill, prepare
 
-SECONDS = 1.5
+SECONDS = sized(1, 1.5)
 MOST_MIB = 224
 
 
