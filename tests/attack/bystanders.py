@@ -207,7 +207,9 @@ class AttackTest(unittest.TestCase):
                 break
         for test, err in trial.wrong:
             result.addFailure(test, err)
-        if not trial.wrong:
+        for test, reason in trial.skipped:
+            result.addSkip(test, reason)
+        if not trial.wrong and not trial.skipped:
             result.addSuccess(self)
         result.stopTest(self)
         return result
