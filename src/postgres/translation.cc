@@ -4,11 +4,11 @@
 
 #include <functional>
 #include <map>
-#include <set>
 
 #include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
 #include "postgres/column_labels.h"
+#include "postgres/group_keys.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
 #include "sql/build.h"
@@ -221,34 +221,6 @@ class Translation final : public sql::TreeWalk {
       *count = BuildLiteral(*value);
   }
 
-  // The positions and the plain names that GROUP BY lists.
-  struct GroupKeys {
-    explicit GroupKeys(const sql::Select& select) {
-      for (const sql::GroupItem& group : select.group_by) {
-        if (group.expr == nullptr) continue;
-        if (const auto position = group.expr->whole_number()) {
-          positions.insert(*position);
-        } else if (group.expr->path.size() == 1) {
-          names.insert(group.expr->path[0]);
-        }
-      }
-    }
-
-    // Whether they name the item with this index. A column of that name goes first, and an
-    // aggregate is no key.
-    [[nodiscard]] bool Name(const sql::SelectItem& item, size_t index) const {
-      if (positions.contains(static_cast<int64_t>(index) + 1)) return true;
-      const std::string name = AsciiLower(item.alias.empty() ? item.expr->name : item.alias);
-      return names.contains(name) && !query::ContainsAggregate(*item.expr) &&
-             !sql::AnyNode(*item.expr, [&](const Expr& node) {
-               return node.kind == ExprKind::kColumn && node.path.back() == name;
-             });
-    }
-
-    std::set<int64_t> positions;
-    std::set<std::string_view> names;
-  };
-
   // Functions that give rows in a select list go in step, as long as the longest. The engine does
   // that for unnest and generate_series. They become a join with a table of positions only where
   // it cannot: beside a function that it lacks, as a key of GROUP BY, and for a series alone, which
@@ -266,7 +238,7 @@ class Translation final : public sql::TreeWalk {
           sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, "generate_series"); });
       subscripts +=
           sql::CountNodes(*e, [](const Expr& node) { return IsCall(node, kSubscriptFunctions); });
-      groups = groups || (own != 0 && keys.Name(select->items[i], i));
+      groups = groups || (own != 0 && keys.Contains(select->items[i], i));
       sees_join = sees_join || (e->kind == ExprKind::kStar && e->path.empty()) ||
                   query::ContainsAggregate(*e) ||
                   sql::CountNodes(*e, [](const Expr& node) { return node.over != nullptr; }) != 0;
