@@ -83,17 +83,6 @@ TimestampFormat TimestampFormatByName(std::string_view name) {
   return TimestampFormat::kIso8601;
 }
 
-namespace {
-
-// There was no year 0: the calendar's year 0 is the year 1 BC.
-int64_t YearInEra(const CivilTime& date) { return date.year > 0 ? date.year : 1 - date.year; }
-std::string_view EraOf(const CivilTime& date) { return date.year > 0 ? "" : " BC"; }
-std::string DayText(const CivilTime& date) {
-  return fmt::format("{:04}-{:02}-{:02}", YearInEra(date), date.month, date.day);
-}
-
-}  // namespace
-
 std::string InstantText(int64_t micros, TimestampFormat format) {
   int64_t days = micros / kMicrosPerDay;
   int64_t rest = micros % kMicrosPerDay;
@@ -103,8 +92,10 @@ std::string InstantText(int64_t micros, TimestampFormat format) {
   }
   CivilTime date{};
   CivilDateFromDays(days, &date);
-  const std::string_view era = EraOf(date);
-  const std::string day_text = DayText(date);
+  // There was no year 0: the calendar's year 0 is the year 1 BC.
+  const int64_t year_number = date.year > 0 ? date.year : 1 - date.year;
+  const std::string_view era = date.year > 0 ? "" : " BC";
+  const std::string day_text = fmt::format("{:04}-{:02}-{:02}", year_number, date.month, date.day);
   const int64_t second = rest / kMicrosPerSecond;
   const std::string clock =
       fmt::format("{:02}:{:02}:{:02}", second / 3600, second / 60 % 60, second % 60);
@@ -130,7 +121,7 @@ std::string InstantText(int64_t micros, TimestampFormat format) {
       return Relative(micros);
     case TimestampFormat::kRfc2822:
       return fmt::format("{}, {:02} {} {:04} {} +0000{}", kDays[(days % 7 + 7) % 7], date.day,
-                         kMonths[date.month - 1], YearInEra(date), clock, era);
+                         kMonths[date.month - 1], year_number, clock, era);
     case TimestampFormat::kRfc3339:
       return fmt::format("{}T{}+00:00{}", day_text, clock, era);
   }
@@ -149,9 +140,9 @@ std::string CellText(const boost::json::value& cell, std::string_view data_type,
     constexpr int64_t kMaxDays = std::numeric_limits<int64_t>::max() / kMicrosPerDay;
     if (!days || !std::in_range<int32_t>(*days)) return "NULL";
     if (*days > kMaxDays || *days < -kMaxDays) {  // no instant is so far away
-      CivilTime date{};
-      CivilDateFromDays(*days, &date);
-      return DayText(date).append(EraOf(date));
+      std::string text;
+      AppendText(&text, Datum::Int(TypeKind::kDate, *days));
+      return text;
     }
     // A day has no time of day to show.
     const bool by_default = format == TimestampFormat::kIso8601;

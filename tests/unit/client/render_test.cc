@@ -259,6 +259,7 @@ TEST(CellText, PrintsInstants) {
   EXPECT_EQ(CellText(boost::json::value("soon"), "Timestamp", TimestampFormat::kIso8601), "NULL");
   EXPECT_EQ(text(20089, "Date"), "2025-01-01");
   EXPECT_EQ(text(146'097 * 750, "Date"), "301970-01-01");
+  EXPECT_EQ(text(-146'097 * 750, "Date"), "298031-01-01 BC");
   EXPECT_EQ(text(1735732800500000, "Timestamp", TimestampFormat::kUnixMilliseconds),
             "1735732800500");
   EXPECT_EQ(text(1735732800500000, "Timestamp", TimestampFormat::kRfc2822),
