@@ -315,13 +315,15 @@ void FitDecimal(std::string_view number, DataType* type) {
 // Where the +05:30 behind a date or a time begins; npos: it has none.
 size_t OffsetAt(std::string_view text) {
   constexpr size_t kLongest = 64;
+  RemoveEra(&text);
   if (text.size() > kLongest || text.find_first_not_of("0123456789+-:. Tt") != text.npos)
     return text.npos;
   return text.find_first_of("+-", text.find_first_of(" :"));
 }
 
 Result<Value> ValueOfText(std::string_view text, const DataType& type) {
-  text = WithoutOffset(text, type.kind);
+  std::string buffer;
+  text = WithoutOffset(text, type.kind, &buffer);
   const TypeKind kind = engine::NullParameter(type).datum().kind;
   if (kind == TypeKind::kText) return Value(Datum::Text(text));
   Arena arena;
@@ -402,10 +404,12 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
   return Parameter{std::move(value), type};
 }
 
-std::string_view WithoutOffset(std::string_view text, TypeKind kind) {
+std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer) {
   if (!KindIn(kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) return text;
   text = Trim(text);
-  return text.substr(0, OffsetAt(text));
+  const std::string_view local = Trim(text.substr(0, OffsetAt(text)));
+  if (local.size() == text.size() || !RemoveEra(&text)) return local;
+  return buffer->assign(local).append(" BC");
 }
 
 bool HasOffset(std::string_view text) {

@@ -35,7 +35,8 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
 // to all of them, and rely on columns without a zone to drop it.
 bool HasOffset(std::string_view text);
 // Strips the offset from the text of a DATE, TIME or TIMESTAMP. Other kinds keep their text.
-std::string_view WithoutOffset(std::string_view text, TypeKind kind);
+// The result may point into `buffer`.
+std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer);
 
 // The elements of a text like {1,"two",NULL}, as values of parameters. A DECIMAL `element` that has
 // no digits yet gets those that all of them need.

@@ -65,15 +65,6 @@ class Scanner {
   std::string_view rest_;
 };
 
-// A trailing " BC", as dates before the year 1 are written.
-bool RemoveEra(std::string_view* text) {
-  if (text->size() < 3) return false;
-  const std::string_view era = text->substr(text->size() - 3);
-  if (era != " BC" && era != " bc") return false;
-  text->remove_suffix(3);
-  return true;
-}
-
 bool TakeDate(Scanner* in, bool before_christ, int64_t* days) {
   int64_t year = 0;
   int64_t month = 0;
@@ -189,6 +180,14 @@ void CivilDateFromDays(int64_t days, CivilTime* t) {
   t->day = static_cast<int>(day_of_year - (153 * shifted + 2) / 5 + 1);
   t->month = static_cast<int>(shifted < 10 ? shifted + 3 : shifted - 9);
   t->year = year_of_era + era * 400 + (t->month <= 2 ? 1 : 0);
+}
+
+bool RemoveEra(std::string_view* text) {
+  if (text->size() < 3) return false;
+  const std::string_view era = text->substr(text->size() - 3);
+  if (era != " BC" && era != " bc") return false;
+  text->remove_suffix(3);
+  return true;
 }
 
 bool ParseTimestampMicros(std::string_view text, int64_t* out) {

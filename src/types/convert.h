@@ -39,6 +39,8 @@ bool ParseBool(std::string_view text,
 bool ParseTimestampMicros(std::string_view text, int64_t* out);
 bool ParseDateDays(std::string_view text, int32_t* out);
 bool ParseTimeMicros(std::string_view text, int64_t* out);
+// Removes a trailing " BC", which marks dates before the year 1. False: there is none.
+bool RemoveEra(std::string_view* text);
 // Rounds half away from zero to `scale`; false when it is no number or exceeds precision 38.
 bool ParseDecimal(std::string_view text, uint8_t scale, Int128* out);
 // The scale that a DECIMAL needs for this number, within its 38 digits: 2 for 1.250 and 125e-2.

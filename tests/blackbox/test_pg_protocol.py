@@ -544,6 +544,8 @@ class TestValues(PgTest):
         self.db.execute("CREATE TABLE moments (d DATE, t TIMESTAMP, z TIMESTAMPTZ, v TEXT)")
         for sent in ("2024-01-01t10:00:00+02", "2024-01-01 10:00:00.000000000000000000+02:00"):
             self.assertEqual(self.rows("SELECT %s::timestamp::text", [sent]), [("2024-01-01 10:00:00",)])
+        for sent in ("0044-03-15 10:00:00+02 BC", "0044-03-15 10:00:00 BC"):
+            self.assertEqual(self.rows("SELECT %s::timestamp::text", [sent]), [("0044-03-15 10:00:00 BC",)])
         sent = "2024-01-01T00:30:00.000+05:00"
         self.assertEqual(self.rows("INSERT INTO moments VALUES (%s, %s, %s, %s) RETURNING d::text, t::text, z::timestamp::text, v", [sent] * 4),
                          [("2024-01-01", "2024-01-01 00:30:00", "2023-12-31 19:30:00", sent)])
