@@ -99,6 +99,7 @@ Result<std::string> CopyReader::NextInsert(size_t most_rows) {
       return Malformed(fmt::format("{} fields are expected", types_.size()));
     values += values.empty() ? "(" : ",(";
     for (size_t i = 0; i < row.size(); ++i) {
+      if (row[i] && !IsValidText(*row[i])) return Malformed(kInvalidText);
       std::string buffer;
       values +=
           row[i] ? QuoteText(WithoutOffset(*row[i], TypeOfOid(types_[i]).kind, &buffer)) : "NULL";

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/characters.h"
+#include "base/json_text.h"
 #include "base/withheld_errors.h"
 #include "postgres/messages.h"
 
@@ -172,7 +173,7 @@ std::string_view SqlStateOf(const Status& status) {
 void AppendError(std::string* out, const ErrorFields& fields) {
   const bool error = fields.severity == "ERROR" || fields.severity == "FATAL";
   // It may quote what the client has sent.
-  const std::string_view text = CutAtCharacter(fields.message, kLongestMessage);
+  const std::string text = ToValidUtf8(CutAtCharacter(fields.message, kLongestMessage));
   MessageWriter message(out, error ? 'E' : 'N');
   message.Byte('S').Text(fields.severity).Byte('V').Text(fields.severity);
   message.Byte('C').Text(fields.state).Byte('M').Text(text);

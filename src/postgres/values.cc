@@ -397,11 +397,14 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
     KDB_ASSIGN_OR_RETURN(converted, TextOfBinary(*bytes, oid));
     bytes = converted;
   }
-  if (!IsValidUtf8(*bytes) || bytes->find('\0') != std::string_view::npos)
-    return BadParameter("invalid byte sequence for encoding \"UTF8\"");
+  if (!IsValidText(*bytes)) return BadParameter(kInvalidText);
   if (type.kind == TypeKind::kDecimal) FitDecimal(*bytes, &type);
   KDB_ASSIGN_OR_RETURN(Value value, ValueOfText(*bytes, type));
   return Parameter{std::move(value), type};
+}
+
+bool IsValidText(std::string_view text) {
+  return IsValidUtf8(text) && text.find('\0') == std::string_view::npos;
 }
 
 std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer) {

@@ -560,6 +560,17 @@ class TestValues(PgTest):
                 self.assertEqual(self.db.execute(sql, binary=binary).fetchall(), [(epoch, epoch)], sql)
         self.assertEqual([value.tzinfo is None for value in self.rows("SELECT now(), localtimestamp")[0]], [False, True])
 
+    def test_an_error_is_utf8_and_names_bytes_that_are_not(self):
+        with self.assertRaises(psycopg.DataError) as raised:
+            self.db.execute("SELECT decode('é', 'hex')")
+        message = raised.exception.pgresult.error_field(psycopg.pq.DiagnosticField.MESSAGE_PRIMARY)
+        self.assertIn("invalid hexadecimal digit", message.decode("utf-8"))
+        self.db.execute("CREATE TABLE encoded (v TEXT)")
+        for line in (b"\xff\n", b"a\\000\n"):
+            with self.assertRaisesRegex(psycopg.DataError, "row 2: invalid byte sequence"):
+                with self.db.cursor().copy("COPY encoded FROM STDIN") as copy:
+                    copy.write(b"fine\n" + line)
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
