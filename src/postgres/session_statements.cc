@@ -128,11 +128,16 @@ Parsed ParseDiscard(TokenCursor* cursor) {
 // Nothing: no constant stands there, and the cursor has not moved.
 std::optional<Argument> ParseConstant(TokenCursor* cursor) {
   if (cursor->Accept("NULL")) return Argument{};
-  const bool is_constant = cursor->Peek().kind == TokenKind::kString || cursor->Is("TRUE") ||
-                           cursor->Is("FALSE") ||
-                           cursor->Peek(cursor->IsSymbol('-') ? 1 : 0).kind == TokenKind::kNumber;
-  if (!is_constant) return std::nullopt;
-  return Argument{ValueOf(cursor)};
+  if (cursor->Accept("TRUE")) return Argument{"true"};
+  if (cursor->Accept("FALSE")) return Argument{"false"};
+  if (cursor->Peek().kind == TokenKind::kString) return Argument{ValueOf(cursor)};
+  const size_t sign = cursor->IsSymbol('-') ? 1 : 0;
+  if (cursor->Peek(sign).kind != TokenKind::kNumber) return std::nullopt;
+  // A parameter of type TEXT shows the spelling: 007 is 7.
+  std::string number = ValueOf(cursor);
+  size_t first = sign;
+  while (number[first] == '0' && IsDigit(number[first + 1])) ++first;
+  return Argument{number.erase(sign, first - sign)};
 }
 
 // (constant or $n, ...); casts are passed over. Nothing: something else stands there.

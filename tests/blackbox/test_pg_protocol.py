@@ -395,6 +395,8 @@ class TestMessages(PgTest):
         self.assertEqual(executed("(text, text)", "'007', '2024-05-06 07:08:09'::date"), "007|2024-05-06")
         self.assertEqual(executed("(numeric, text)", "1.256::numeric(5, 2), NULL::int"), "1.26|")
         self.assertEqual(executed("(int, text)", "CAST('4' AS int) + 1, concat('a', ',')"), "5|a,")
+        self.assertEqual(executed("(text, text)", "TRUE, -007.50"), "true|-7.50")
+        self.assertEqual(executed("(text, text)", "000, 0.5"), "0|0.5")
         self.assertEqual(executed("(text, boolean)", "true::boolean, 1 > 2"), "true|f")
         self.db.execute("PREPARE p (text) AS SELECT $1")
         for arguments, state in {"'x'::int": "22P02", "1,": "42601", "repeat('x', 40000)": "54000"}.items():
