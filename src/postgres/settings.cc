@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <cmath>
 
 #include "postgres/messages.h"
 #include "postgres/translation.h"
@@ -90,18 +91,21 @@ Status NoSuchSetting(std::string_view name) {
   return NotFound(fmt::format("unrecognized configuration parameter \"{}\"", name));
 }
 
-// "500", "2s", "1 min"
+// "500", "1.5s", "1 min". A part of a millisecond counts as one, because 0 means no timeout.
 std::optional<uint32_t> MillisOf(std::string_view text) {
-  uint32_t number = 0;
+  double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   const std::string_view unit = Trim(text.substr(static_cast<size_t>(end - text.data())));
   const uint32_t factor = unit.empty() || unit == "ms" ? 1
                           : unit == "s"                ? 1000
                           : unit == "min"              ? 60'000
                           : unit == "h"                ? 3'600'000
+                          : unit == "d"                ? 86'400'000
                                                        : 0;
-  if (error != std::errc() || factor == 0 || number > UINT32_MAX / factor) return std::nullopt;
-  return number * factor;
+  const double millis = std::ceil(number * factor);
+  if (error != std::errc() || factor == 0 || !(millis >= 0 && millis <= UINT32_MAX))
+    return std::nullopt;
+  return static_cast<uint32_t>(millis);
 }
 
 std::string FirstOfPath(std::string_view path) {

@@ -339,7 +339,9 @@ class TestMessages(PgTest):
             self.db.cancel()
         threading.Thread(target=cancel).start()
         self.assertEqual(self.state(LONG), "57014")
-        self.db.execute("SET statement_timeout = '100ms'")
+        for refused in ("-1", "nan", "50d", "1 week"):
+            self.assertEqual(self.state("SET statement_timeout = '%s'" % refused), "22P02", refused)
+        self.db.execute("SET statement_timeout = '0.1s'")
         with self.assertRaisesRegex(psycopg.errors.QueryCanceled, "statement_timeout"):
             self.db.execute(LONG)
 
