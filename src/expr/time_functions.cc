@@ -313,13 +313,18 @@ Datum TimeByPattern(const ScalarCall& call, Args a) {
   }
   constexpr int64_t kLastWhole = std::numeric_limits<int64_t>::max() / kDay - 2;
   const bool date = call.type.kind == TypeKind::kDate;
-  int64_t days = 0, next_year = 0;
+  int64_t days = 0;
   bool valid = DayOf(t->year, t->month, t->day, date ? kLastDay : kLastWhole - 366, &days) &&
                ValidTime(t->hour, t->minute, static_cast<double>(t->second)) &&
                t->micros < kSecond && std::abs(t->offset_minutes) < 16 * 60;
-  if (valid && t->day_of_year > 0 && t->month == 1 && t->day == 1) {
-    days += t->day_of_year - 1;
-    valid = DayOf(t->year == -1 ? 1 : t->year + 1, 1, 1, kLastDay, &next_year) && days < next_year;
+  // As in PostgreSQL, the day of the year supplies the month or the day that is not written.
+  if (valid && t->day_of_year > 0 && (t->month == 1 || t->day == 1)) {
+    CivilTime first{}, counted{};
+    CivilDateFromDays(days, &first);
+    CivilDateFromDays(DaysFromCivil(first.year, 1, 1) + t->day_of_year - 1, &counted);
+    valid =
+        counted.year == first.year && DayOf(t->year, t->month == 1 ? counted.month : t->month,
+                                            t->day == 1 ? counted.day : t->day, kLastDay, &days);
   }
   if (!valid)
     return call.Fail(fmt::format("date/time field value out of range: \"{}\"", a[0].text()),

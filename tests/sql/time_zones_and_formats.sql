@@ -30,6 +30,14 @@ SELECT now() AT TIME ZONE '../../../etc/localtime'
 statement error date/time field value out of range: "2023-02-29"
 SELECT to_date('2023-02-29', 'YYYY-MM-DD')
 
+query
+SELECT to_date('2024 15 046', 'YYYY DD DDD')::text, to_date('2024 02 046', 'YYYY MM DDD')::text, to_date('2024 366', 'YYYY DDD')::text
+----
+2024-02-15|2024-02-15|2024-12-31
+
+statement error date/time field value out of range
+SELECT to_date('2023 366', 'YYYY DDD')
+
 statement error invalid value "xx" for "MM"
 SELECT to_date('2023-xx-01', 'YYYY-MM-DD')
 
