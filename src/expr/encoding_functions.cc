@@ -131,7 +131,7 @@ Datum QuoteIdent(const ScalarCall& call, Args a) { return call.Copy(QuoteIfNeede
 
 // One % of a format: %[position$][-][width]type, where the width may be *, an argument.
 struct Specifier {
-  size_t position = 0;  // 0: the next argument
+  std::optional<size_t> position;  // none: the next argument
   bool left = false;
   int64_t width = 0;
   bool width_given = false;  // as an argument
@@ -185,10 +185,9 @@ Datum Format(const ScalarCall& call, Args a) {
       f.remove_prefix(1);
       continue;
     }
-    const bool numbered = f.starts_with("0$");
     Specifier s;
     if (!ReadSpecifier(&f, &s)) return call.Fail("unterminated format() type specifier");
-    if (numbered) {
+    if (s.position == 0U) {
       return call.Fail("format specifies argument 0, but arguments are numbered from 1");
     }
     if (s.width_given) {
@@ -201,7 +200,7 @@ Datum Format(const ScalarCall& call, Args a) {
         s.width = -std::max<int64_t>(s.width, -INT32_MAX);
       }
     }
-    if (s.position > 0) next = s.position;
+    next = s.position.value_or(next);
     if (next >= a.size()) return call.Fail("too few arguments for format()");
     const Datum& d = a[next++];
     std::string text, value;

@@ -545,6 +545,9 @@ SELECT round(1250, -2) = 1300, trunc(-1299, -2) = -1200, round(7, 2) = 7, round(
 ----
 true|true|true|true|true
 
+statement error arguments are numbered from 1
+SELECT format('%00$s', 'a')
+
 statement error too long for a DOUBLE
 SELECT round(9007199254740993, 0)
 
