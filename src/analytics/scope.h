@@ -85,7 +85,8 @@ struct CommonTableInfo {
 
 // What is true for one SELECT and everything of its level.
 struct LevelState {
-  bool in_where = false;                 // WHERE or ON: `_deleted` named here shows deleted rows
+  bool in_where = false;                 // WHERE or ON is being written
+  std::vector<int> kept_scans;           // in ON: an outer join keeps their rows, whatever it says
   bool in_select_list = false;           // set-returning functions are allowed
   bool aggregates = false;               // one was seen outside a window
   bool own_aggregates = false;           // one of these does not belong to an outer query
@@ -97,6 +98,11 @@ struct LevelState {
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;
+
+  // Whether what is being written decides which rows of this scan stay.
+  [[nodiscard]] bool Filters(int scan) const {
+    return in_where && std::ranges::count(kept_scans, scan) == 0;
+  }
 };
 
 struct Scope {

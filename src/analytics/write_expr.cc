@@ -334,7 +334,8 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   if (!resolved.ok()) return resolved.status();
   const ScopeColumn& column = resolved->column;
   if (resolved->level != nullptr) ++resolved->level->column_uses;
-  if (column.scan >= 0 && column.name == kDeletedColumn && level != nullptr && level->in_where) {
+  if (column.scan >= 0 && column.name == kDeletedColumn && resolved->level != nullptr &&
+      resolved->level->Filters(column.scan)) {
     statement_.scans[static_cast<size_t>(column.scan)].spec.include_deleted = true;
   }
   tainted_ = tainted_ || column.masked;

@@ -345,15 +345,27 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
     joined.star = left.star;
     joined.star.insert(joined.star.end(), right.star.begin(), right.star.end());
   }
+  const bool left_optional = kind == sql::JoinKind::kRight || kind == sql::JoinKind::kFull;
+  const bool right_optional = kind == sql::JoinKind::kLeft || kind == sql::JoinKind::kFull;
   if (table.on != nullptr) {
     Scope scope;
     scope.parent = visible.parent;
     scope.level = visible.level;
     KDB_RETURN_IF_ERROR(AddRelations(left, &scope));
     KDB_RETURN_IF_ERROR(AddRelations(right, &scope));
-    if (scope.level != nullptr) scope.level->in_where = true;
+    if (LevelState* const level = scope.level) {
+      level->in_where = true;
+      const auto keep = [&](const FromItem& side) {
+        for (const Relation* relation : side.relations) level->kept_scans.push_back(relation->scan);
+      };
+      if (right_optional) keep(left);
+      if (left_optional) keep(right);
+    }
     KDB_ASSIGN_OR_RETURN(on, WriteCondition(*table.on, scope, candidates));
-    if (scope.level != nullptr) scope.level->in_where = false;
+    if (LevelState* const level = scope.level) {
+      level->in_where = false;
+      level->kept_scans.clear();
+    }
   }
   std::string_view word = "JOIN";
   switch (kind) {
@@ -375,8 +387,6 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
   joined.sql = fmt::format("({} {} {}", left.sql, word, right.sql);
   if (kind != sql::JoinKind::kCross) joined.sql += " ON " + (on.empty() ? "TRUE" : on);
   joined.sql += ")";
-  const bool left_optional = kind == sql::JoinKind::kRight || kind == sql::JoinKind::kFull;
-  const bool right_optional = kind == sql::JoinKind::kLeft || kind == sql::JoinKind::kFull;
   for (Relation* relation : left.relations) relation->nullable |= left_optional;
   for (Relation* relation : right.relations) relation->nullable |= right_optional;
   joined.relations = std::move(left.relations);
