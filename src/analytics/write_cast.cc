@@ -247,7 +247,9 @@ Result<std::optional<DataType>> SqlWriter::CastToCommonType(
   for (Fragment& arg : *args) {
     // DuckDB drops fractional digits when the total number of digits exceeds its maximum.
     const bool number = arg.type && IsNumeric(arg.type->kind) && type.kind == TypeKind::kDecimal;
-    if (number && *arg.type != type) arg = Cast(arg, type, false);
+    // JSON is a text for DuckDB, so only the cast checks it.
+    const bool json = arg.Is(TypeKind::kText) && type.kind == TypeKind::kJson;
+    if ((number || json) && *arg.type != type) arg = Cast(arg, type, false);
   }
   return std::optional(type);
 }

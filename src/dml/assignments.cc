@@ -3,6 +3,7 @@
 #include "dml/default_value.h"
 #include "dml/dml_target.h"
 #include "expr/functions.h"
+#include "types/convert.h"
 
 namespace kalamdb::query {
 
@@ -94,6 +95,12 @@ Status ApplyAssignments(const catalog::TableInfo& table, const StoredRow& old,
     }
   }
   return ApplyValues(table, old, assignments, values, rules, frame, always, row);
+}
+
+Result<Datum> CoerceQueryCell(Datum cell, const Column& column, Arena* arena) {
+  if (cell.kind == TypeKind::kJson && column.type.kind == TypeKind::kJson)
+    cell.kind = TypeKind::kText;
+  return CoerceForColumn(cell, column.type, column.name, arena);
 }
 
 }  // namespace kalamdb::query

@@ -37,4 +37,8 @@ Status ApplyValues(const catalog::TableInfo& table, const StoredRow& old,
                    const std::vector<BoundAssignment>& assignments, std::span<const Datum> values,
                    const RowRules* rules, expr::EvalFrame& frame, bool always, std::string* row);
 
+// Converts a cell of a query's result for the column. It checks JSON again: the analytical engine
+// holds JSON as text, and may mix the two in arrays and recursions.
+Result<Datum> CoerceQueryCell(Datum cell, const Column& column, Arena* arena);
+
 }  // namespace kalamdb::query

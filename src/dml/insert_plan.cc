@@ -6,6 +6,7 @@
 #include "binder/expr_binder.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
+#include "dml/assignments.h"
 #include "dml/decided_mutation.h"
 #include "dml/default_value.h"
 #include "dml/dml_target.h"
@@ -100,7 +101,7 @@ class InsertPlan::Builder final : public ResultSink {
     KDB_RETURN_IF_ERROR(CheckRowBytes(cells));  // converting them may copy them
     for (size_t i = 0; i < cells.size(); ++i) {
       const Column& column = schema_.column(plan_.targets_[i]);
-      KDB_ASSIGN_OR_RETURN(Datum d, CoerceForColumn(cells[i], column.type, column.name, &arena_));
+      KDB_ASSIGN_OR_RETURN(Datum d, CoerceQueryCell(cells[i], column, &arena_));
       Give(plan_.targets_[i], d);
     }
     return FinishRow();

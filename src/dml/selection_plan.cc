@@ -62,7 +62,7 @@ class RowSelectionPlan::Builder {
         auto at = std::find(plan_.selected_.begin(), plan_.selected_.end(), i);
         if (at != plan_.selected_.end()) {
           const Datum& d = selected[static_cast<size_t>(at - plan_.selected_.begin())];
-          KDB_ASSIGN_OR_RETURN(values_[i], CoerceForColumn(d, column.type, column.name, &arena_));
+          KDB_ASSIGN_OR_RETURN(values_[i], CoerceQueryCell(d, column, &arena_));
         } else if (item.value == nullptr) {
           KDB_ASSIGN_OR_RETURN(values_[i], EvalDefault(*plan_.table_, column, nullptr, frame_));
         } else {

@@ -141,3 +141,16 @@ SELECT sum(6 / (count(*) - 1)) FILTER (WHERE count(*) > 1) OVER () FROM generate
 ----
 6
 6
+
+# No query stores a text as JSON unchecked.
+statement ok
+CREATE TABLE checked_json (id INT PRIMARY KEY, v JSON); INSERT INTO checked_json VALUES (1, NULL)
+
+statement error JSON
+INSERT INTO checked_json SELECT 2, unnest(array_append(ARRAY[NULL::json], 'bad')) OFFSET 1
+
+statement error JSON
+UPDATE checked_json SET v = (SELECT unnest(array_append(ARRAY[NULL::json], 'bad')) OFFSET 1) WHERE id = 1
+
+statement count 1
+INSERT INTO checked_json SELECT 2, unnest(array_append(ARRAY[NULL::json], '"good"')) OFFSET 1
