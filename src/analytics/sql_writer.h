@@ -37,6 +37,9 @@
 
 namespace kalamdb::analytics {
 
+// A larger LIMIT, OFFSET or offset of a frame has the same effect, but overflows in DuckDB.
+inline constexpr int64_t kMostRows = int64_t{1} << 60;
+
 // Of one expression.
 inline constexpr size_t kMaxExpressionBytes = 8 << 20;
 

@@ -27,8 +27,6 @@ size_t CountGroupingSets(const std::vector<sql::GroupItem>& items) {
 
 // Deepest nesting of queries and expressions together.
 constexpr int kMaxQueryDepth = 512;
-// A larger LIMIT or OFFSET has the same effect.
-constexpr int64_t kMostRows = int64_t{1} << 60;
 
 std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(item).Direction(); }
 

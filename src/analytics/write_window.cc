@@ -128,6 +128,21 @@ std::string CheckedOffset(const Fragment& offset, const sql::Expr& written, bool
       offset.sql, zero, at_zero);
 }
 
+std::string_view DirectionOf(const sql::FrameBound& bound) {
+  return bound.kind == BoundKind::kPreceding ? "PRECEDING" : "FOLLOWING";
+}
+
+// Whether its written offsets put the start of the frame behind its end.
+bool IsInverted(const sql::Window& frame) {
+  if (frame.start.kind != frame.end.kind || frame.start.offset == nullptr ||
+      frame.end.offset == nullptr)
+    return false;
+  const std::optional<int64_t> start = frame.start.offset->whole_number();
+  const std::optional<int64_t> end = frame.end.offset->whole_number();
+  if (!(start >= 0 && end >= 0)) return false;
+  return frame.start.kind == BoundKind::kFollowing ? start > end : start < end;
+}
+
 void AddClause(std::string_view clause, std::string* sql) {
   if (!sql->empty() && !clause.empty()) sql->push_back(' ');
   *sql += clause;
@@ -204,12 +219,18 @@ Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragm
   constexpr std::string_view kExcluded[] = {"", " EXCLUDE CURRENT ROW", " EXCLUDE GROUP",
                                             " EXCLUDE TIES"};
   // With an offset of 0 in these two bounds, DuckDB leaves out some peers (duckdb#23664).
-  const auto write = [&](const sql::FrameBound& bound, BoundKind faulty) {
+  const auto write = [&](const sql::FrameBound& bound, BoundKind faulty) -> Result<std::string> {
     const bool loses_peers = window.mode == sql::Window::Mode::kRange && bound.kind == faulty;
+    if (window.mode != sql::Window::Mode::kRange && bound.offset != nullptr &&
+        bound.offset->whole_number() > kMostRows) {
+      return fmt::format("{} {}", kMostRows, DirectionOf(bound));
+    }
     return WriteBound(bound, loses_peers, unit, scope);
   };
   KDB_ASSIGN_OR_RETURN(const std::string start, write(window.start, BoundKind::kFollowing));
   KDB_ASSIGN_OR_RETURN(const std::string end, write(window.end, BoundKind::kPreceding));
+  // DuckDB gives an inverted frame a negative size. This one is empty too.
+  if (IsInverted(window)) return std::string("ROWS BETWEEN 2 FOLLOWING AND 1 FOLLOWING");
   return fmt::format("{} BETWEEN {} AND {}{}", kModes[static_cast<size_t>(window.mode)], start, end,
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }
@@ -242,8 +263,8 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool avo
     Unify({&key, bound.offset.get()}, &both);
     offset = std::move(both[1]);
   }
-  return CheckedOffset(offset, *bound.offset, avoids_zero) +
-         (bound.kind == BoundKind::kPreceding ? " PRECEDING" : " FOLLOWING");
+  return fmt::format("{} {}", CheckedOffset(offset, *bound.offset, avoids_zero),
+                     DirectionOf(bound));
 }
 
 }  // namespace kalamdb::analytics

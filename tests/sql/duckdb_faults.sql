@@ -152,3 +152,12 @@ query
 SELECT (SELECT max(a.x) FROM b WHERE b.id = 9) FROM a
 ----
 NULL
+
+# A frame that ends before it begins is empty, and so is one beyond all rows.
+query
+SELECT DISTINCT count(*) OVER (ORDER BY id ROWS BETWEEN 3 FOLLOWING AND 1 FOLLOWING), count(*) OVER (ORDER BY id RANGE BETWEEN 1 PRECEDING AND 4 PRECEDING),
+  last_value(id) OVER w, first_value(id) OVER w, max(id) OVER w, median(id) OVER w,
+  sum(id) OVER (ORDER BY id ROWS BETWEEN 9223372036854775807 FOLLOWING AND UNBOUNDED FOLLOWING)
+FROM a WINDOW w AS (ORDER BY x ROWS BETWEEN 1 PRECEDING AND 300 PRECEDING EXCLUDE TIES)
+----
+0|0|NULL|NULL|NULL|NULL|NULL
