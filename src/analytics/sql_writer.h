@@ -291,8 +291,10 @@ class SqlWriter {
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   // The one column of `query` as a value, or as an array of all its values.
   Result<Fragment> WriteSubqueryValue(const Query& query, bool as_array, bool correlated);
-  Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op, const Query& query,
-                                      const Scope& scope);
+  Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op,
+                                      const std::vector<Args>& pairs, const std::string& from);
+  Result<std::vector<Args>> AlignRow(const sql::Expr& row, std::string_view op, const Query& query,
+                                     const std::string& alias, const Scope& scope);
   Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
   // `arg` was written for `operand`. The array has `depth` dimensions, and elements of type `to`.
   Fragment CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to, int depth,

@@ -507,6 +507,11 @@ Result<Fragment> SqlWriter::WriteNullIf(const sql::Expr& e, Args args, const Sco
   Unify(asts, &args);
   const std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
   if (known && !known->ok()) return known->status();
+  // DuckDB would bring a number beside a FLOAT to that.
+  if (args[0].Is(TypeKind::kFloat) != args[1].Is(TypeKind::kFloat) && args[0].type &&
+      args[1].type && IsNumeric(args[0].type->kind) && IsNumeric(args[1].type->kind)) {
+    args[1] = Cast(args[1], DataType::Of(TypeKind::kDouble), false);
+  }
   RepeatedOperands operands(e, scope);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
   if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);

@@ -25,24 +25,32 @@ Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, con
   return query;
 }
 
-// (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
-Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_view op,
-                                               const Query& query, const Scope& scope) {
-  const std::vector<sql::ExprPtr>& row = e.args[0]->args;
-  if (row.size() != query.columns.size()) {
+// For each member of a row: it and its column of `query`, in the types in which they are compared.
+// `alias` names the query.
+Result<std::vector<SqlWriter::Args>> SqlWriter::AlignRow(const sql::Expr& row, std::string_view op,
+                                                         const Query& query,
+                                                         const std::string& alias,
+                                                         const Scope& scope) {
+  if (row.args.size() != query.columns.size()) {
     return InvalidSql("subquery has another number of columns than the row before it");
   }
-  KDB_ASSIGN_OR_RETURN(const Args members, WriteArgs(row, scope));
-  const std::string values = QuoteIdentifier(UniqueName("values"));
+  KDB_ASSIGN_OR_RETURN(const Args members, WriteArgs(row.args, scope));
   std::vector<Args> pairs;
-  for (size_t i = 0; i < row.size(); ++i) {
+  for (size_t i = 0; i < members.size(); ++i) {
     sql::Expr column;
     column.kind = sql::ExprKind::kColumn;
     const ScopeColumn& other = query.columns[i];
     Args& pair = pairs.emplace_back(
-        Args{members[i], Fragment::Of(fmt::format("{}.{}", values, other.sql), other.type)});
-    KDB_RETURN_IF_ERROR(AlignPair(op, {row[i].get(), &column}, &pair));
+        Args{members[i], Fragment::Of(fmt::format("{}.{}", alias, other.sql), other.type)});
+    KDB_RETURN_IF_ERROR(AlignPair(op, {row.args[i].get(), &column}, &pair));
   }
+  return pairs;
+}
+
+// (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
+Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_view op,
+                                               const std::vector<Args>& pairs,
+                                               const std::string& from) {
   const auto compare = [&](std::string_view how, size_t i) {
     return fmt::format("({} {} {})", pairs[i][0].sql, how, pairs[i][1].sql);
   };
@@ -57,9 +65,8 @@ Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_v
   const bool any = e.sublink == sql::SubLink::kAny;
   return Fragment::Of(
       fmt::format("(SELECT CASE WHEN bool_or({0}same) THEN {1} WHEN bool_or(same IS NULL) THEN "
-                  "CAST(NULL AS BOOLEAN) ELSE {2} END FROM (SELECT {3} AS same FROM ({4}) AS {5}))",
-                  any ? "" : "NOT ", any ? "TRUE" : "FALSE", any ? "FALSE" : "TRUE", same,
-                  query.sql, values),
+                  "CAST(NULL AS BOOLEAN) ELSE {2} END FROM (SELECT {3} AS same FROM {4}))",
+                  any ? "" : "NOT ", any ? "TRUE" : "FALSE", any ? "FALSE" : "TRUE", same, from),
       DataType::Of(TypeKind::kBoolean));
 }
 
@@ -130,12 +137,21 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
       for (std::string_view c : {"=", "<>", "<", "<=", ">", ">="}) known = known || op == c;
       if (!known) return InvalidSql(fmt::format("Invalid operator '{}' before a subquery", op));
       if (e.args[0]->kind == sql::ExprKind::kRow) {
+        const std::string values = QuoteIdentifier(UniqueName("values"));
+        KDB_ASSIGN_OR_RETURN(const auto pairs, AlignRow(*e.args[0], op, query, values, scope));
+        const std::string from = fmt::format("({}) AS {}", query.sql, values);
         // Where it filters rows, NULL is as good as false, and DuckDB can join.
         if (op != "=" || e.sublink != sql::SubLink::kAny || !filters_.contains(&e)) {
-          return WriteRowQuantified(e, op, query, scope);
+          return WriteRowQuantified(e, op, pairs, from);
         }
-      }
-      if (query.columns.size() == 1) {
+        std::vector<std::string_view> members, columns;
+        for (const Args& pair : pairs) {
+          members.push_back(pair[0].sql);
+          columns.push_back(pair[1].sql);
+        }
+        needle->sql = fmt::format("row({})", fmt::join(members, ", "));
+        query.sql = fmt::format("SELECT {} FROM {}", fmt::join(columns, ", "), from);
+      } else if (query.columns.size() == 1) {
         sql::Expr column;
         column.kind = sql::ExprKind::kColumn;
         Args pair{*needle, Fragment::Of(query.columns[0].sql, query.columns[0].type)};

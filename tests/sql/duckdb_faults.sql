@@ -161,3 +161,18 @@ SELECT DISTINCT count(*) OVER (ORDER BY id ROWS BETWEEN 3 FOLLOWING AND 1 FOLLOW
 FROM a WINDOW w AS (ORDER BY x ROWS BETWEEN 1 PRECEDING AND 300 PRECEDING EXCLUDE TIES)
 ----
 0|0|NULL|NULL|NULL|NULL|NULL
+
+# Rows and NULLIF compare numbers as = does.
+statement ok
+CREATE TABLE near (id INT PRIMARY KEY, f REAL); INSERT INTO near VALUES (16777217, 16777216)
+
+query
+SELECT (SELECT count(*) FROM near WHERE (id, 1) IN (SELECT f, 1 FROM near)), (SELECT count(*) FROM a WHERE (x, '1.4') IN (SELECT id, id::decimal(5, 0) FROM b)),
+  nullif(id, f) IS NULL, nullif(f, id) IS NULL FROM near
+----
+0|0|false|false
+
+query
+SELECT count(*) FROM big WHERE (id, g::real) IN (SELECT id, g FROM big) AND ROW(g) IN (SELECT 1)
+----
+600
