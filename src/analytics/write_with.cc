@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "analytics/sql_writer.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -22,6 +23,28 @@ std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
   return finer ? std::optional(numeric) : std::nullopt;
 }
 
+// Finds out whether a query names a table without a namespace.
+class NameSearch final : public sql::TreeWalk {
+ public:
+  explicit NameSearch(std::string_view name) : name_(name) {}
+  bool found = false;
+
+ private:
+  void EnterTable(sql::TableRef* table) override {
+    found |= table->kind == sql::TableRef::Kind::kTable && table->schema.empty() &&
+             table->table == name_;
+  }
+  const std::string_view name_;
+};
+
+// RECURSIVE stands before all queries of a WITH, but only those that name themselves recurse.
+bool Recurses(const sql::CommonTable& table) {
+  if (table.query->set_op != sql::SetOp::kUnion) return false;
+  NameSearch search(table.name);
+  search.Walk(table.query.get());
+  return search.found;
+}
+
 }  // namespace
 
 Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
@@ -32,7 +55,7 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
     }
     const CorrelationWatch watch(scope);
-    const bool recursive = select.recursive && table.query->set_op == sql::SetOp::kUnion;
+    const bool recursive = select.recursive && Recurses(table);
     KDB_ASSIGN_OR_RETURN(const Query query, recursive ? WriteRecursive(table, name, scope)
                                                       : WriteRelation(*table.query, scope));
     CommonTableInfo info{name, query.columns, query.tables};
@@ -42,7 +65,11 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
     for (size_t i = 0; i < query.columns.size(); ++i) {
       definition += (i > 0 ? ", " : "") + query.columns[i].sql;
     }
-    definition += ") AS (" + query.sql + ")";
+    // Behind RECURSIVE, DuckDB takes every UNION for a recursion.
+    const bool only_looks_so =
+        select.recursive && !recursive && table.query->set_op == sql::SetOp::kUnion;
+    definition +=
+        only_looks_so ? ") AS (SELECT * FROM (" + query.sql + "))" : ") AS (" + query.sql + ")";
     info.correlated_with = watch.UsedLevels();
     if (!info.correlated_with.empty()) {
       info.written_out = recursive

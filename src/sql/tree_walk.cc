@@ -34,9 +34,9 @@ void TreeWalk::Walk(ExprPtr* e) {
   ++levels_left_;
 }
 
-void TreeWalk::Walk(SelectPtr* select) {
-  if (*select == nullptr || !Descend()) return;
-  Select& s = **select;
+void TreeWalk::Walk(Select* select) {
+  if (select == nullptr || !Descend()) return;
+  Select& s = *select;
   EnterSelect(&s);
   WalkEach(s.with, s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by,
            s.having, s.windows, s.order_by, s.limit, s.offset);

@@ -12,7 +12,8 @@ class TreeWalk {
   virtual ~TreeWalk() = default;
   // Queries and DML; other statements hold no trees.
   void Walk(StatementVariant* statement);
-  void Walk(ExprPtr* e);  // may hold null
+  void Walk(ExprPtr* e);      // may hold null
+  void Walk(Select* select);  // may be null
   [[nodiscard]] bool met_too_deep() const { return met_too_deep_; }
 
  protected:
@@ -29,7 +30,7 @@ class TreeWalk {
  private:
   // False: the node lies too deep.
   bool Descend();
-  void Walk(SelectPtr* select);
+  void Walk(SelectPtr* select) { Walk(select->get()); }
   void Walk(TableRefPtr* table);
   void Walk(Window* window);
   void Walk(SelectItem* item);

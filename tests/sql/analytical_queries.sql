@@ -464,3 +464,12 @@ query
 SELECT id FROM halved h WHERE EXISTS (SELECT 1 FROM intact i WHERE i.id = h.id AND h._deleted)
 ----
 2
+
+# Behind RECURSIVE, a UNION that does not name itself is an ordinary one.
+query
+WITH RECURSIVE seeds(x) AS (SELECT 0 UNION ALL SELECT 0.000000000001::decimal(20, 12) ORDER BY 1 DESC LIMIT 1),
+  steps(x, n) AS (SELECT x, 1 FROM seeds UNION ALL SELECT x, n + 1 FROM steps WHERE n < 2)
+SELECT x::text, n FROM steps ORDER BY n
+----
+0.000000000001|1
+0.000000000001|2
