@@ -185,4 +185,15 @@ std::string ColumnName(std::string name) {
   return name;
 }
 
+size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
+  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
+  size_t position = 0;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (!SameName(columns[i].name, e.path[0])) continue;
+    if (position != 0 && columns[position - 1].sql != columns[i].sql) return 0;
+    if (position == 0) position = i + 1;
+  }
+  return position;
+}
+
 }  // namespace kalamdb::analytics

@@ -159,4 +159,8 @@ std::string QuoteIdentifier(std::string_view name);
 // What DuckDB calls a column that the client named: # is for relations.
 std::string ColumnName(std::string name);
 
+// The one output of that name, as a position from 1; 0 when there is none, or there are several
+// that differ.
+size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns);
+
 }  // namespace kalamdb::analytics

@@ -207,7 +207,8 @@ class SqlWriter {
   // A query grouped by a table's primary key may name its other columns. DuckDB wants them in GROUP
   // BY: this gives them, each behind a comma, once the whole SELECT is written.
   std::string DependentGroups(const sql::Select& select, const Scope& scope,
-                              const std::vector<Fragment>& items) const;
+                              const std::vector<Fragment>& items,
+                              const std::vector<ScopeColumn>& outputs) const;
   Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
   Status WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);

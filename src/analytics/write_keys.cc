@@ -8,16 +8,21 @@
 namespace kalamdb::analytics {
 namespace {
 
-// ScopeColumn::sql of the columns that GROUP BY lists, by name or by position.
+// ScopeColumn::sql of the columns that GROUP BY lists, by name, alias or position.
 std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& scope,
-                                     const std::vector<Fragment>& items) {
+                                     const std::vector<Fragment>& items,
+                                     const std::vector<ScopeColumn>& outputs) {
   std::set<std::string> columns;
   for (const sql::GroupItem& group : select.group_by) {
     if (group.kind != sql::GroupItem::Kind::kExpr) return {};
     const sql::Expr& e = *group.expr;
     if (e.kind == sql::ExprKind::kColumn) {
       const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
-      if (found.ok() && found->local) columns.insert(found->column.sql);
+      if (found.ok() && found->local) {
+        columns.insert(found->column.sql);
+      } else if (const size_t output = OutputPosition(e, outputs); output != 0) {
+        columns.insert(items[output - 1].sql);
+      }
     } else if (const std::optional<int64_t> position = e.whole_number()) {
       const size_t item = static_cast<size_t>(*position) - 1;
       if (item < items.size()) columns.insert(items[item].sql);
@@ -45,8 +50,9 @@ bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
 }  // namespace
 
 std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& scope,
-                                       const std::vector<Fragment>& items) const {
-  const std::set<std::string> grouped = GroupedColumns(select, scope, items);
+                                       const std::vector<Fragment>& items,
+                                       const std::vector<ScopeColumn>& outputs) const {
+  const std::set<std::string> grouped = GroupedColumns(select, scope, items, outputs);
   if (grouped.empty()) return {};
   std::set<std::string_view> shown;
   for (const Fragment& item : items) shown.insert(item.sql);

@@ -30,19 +30,6 @@ constexpr int kMaxQueryDepth = 512;
 
 std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(item).Direction(); }
 
-// The one output of that name, as a position from 1; 0 when there is none, or there are several
-// that differ.
-size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
-  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
-  size_t position = 0;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (!SameName(columns[i].name, e.path[0])) continue;
-    if (position != 0 && columns[position - 1].sql != columns[i].sql) return 0;
-    if (position == 0) position = i + 1;
-  }
-  return position;
-}
-
 // Outputs of one name have to be one expression to be ordered by.
 Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& outputs) {
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return Status::Ok();
@@ -421,7 +408,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
   }
   if (!having.empty()) having.insert(0, " HAVING ");
-  query.sql.insert(behind_groups, DependentGroups(select, scope, items) + having);
+  query.sql.insert(behind_groups, DependentGroups(select, scope, items, outputs) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
   if (select.items.size() == 1) {

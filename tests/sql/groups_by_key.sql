@@ -21,3 +21,9 @@ SELECT note FROM uses GROUP BY tag
 
 statement error must appear in the GROUP BY
 SELECT b.name FROM tags a, tags b GROUP BY a.id
+
+query sorted
+SELECT id AS k, name FROM tags GROUP BY k
+----
+1|sea
+2|sea
