@@ -412,7 +412,7 @@ Result<std::string> ParseCheck(TokenCursor* cursor) {
   cursor->Skip();  // CHECK
   const size_t open = cursor->position();
   if (!cursor->SkipParentheses()) return cursor->Expected(")");
-  std::string text(cursor->StoredBetween(open + 1, cursor->position() - 1));
+  KDB_ASSIGN_OR_RETURN(std::string text, cursor->StoredBetween(open + 1, cursor->position() - 1));
   if (text.empty()) return InvalidSql("CHECK needs a condition");
   return text;
 }

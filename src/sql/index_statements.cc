@@ -17,8 +17,9 @@ Result<std::string> ParseIndexedExpression(TokenCursor* cursor) {
   const size_t begin = cursor->position();
   if (call) cursor->Skip();
   if (!cursor->SkipParentheses()) return cursor->Expected(")");
-  std::string text(call ? cursor->StoredBetween(begin, cursor->position())
-                        : cursor->StoredBetween(begin + 1, cursor->position() - 1));
+  KDB_ASSIGN_OR_RETURN(std::string text,
+                       call ? cursor->StoredBetween(begin, cursor->position())
+                            : cursor->StoredBetween(begin + 1, cursor->position() - 1));
   if (text.empty()) return cursor->Expected("an expression");
   return text;
 }
@@ -115,7 +116,7 @@ Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
     return NotImplemented("A GIN index is not unique, and has one expression: to_tsvector(...)");
   }
   if (cursor.Accept("WHERE")) {
-    create.index.condition = cursor.StoredRest();
+    KDB_ASSIGN_OR_RETURN(create.index.condition, cursor.StoredRest());
     if (create.index.condition.empty()) return cursor.Expected("a condition");
     return StatementVariant(std::move(create));
   }

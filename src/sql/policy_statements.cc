@@ -27,7 +27,7 @@ Result<std::string> Condition(TokenCursor* cursor) {
   if (!cursor->IsSymbol('(')) return cursor->Expected("(");
   const size_t open = cursor->position();
   if (!cursor->SkipParentheses()) return cursor->Expected(")");
-  std::string text(cursor->StoredBetween(open + 1, cursor->position() - 1));
+  KDB_ASSIGN_OR_RETURN(std::string text, cursor->StoredBetween(open + 1, cursor->position() - 1));
   if (text.empty()) return InvalidSql("A policy needs a condition between its parentheses");
   return text;
 }

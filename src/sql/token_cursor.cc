@@ -191,9 +191,9 @@ bool TokenCursor::SkipParentheses() {
 
 std::string_view TokenCursor::Rest() const { return Between(at_, tokens_.size()); }
 
-std::string TokenCursor::StoredBetween(size_t from, size_t to, bool begins_with_type) const {
+Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
+                                               bool begins_with_type) const {
   std::string text(Between(from, to));
-  if (dialect_ != Dialect::kPostgres) return text;
   const auto token = [&](size_t i) { return i < to ? tokens_[i] : Token(); };
   size_t added = 0;
   std::vector<bool> in_cast = {false};  // for each open parenthesis
@@ -202,7 +202,18 @@ std::string TokenCursor::StoredBetween(size_t from, size_t to, bool begins_with_
     if (tokens_[i].symbol == '(')
       in_cast.push_back(IsWord(before, "CAST") || IsWord(before, "TRY_CAST"));
     if (tokens_[i].symbol == ')' && in_cast.size() > 1) in_cast.pop_back();
-    if (tokens_[i].kind != TokenKind::kWord || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
+    if (tokens_[i].kind != TokenKind::kWord) continue;
+    if (IsWord(Text(tokens_[i]), "USER") && before != "." && !IsWord(before, "AS") &&
+        token(i + 1).symbol != '.') {
+      if (dialect_ == Dialect::kPostgres) {
+        return InvalidSql(R"(USER has two meanings here: write CURRENT_USER, or "user" for a name)")
+            .At(static_cast<int>(tokens_[i].offset));
+      }
+      text.replace(tokens_[i].offset - tokens_[from].offset + added, tokens_[i].length,
+                   R"("user")");
+      added += 2;
+    }
+    if (dialect_ != Dialect::kPostgres || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
     const bool has_bits = token(i + 1).symbol == '(' && token(i + 3).symbol == ')';
     const size_t last = has_bits ? i + 3 : i;
     const bool is_type = (begins_with_type && i == from) || before == "::" ||

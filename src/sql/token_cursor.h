@@ -92,10 +92,11 @@ class TokenCursor {
   // The text between two positions.
   [[nodiscard]] std::string_view Between(size_t from, size_t to) const;
   // The same for an expression or query that is stored. It is read in Dialect::kKalam later, so
-  // PostgreSQL's FLOAT becomes FLOAT8 where it has 64 bits.
-  [[nodiscard]] std::string StoredBetween(size_t from, size_t to,
-                                          bool begins_with_type = false) const;
-  [[nodiscard]] std::string StoredRest(bool begins_with_type = false) const {
+  // PostgreSQL's FLOAT becomes FLOAT8 where it has 64 bits. A bare USER is a name in one dialect
+  // and CURRENT_USER in the other. The name is quoted. PostgreSQL's is refused, because a wrong
+  // guess at what was meant could make a policy true for all rows.
+  Result<std::string> StoredBetween(size_t from, size_t to, bool begins_with_type = false) const;
+  Result<std::string> StoredRest(bool begins_with_type = false) const {
     return StoredBetween(at_, tokens_.size(), begins_with_type);
   }
 

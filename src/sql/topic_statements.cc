@@ -124,7 +124,7 @@ Result<StatementVariant> ParseSource(TokenCursor cursor, ChangeTopicSource sourc
     const size_t begin = cursor.position();
     while (!cursor.AtEnd() && !(cursor.Is("WITH") && cursor.IsSymbol('(', 1))) cursor.Skip();
     if (cursor.position() == begin) return cursor.Expected("a condition");
-    source.filter = cursor.StoredBetween(begin, cursor.position());
+    KDB_ASSIGN_OR_RETURN(source.filter, cursor.StoredBetween(begin, cursor.position()));
   }
   if (!source.removes && cursor.Accept("WITH")) KDB_RETURN_IF_ERROR(ParsePayload(&cursor, &source));
   KDB_RETURN_IF_ERROR(cursor.ExpectEnd());

@@ -17,7 +17,7 @@ Result<StatementVariant> ParseCreateType(TokenCursor cursor, bool domain) {
     if (!cursor.Is("ENUM"))
       return NotImplemented("Types are of the kind ENUM; CREATE DOMAIN makes others");
   }
-  create.definition = cursor.StoredRest(/*begins_with_type=*/true);
+  KDB_ASSIGN_OR_RETURN(create.definition, cursor.StoredRest(/*begins_with_type=*/true));
   for (const Dialect dialect : {cursor.dialect(), Dialect::kKalam}) {
     const Result<NamedType> type = ParseNamedType(create.definition, dialect);
     if (!type.ok()) return Status(type.status()).Shifted(cursor.Peek().offset);

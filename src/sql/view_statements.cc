@@ -119,7 +119,7 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
         "A query in a view that names, orders or groups its columns by position selects them one "
         "by one, not by *");
   }
-  create.query = cursor.StoredRest();
+  KDB_ASSIGN_OR_RETURN(create.query, cursor.StoredRest());
   return StatementVariant(std::move(create));
 }
 

@@ -575,6 +575,15 @@ class TestValues(PgTest):
                 with self.db.cursor().copy("COPY encoded FROM STDIN") as copy:
                     copy.write(b"fine\n" + line)
 
+    def test_a_stored_text_cannot_say_user_ambiguously(self):
+        self.db.execute('CREATE TABLE authored (id INT PRIMARY KEY, "user" TEXT)')
+        for statement in ("CREATE POLICY own ON authored USING (%s)", "CREATE VIEW own AS SELECT id AS user FROM authored WHERE %s"):
+            with self.assertRaisesRegex(psycopg.Error, "write CURRENT_USER"):
+                self.db.execute(statement % '"user" = user')
+            self.db.execute(statement % "authored.user = current_user")
+        self.server.login().sql("CREATE VIEW public.authors AS SELECT id FROM public.authored WHERE USER <> '' AND user <> 'x'")
+        self.assertIn("""WHERE "user" <> '' AND "user" <> 'x'""", self.value("SELECT pg_get_viewdef('authors'::regclass)"))
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
