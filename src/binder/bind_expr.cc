@@ -52,7 +52,8 @@ Status UnifyDecimals(const std::vector<const sql::Expr*>& asts, std::vector<Expr
     if (!spelling.empty()) {
       Result<ExprPtr> constant = DecimalConstant(spelling);
       if (constant.ok()) (*args)[i] = constant.Take();
-    } else if ((*args)[i]->from_client() && (*args)[i]->type().kind == TypeKind::kDouble) {
+    } else if (asts[i]->kind != sql::ExprKind::kCast && (*args)[i]->from_client() &&
+               (*args)[i]->type().kind == TypeKind::kDouble) {
       // A JSON number that is compared with a DECIMAL: its shortest decimal text is what was meant.
       KDB_ASSIGN_OR_RETURN((*args)[i], expr::MakeCast((*args)[i], DecimalOfParameter(scale)));
     }

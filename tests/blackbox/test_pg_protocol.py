@@ -584,6 +584,10 @@ class TestValues(PgTest):
         self.server.login().sql("CREATE VIEW public.authors AS SELECT id FROM public.authored WHERE USER <> '' AND user <> 'x'")
         self.assertIn("""WHERE "user" <> '' AND "user" <> 'x'""", self.value("SELECT pg_get_viewdef('authors'::regclass)"))
 
+    def test_a_parameter_that_is_cast_to_a_double_stays_one_beside_a_decimal(self):
+        self.db.execute("CREATE TABLE priced (id INT PRIMARY KEY, d NUMERIC(10, 2)); INSERT INTO priced VALUES (1, 1)")
+        self.assertEqual(self.rows("SELECT d * %s::float8, d = %s::float8 FROM priced", [1e-12, 1.00000000001]), [(1e-12, False)])
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
