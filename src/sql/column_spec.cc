@@ -159,6 +159,18 @@ Result<Value> ParseLiteral(TokenCursor* cursor, const ColumnSpec& column) {
     text = sign + std::string(cursor->Text(token));
     cursor->Skip();
     if (const auto whole = ParseWhole<int64_t>(text)) return Value(Datum::BigInt(*whole));
+    // A conversion starts from the written digits, as it does in an INSERT. Only a double has -0.
+    if (IsInteger(column.type.kind) || cursor->Text(cursor->Peek()) == "::") {
+      const size_t point = text.find('.');
+      const size_t places = text.size() - point - 1;
+      Int128 unscaled = 0;
+      if (point != text.npos && text.find_first_of("eE") == text.npos &&
+          places <= kMaxDecimalPrecision &&
+          ParseDecimal(text, static_cast<uint8_t>(places), &unscaled) &&
+          (unscaled != 0 || sign.empty())) {
+        return Value(Datum::Decimal(unscaled, static_cast<uint8_t>(places)));
+      }
+    }
     double real = 0;
     if (column.type.kind == TypeKind::kDecimal || column.type.kind == TypeKind::kText ||
         column.type.kind == TypeKind::kNull) {

@@ -176,3 +176,16 @@ query
 INSERT INTO mixed (id, e, n) SELECT 7, 12345678901234567.25 - 12345678901234567.0, 12345678.00000000004 + 0.00000000004 RETURNING e, n
 ----
 0.25|12345678.0000000001
+
+# A DEFAULT stores what an INSERT of its text stores.
+statement ok
+CREATE TABLE written_defaults (id INT PRIMARY KEY, a BIGINT DEFAULT 9007199254740993.0, b INT DEFAULT 2.5::int, c DOUBLE DEFAULT -0.1::float8);
+INSERT INTO written_defaults (id) VALUES (1); INSERT INTO written_defaults VALUES (2, 9007199254740993.0, 2.5::int, -0.1::float8)
+
+query
+SELECT DISTINCT a, b, c FROM written_defaults
+----
+9007199254740993|3|-0.1
+
+statement error Invalid DEFAULT
+CREATE TABLE rounded_default (id INT DEFAULT 1.5)
