@@ -112,12 +112,12 @@ Result<ExprPtr> Bridge::Expression(const PgQuery__ParseResult& tree) {
   SelectPtr select;
   if (CaseOf(node) == PG_QUERY__NODE__NODE_SELECT_STMT) select = ToSelect(*node->select_stmt);
   if (failed()) return error_;
-  const bool plain = select != nullptr && select->set_op == SetOp::kNone && select->from.empty() &&
-                     !select->where && select->group_by.empty() && !select->having &&
-                     select->windows.empty() && select->order_by.empty() && !select->limit &&
-                     !select->offset && !select->distinct && !select->for_update &&
-                     select->items.size() == 1 && select->items[0].alias.empty() &&
-                     select->items[0].expr->kind != ExprKind::kStar;
+  const bool plain =
+      select != nullptr && select->set_op == SetOp::kNone && select->from.empty() &&
+      !select->where && select->group_by.empty() && !select->having && select->windows.empty() &&
+      select->order_by.empty() && !select->limit && !select->offset && !select->distinct &&
+      select->distinct_on.empty() && !select->for_update && select->items.size() == 1 &&
+      select->items[0].alias.empty() && select->items[0].expr->kind != ExprKind::kStar;
   if (!plain) return InvalidSql("Expected a single expression");
   return UnlessTooDeep(std::move(select->items[0].expr));
 }

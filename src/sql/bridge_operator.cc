@@ -117,8 +117,10 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
   std::string op = OperatorName({m.name, m.n_name});
   if (m.lexpr == nullptr) {
     ExprPtr operand = ToExpr(m.rexpr);
-    // ORDER BY 1 names a column, ORDER BY +1 does not.
-    if (op == "+" && !failed() && operand->kind != ExprKind::kLiteral) return operand;
+    // ORDER BY 1 and ORDER BY a name an output; +1 and +a do not.
+    if (op == "+" && !failed() && operand->kind != ExprKind::kLiteral &&
+        operand->kind != ExprKind::kColumn)
+      return operand;
     if (op != "+" && op != "-" && op != "~" && op != "!!") {
       Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
       return nullptr;

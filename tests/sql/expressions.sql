@@ -150,3 +150,15 @@ RESET a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a
 
 statement error more than 16 parts
 RESET U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'.U&"a" UESCAPE '!'
+
+statement ok
+CREATE TABLE signed (a INT PRIMARY KEY); INSERT INTO signed VALUES (1), (2)
+
+query
+SELECT -a AS a FROM signed ORDER BY +a
+----
+-1
+-2
+
+statement error Expected a single expression
+CREATE TABLE picked (a INT CHECK (DISTINCT ON (b) a > 0))

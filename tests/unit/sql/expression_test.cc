@@ -68,7 +68,7 @@ TEST(Expressions, ArithmeticHasItsPrecedence) {
   EXPECT_EQ(ExprText("a + b * c - d"), "(- (+ a (* b c)) d)");
   EXPECT_EQ(ExprText("2 ^ 3 ^ 2"), "(^ (^ 2 3) 2)");
   EXPECT_EQ(ExprText("-a"), "(- a)");
-  EXPECT_EQ(ExprText("+a"), "a");
+  EXPECT_EQ(ExprText("+a"), "(+ a)");
   EXPECT_EQ(ExprText("a % 2 = 0"), "(= (% a 2) 0)");
   EXPECT_EQ(ExprText("a || 'x' || b"), "(|| (|| a 'x') b)");
 }
