@@ -55,8 +55,8 @@ constexpr Definition kExpressions[] = {
     {"pg_stat_get_numscans", "NULL::bigint"},
     {"pg_encoding_to_char pg_client_encoding getdatabaseencoding", "'UTF8'"},
     {"pg_size_pretty", "$1::text || ' bytes'"},
-    {"array_upper", "array_length($1)"},
-    {"array_lower", "CASE WHEN cardinality($1) > 0 THEN 1 END"},
+    {"array_upper", "array_length($1, $2)"},
+    {"array_lower", "CASE WHEN array_length($1, $2) > 0 THEN 1 END"},
     {"pg_my_temp_schema", "0"},
     {"pg_is_in_recovery pg_is_other_temp_schema pg_relation_is_publishable pg_function_is_visible "
      "pg_collation_is_visible pg_statistics_obj_is_visible",

@@ -39,8 +39,11 @@ void CountFromOne(ExprPtr* subscript) {
       BuildOperator("+", std::move(*subscript), BuildLiteral(Datum::Int(TypeKind::kInt, 1)));
 }
 
+// As Expr::text, it marks generate_subscripts of a vector of the catalog, such as indkey.
+constexpr std::string_view kCountsFromZero = "from zero";
+
 ExprPtr CastTo(const DataType& type, ExprPtr operand, int array_depth = 0) {
-  // A NUMERIC whose digits nobody knows: it is NULL.
+  // Only a NULL has no precision, and any DECIMAL holds it.
   const bool unknown = type.kind == TypeKind::kDecimal && type.precision == 0;
   return sql::BuildCast(std::move(operand), unknown ? DataType::Decimal(18, 0) : type, array_depth);
 }
@@ -80,10 +83,14 @@ void CompareAsNumbers(Expr* comparison) {
 class EachExpr final : public sql::TreeWalk {
  public:
   explicit EachExpr(std::function<void(ExprPtr*)> visit) : visit_(std::move(visit)) {}
+  [[nodiscard]] bool in_subquery() const { return subqueries_ != 0; }
 
  private:
+  void EnterSelect(sql::Select*) override { ++subqueries_; }
+  void LeaveSelect(sql::Select*) override { --subqueries_; }
   void LeaveExpr(ExprPtr* e) override { visit_(e); }
   const std::function<void(ExprPtr*)> visit_;
+  int subqueries_ = 0;
 };
 
 // The first error sticks, and nothing is added after it.
@@ -138,7 +145,7 @@ class Translation final : public sql::TreeWalk {
       return;
     }
     if (!reads_catalog_ || !IsVector(first)) return;
-    if (IsCall(node, "generate_subscripts")) node.text = "0";  // the first subscript
+    if (IsCall(node, "generate_subscripts")) node.text = kCountsFromZero;
     if (node.kind == ExprKind::kIndex) CountFromOne(&node.args[1]);
   }
 
@@ -253,7 +260,7 @@ class Translation final : public sql::TreeWalk {
     std::vector<ExprPtr> arrays;
     EachExpr each([&](ExprPtr* e) {
       Expr& call = **e;
-      if (!GivesRows(call)) return;
+      if (!GivesRows(call) || each.in_subquery()) return;
       if (call.name == "generate_series") return MoveToFrom(e, select);
       if (IsCall(call, kTextRowFunctions)) {
         if (calls > 1)
@@ -261,19 +268,34 @@ class Translation final : public sql::TreeWalk {
               "{} cannot stand beside this set-returning function: call it in FROM", call.name));
         return MoveToFrom(e, select);
       }
+      if (call.name == "generate_subscripts") CheckDimension(call);
       arrays.push_back(Copy(&call.args[0]));
-      Expand(e,
-             call.name == "unnest"            ? "($1)[kdb_step]"
-             : call.name == "_pg_expandarray" ? "ARRAY[($1)[kdb_step], kdb_step]"
-             : call.text == "0"               ? "kdb_step::int - 1"
-                                              : "kdb_step::int",
-             call.args);
+      Expand(e, AtStep(call, /*alone=*/calls == 1), call.args);
     });
     for (sql::SelectItem& item : select->items) each.Walk(&item.expr);
     if (arrays.empty()) return;
     select->from.push_back(std::make_unique<sql::TableRef>());
     Derive(select->from.back().get(), "kdb_step",
            "SELECT kdb_step FROM " + Steps(arrays.size()) + " kdb_step", arrays);
+  }
+  // Only the first dimension of an array has subscripts here.
+  void CheckDimension(const Expr& call) {
+    const Expr* dimension = call.args.back().get();
+    while (dimension->kind == ExprKind::kCast) dimension = dimension->args[0].get();
+    const Datum* const value = ConstantOf(*dimension);
+    std::string text;
+    if (value != nullptr && !value->null) AppendText(&text, *value);
+    const bool comes_later = value == nullptr && dimension->kind == ExprKind::kParam;
+    if (call.args.size() != 2 || (text != "1" && !comes_later))
+      error_ = NotImplemented("generate_subscripts takes an array and the dimension 1");
+  }
+  // The value of a function over an array in the row of position kdb_step.
+  static std::string AtStep(const Expr& call, bool alone) {
+    if (call.name == "unnest") return "($1)[kdb_step]";
+    if (call.name == "_pg_expandarray") return "ARRAY[($1)[kdb_step], kdb_step]";
+    const std::string subscript =
+        call.text == kCountsFromZero ? "kdb_step::int - 1" : "kdb_step::int";
+    return alone ? subscript : "CASE WHEN kdb_step <= cardinality($1) THEN " + subscript + " END";
   }
   static constexpr std::string_view kSubscriptFunctions = "generate_subscripts _pg_expandarray";
   static constexpr std::string_view kTextRowFunctions =

@@ -588,6 +588,19 @@ class TestValues(PgTest):
         self.db.execute("CREATE TABLE priced (id INT PRIMARY KEY, d NUMERIC(10, 2)); INSERT INTO priced VALUES (1, 1)")
         self.assertEqual(self.rows("SELECT d * %s::float8, d = %s::float8 FROM priced", [1e-12, 1.00000000001]), [(1e-12, False)])
 
+    def test_functions_over_arrays_keep_to_their_query_and_their_array(self):
+        self.assertEqual(self.rows("SELECT generate_subscripts(ARRAY[5, 6], 1), ARRAY(SELECT unnest(ARRAY[7, 8, 9])) ORDER BY 1"),
+                         [(1, [7, 8, 9]), (2, [7, 8, 9])])
+        self.assertEqual(self.rows("SELECT generate_series(1, 2), (SELECT count(*) FROM (SELECT unnest(ARRAY[7, 8, 9])) s)"), [(1, 3), (2, 3)])
+        self.assertEqual(self.rows("SELECT generate_subscripts(ARRAY[5], 1), unnest(ARRAY[7, 8]) ORDER BY 2"), [(1, 7), (None, 8)])
+        self.assertEqual(self.rows("SELECT array_lower(a, 1), array_upper(a, 1), array_lower(a, 2), array_upper(a, 2) FROM (SELECT ARRAY[5, 6] a) s"),
+                         [(1, 2, None, None)])
+        query = "SELECT generate_subscripts(ARRAY[5, 6], %s::int) ORDER BY 1"
+        self.assertEqual(self.db.execute(query, [1], prepare=True).fetchall(), [(1,), (2,)])
+        with self.assertRaises(psycopg.errors.FeatureNotSupported):
+            self.db.execute(query, [2], prepare=True)
+        self.assertEqual(self.state("SELECT generate_subscripts(ARRAY[5, 6], 1, true)"), "0A000")
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
