@@ -59,8 +59,10 @@ class Inference {
         Visit(row[i], i < written_into.size() ? written_into[i] : kUnknown);
       }
     }
-    for (size_t i = 0; i < select.items.size(); ++i) {
-      Visit(select.items[i].expr, i < written_into.size() ? written_into[i] : kUnknown);
+    for (size_t i = 0, placed = written_into.size(); i < select.items.size(); ++i) {
+      // The columns behind a star have unknown positions.
+      if (select.items[i].expr->kind == ExprKind::kStar) placed = 0;
+      Visit(select.items[i].expr, i < placed ? written_into[i] : kUnknown);
     }
     const DataType boolean = DataType::Of(TypeKind::kBoolean);
     Visit(select.where, boolean);

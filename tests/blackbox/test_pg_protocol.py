@@ -601,6 +601,11 @@ class TestValues(PgTest):
             self.db.execute(query, [2], prepare=True)
         self.assertEqual(self.state("SELECT generate_subscripts(ARRAY[5, 6], 1, true)"), "0A000")
 
+    def test_a_parameter_behind_a_star_does_not_take_the_type_of_another_column(self):
+        self.db.execute("CREATE TABLE starred (id INT PRIMARY KEY, n INT, d NUMERIC(5, 2))")
+        self.db.pgconn.prepare(b"behind", b"INSERT INTO starred SELECT s.*, $1 FROM (SELECT 1, 2) s(a, b)")
+        self.assertNotEqual(self.db.pgconn.describe_prepared(b"behind").param_type(0), psycopg.postgres.types["int4"].oid)
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
