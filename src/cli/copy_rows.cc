@@ -239,7 +239,7 @@ class JsonArraySource : public RowSource {
       return Wrong(
           "the file is too large for one JSON array; jsonl, an object a line, has no limit");
     }
-    KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(path));
+    KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kMaxJsonFileBytes));
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
     return std::unique_ptr<RowSource>(new JsonArraySource(std::move(value.get_array()), text));

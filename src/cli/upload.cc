@@ -32,7 +32,7 @@ Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files) 
     part.placeholder = call.placeholder;
     part.file_name = std::filesystem::path(path).filename().string();
     part.mime = call.mime;
-    KDB_ASSIGN_OR_RETURN(part.content, ReadFile(path));
+    KDB_ASSIGN_OR_RETURN(part.content, ReadFile(path, kMaxUploadBytes));
     parts.push_back(std::move(part));
   }
   return parts;

@@ -8,12 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 
 #include "base/descriptors.h"
 
@@ -47,18 +47,22 @@ bool FileExists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-Result<std::string> ReadFile(const std::string& path) {
-  errno = 0;
-  std::ifstream in(path, std::ios::binary);
-  std::ostringstream text;
-  if (in) text << in.rdbuf();
-  // An empty file sets failbit on `text`, which is no error; a directory fails to be read.
-  if (!in || in.bad() || std::filesystem::is_directory(path)) {
+Result<std::string> ReadFile(const std::string& path, size_t most_bytes) {
+  const auto failed = [&](std::string_view why) {
     return Status(ErrorCode::kInvalidInput,
-                  fmt::format("File error: Failed to read {}: {}", path,
-                              errno != 0 ? std::strerror(errno) : "it cannot be read"));
+                  fmt::format("File error: Failed to read {}: {}", path, why));
+  };
+  std::ifstream in(path, std::ios::binary);
+  std::string text;
+  std::array<char, 64 << 10> piece;
+  while (in) {
+    in.read(piece.data(), piece.size());
+    text.append(piece.data(), static_cast<size_t>(in.gcount()));
+    if (text.size() > most_bytes)
+      return failed(fmt::format("it has more than {} bytes", most_bytes));
   }
-  return text.str();
+  if (in.bad() || !in.eof()) return failed(std::strerror(errno));
+  return text;
 }
 
 Status WriteFilePrivately(const std::string& path, std::string_view text) {

@@ -18,8 +18,8 @@ std::string CredentialsPath();
 // "~/x" means x in the home directory.
 std::string ExpandHome(const std::string& path);
 bool FileExists(const std::string& path);
-// "File error: Failed to read <path>: ..."
-Result<std::string> ReadFile(const std::string& path);
+// "File error: Failed to read <path>: ...". A pipe or a device may never end, so there is a bound.
+Result<std::string> ReadFile(const std::string& path, size_t most_bytes = 256 << 20);
 // Replaces the file as a whole, mode 0600; makes missing directories.
 Status WriteFilePrivately(const std::string& path, std::string_view text);
 // Waits for an exclusive lock on an open file. False: its file system has no locks.

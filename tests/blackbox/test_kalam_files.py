@@ -95,6 +95,8 @@ class TestKalamUploads(ServedCase):
     def test_what_cannot_be_sent_is_said_before_anything_is(self):
         for sql, message in (("SELECT file('/no/such.bin')", "File error: File not found: /no/such.bin"),
                              ("SELECT file('%s')" % self.home, "File error: Failed to read"),
+                             ("SELECT file('/proc/self/mem')", "File error: Failed to read /proc/self/mem: Input/output error"),
+                             ("SELECT file('/dev/zero')", "File error: Failed to read /dev/zero: it has more than"),
                              ("SELECT file()", "Parse error: Invalid file() syntax: "),
                              ("SELECT file('a', 'b')", "Parse error: Invalid file() syntax: ")):
             self.assertIn("Error: " + message, self.fails("--token", "x", "-c", sql, login=False, url="http://127.0.0.1:1"))
