@@ -57,7 +57,7 @@ const loggedOut = () => new KalamError('Not logged in', 'unauthorized', 401);
 
 class Database {
   #asked = 0;  // logins and logouts; only the last one counts
-  #changes = 0;  // those of them that took effect
+  #changes = 0;  // those of them that took effect, and logins in another tab
   #options;
   #base;
   #token;  // {access, refresh, until}
@@ -103,18 +103,18 @@ class Database {
     const turn = ++this.#asked;
     const answer = await this.#auth(what, body);
     if (turn !== this.#asked) throw loggedOut();
-    ++this.#changes;
     this.#options = {...this.#options, token: undefined};
     this.#left = false;
     return this.#enter(answer);
   }
 
   #enter(answer) {
+    ++this.#changes;
     this.#take(answer);
     // Live queries go on with what the new user may see.
     this.#connection?.end();
     this.#connection = undefined;
-    this.#queries.forEach(query => query.forget());
+    this.#queries.forEach(query => query.forget([]));
     if (this.#queries.size) this.#connect();
     return this.user;
   }
@@ -127,8 +127,8 @@ class Database {
     ++this.#changes;
     const token = this.#refresh;
     this.#options = {...this.#options, token: undefined};
-    this.#token = null;
     this.#left = true;
+    this.#token = null;
     this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
     await this.#auth('logout', undefined, token);
@@ -160,10 +160,20 @@ class Database {
   }
 
   async #fetch(path, request) {
-    const url = `${this.#base}/v1/${path}`;
-    const ask = async fresh => reading(url, fetch(url, {...request, headers: {...request.headers, authorization: `Bearer ${await this.token(fresh)}`}}));
+    const changes = this.#changes;
+    const ask = async fresh => {
+      const token = await this.token(fresh);
+      // What one user began is not sent as the next.
+      if (changes !== this.#changes) throw loggedOut();
+      return this.#send(path, request, token);
+    };
     const response = await ask(false);
     return response.status === 401 && typeof this.#options.token !== 'string' ? ask(true) : response;
+  }
+
+  #send(path, request, token) {
+    const url = `${this.#base}/v1/${path}`;
+    return reading(url, fetch(url, {...request, headers: {...request.headers, ...(token && {authorization: `Bearer ${token}`})}}));
   }
 
   live(text, show, options = {}) {
@@ -198,25 +208,22 @@ class Database {
     const {token, password} = this.#options;
     // After the login of somebody else, the password of the options is no longer used.
     const user = this.#changes && this.user?.id !== this.#options.user ? undefined : this.#options.user;
-    if (token) {
-      this.#token = {access: await token(), until: Infinity};
-      return;
-    }
     if (this.#left) throw loggedOut();
-    const changes = this.#changes, changed = () => changes !== this.#changes;
+    const changes = this.#changes;
     const auth = async (...request) => {
-      const answer = await this.#auth(...request);
+      const answer = await (token ? token() : this.#auth(...request));
       // A late answer must not bring the former login back.
-      if (changed()) throw loggedOut();
+      if (changes !== this.#changes) throw loggedOut();
       return answer;
     };
+    if (token) return this.#token = {access: await auth(), until: Infinity};
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
       try {
         const answer = await auth('refresh', undefined, this.#refresh);
         // Another tab may have logged in as somebody else.
         return this.user && this.user.id !== answer.user.id ? this.#enter(answer) : this.#take(answer);
       } catch (error) {
-        if (error.status !== 401 || changed()) throw error;
+        if (error.status !== 401 || changes !== this.#changes) throw error;
         if (user === undefined) {
           this.#token = null;
           this.#setUser(null);
@@ -236,9 +243,7 @@ class Database {
   }
 
   async #auth(what, body, token) {
-    const headers = {'content-type': 'application/json', ...(token && {authorization: `Bearer ${token}`})};
-    const url = `${this.#base}/v1/api/auth/${what}`;
-    const response = await reading(url, fetch(url, {method: 'POST', headers, body: JSON.stringify(body)}));
+    const response = await this.#send(`api/auth/${what}`, {method: 'POST', body: JSON.stringify(body), headers: {'content-type': 'application/json'}}, token);
     return answerOf(response, () => response.ok);
   }
 
@@ -528,8 +533,12 @@ class LiveQuery {
 
   end() { this.send({type: 'unsubscribe', subscription_id: this.#subscription}); }
 
-  /** Everything has to be read anew. */
-  forget() { this.#seq = this.#readUpTo = this.#hiddenKeys = undefined; }
+  /** Everything has to be read anew. `changes`: those that are still to be shown. */
+  forget(changes = this.#changes) {
+    this.#seq = this.#readUpTo = this.#hiddenKeys = this.#missed = undefined;
+    this.#complete = false;
+    this.#changes = changes;
+  }
 
   /** Whether it had to subscribe again. */
   retry() {

@@ -59,6 +59,20 @@ found.pairs = await rowsOf('SELECT v FROM js.pairs', {}, rows => {
   return rows.some(({v}) => v === 'new');
 });
 
+// What one user began does not end as the next user's.
+const shared = connect({url});
+const asRoot = () => shared.login('root', password), asReader = () => shared.login('reader', 'pw-of-the-reader');
+await asRoot();
+delay(text => text.includes('ORDER BY'), asReader);
+found.windowOfNext = await new Promise(done => shared.live('SELECT * FROM js.pairs', done, {last: 5, orderBy: 'a'}));
+shared.close();
+await db.sql('ALTER USER reader LOGOUT');
+delay(text => text.includes('repeated'), asRoot);
+found.repeated = await shared.sql('SELECT CURRENT_USER AS repeated').catch(error => error.message);
+const slow = connect({url, token: () => slow.login('reader', 'pw-of-the-reader').then(() => db.token())});
+await slow.sql('SELECT 1').catch(() => {});
+found.afterCallback = (await slow.sql('SELECT CURRENT_USER AS id'))[0].id;
+
 // The socket has brought an insert, and not yet its delete, when the window is read.
 db.close();
 let deaf = false;
