@@ -12,6 +12,8 @@ enum class DeadlineClass : uint8_t {
   kFirstByte,    // a new connection that has sent nothing yet
   kRequest,      // an incomplete head, a stalled body
   kKeepAlive,    // idle between requests
+  kNodeIdle,     // the same for another node of the cluster; no newcomer takes its place
+  kNodeProof,    // a connection beyond the limit, until it shows the key of the cluster
   kSend,         // an HTTP answer that the client does not read
   kLinger,       // after our end was closed
   kSocketAuth,   // WebSocket: no authentication yet

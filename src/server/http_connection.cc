@@ -55,6 +55,14 @@ void HttpConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddre
   connection->WaitReadable();
 }
 
+void HttpConnection::BeginIfNode(IoLoop* loop, net::Transport transport, const IpAddress& peer) {
+  HttpConnection* const connection = Accept(loop, std::move(transport), peer);
+  if (connection == nullptr) return;
+  connection->node_only_ = true;
+  connection->ArmRead(DeadlineClass::kNodeProof);
+  connection->WaitReadable();
+}
+
 void HttpConnection::TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                               Response refusal) {
   if (transport.encrypted()) return;  // a handshake would cost more than it refuses
@@ -185,7 +193,11 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   exchange.issuer_answer = std::move(issuer_answer_);
   const bool anew = exchange.issuer_answer != nullptr;
   // Messages between cluster nodes, ten a second, do not count as client requests.
-  exchange.from_node = IsFromNode(exchange);
+  exchange.from_node = from_node_ = IsFromNode(exchange);
+  if (node_only_ && !from_node_) {
+    Fail(NoFreeConnection());
+    return in.size();
+  }
   if (!anew && !exchange.from_node) loop_->CountRequest();
   exchange.started_micros = context.deps.clock->MonotonicMicros();
   answered_ = false;
@@ -446,13 +458,12 @@ void HttpConnection::ChooseWait() {
     if (auto refusal = CheckArrival()) return GiveUp(std::move(*refusal));
     if (WaitsForStream()) return DisarmRead();
   }
-  if (!pending_) {
-    if (loop_->context()->ends()) return Close();
-    ArmRead(DeadlineClass::kKeepAlive);
-  } else if (pending_->reading_body()) {
-    ArmRead(DeadlineClass::kRequest);  // anew: the body moves
-  } else if (pending_->bytes == "\r") {
-    ArmRead(DeadlineClass::kKeepAlive);  // half of a blank line begins no request
+  if (!pending_ && loop_->context()->ends()) return Close();
+  if (node_only_ && !from_node_) return WaitReadable();  // its first deadline stays
+  if (pending_ && pending_->reading_body()) {
+    ArmRead(DeadlineClass::kRequest);                 // anew: the body moves
+  } else if (!pending_ || pending_->bytes == "\r") {  // half of a blank line begins no request
+    ArmRead(from_node_ ? DeadlineClass::kNodeIdle : DeadlineClass::kKeepAlive);
   } else {
     if (pending_->scanned == 0) ArmRead(DeadlineClass::kRequest);
     pending_->scanned = pending_->bytes.size();
@@ -461,7 +472,9 @@ void HttpConnection::ChooseWait() {
 }
 
 void HttpConnection::OnReadDeadline(DeadlineClass which) {
-  if (which == DeadlineClass::kKeepAlive) return Close();
+  if (which == DeadlineClass::kKeepAlive || which == DeadlineClass::kNodeIdle ||
+      which == DeadlineClass::kNodeProof)
+    return Close();
   GiveUp(Response::Empty(408));
 }
 

@@ -26,6 +26,8 @@ namespace kalamdb::server {
 class HttpConnection final : public AnsweredStream {
  public:
   static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer);
+  // When all connections are taken: it serves another node of the cluster, and refuses anybody else.
+  static void BeginIfNode(IoLoop* loop, net::Transport transport, const IpAddress& peer);
   static void Resume(IoLoop* loop, ParkedConnection parked);
   // Answers any request with `refusal` and closes. A TLS client is disconnected without an answer.
   static void TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
@@ -127,6 +129,8 @@ class HttpConnection final : public AnsweredStream {
   bool unread_ = false;        // ... and bytes of the client may lie unread: linger
   bool sends_chunks_ = false;  // the answer at hand
   bool moved_ = false;         // its socket has another owner
+  bool node_only_ = false;     // by BeginIfNode
+  bool from_node_ = false;     // the last request
   bool admitted_ = false;      // by cluster::Gate::Admit
 };
 

@@ -51,6 +51,8 @@ IoLoop::IoLoop(int index, ServerContext* context) : index_(index), context_(cont
   seconds(DeadlineClass::kFirstByte, c.performance.client_request_timeout);
   seconds(DeadlineClass::kRequest, c.performance.client_request_timeout);
   seconds(DeadlineClass::kKeepAlive, c.performance.keepalive_timeout);
+  seconds(DeadlineClass::kNodeIdle, c.performance.keepalive_timeout);
+  seconds(DeadlineClass::kNodeProof, 1);
   seconds(DeadlineClass::kSend, 10);
   seconds(DeadlineClass::kLinger, c.performance.client_disconnect_timeout);
   seconds(DeadlineClass::kSocketAuth, c.websocket.auth_timeout_secs);
@@ -313,6 +315,8 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, bool crowded) {
   net::Transport transport(std::move(socket), std::move(tls));
   if (context_->has_successor) return Park({std::move(transport), peer});
   if (crowded && !CloseOldestIdle()) {
+    if (context_->deps.cluster != nullptr)
+      return HttpConnection::BeginIfNode(this, std::move(transport), peer);
     return HttpConnection::TurnAway(this, std::move(transport), peer, NoFreeConnection());
   }
   HttpConnection::Begin(this, std::move(transport), peer);

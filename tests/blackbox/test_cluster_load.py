@@ -1,8 +1,9 @@
 """Large rows, slow links and a follower that does not keep up cost a cluster neither its memory nor its leader."""
 import signal
+import socket
 import unittest
 
-from clusters import REACHED, Cluster, until
+from clusters import REACHED, Cluster, health, log_of, until
 from kalamdb import GENEROUS
 from network import Network
 from test_cluster_changes import ClusterTest
@@ -11,6 +12,7 @@ from test_memory import status
 MEASURES = True  # a busy machine causes elections that nobody has planned
 BUDGET_MIB = 64
 ROWS = 60
+LEADS = " leads in term "
 
 
 class TestLoad(ClusterTest):
@@ -73,6 +75,24 @@ class TestLoad(ClusterTest):
         network.slow_down(int(before[0][0]) - 1, megabits=40)
         root.sql("INSERT INTO large VALUES " + ", ".join("(%d, repeat('x', 1000000))" % key for key in range(6)))
         self.assertEqual(root.rows(leader), before)
+
+    def test_clients_that_take_all_connections_neither_end_the_lead_nor_prevent_an_election(self):
+        leader, *others = self.serve(performance="max_connections = 20\nclient_request_timeout = 60")
+        self.cluster.hand_to(leader)
+        term = health(leader)["current_term"]
+        for node in others:
+            for sent in range(200):
+                held = self.enterContext(socket.create_connection((node.host, node.port)))
+                held.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
+                             b"Expect: 100-continue\r\n\r\n")
+                if b" 503 " in held.recv(100):
+                    break
+            self.assertLess(sent, 199)
+        self.at(leader).sql("UPDATE t SET n = 1 WHERE id = 1")
+        self.assertEqual(health(leader)["current_term"], term)
+        before = sum(log_of(node).count(LEADS) for node in others)
+        leader.kill()
+        until(lambda: sum(log_of(node).count(LEADS) for node in others) > before, "another node leads")
 
 
 if __name__ == "__main__":
