@@ -60,7 +60,7 @@ std::vector<Replica> Membership::Judge(const Consensus& replica, uint64_t commit
       continue;
     }
     const Contacts::Contact& contact = (*contacts)[member.id];
-    const bool gone = now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
+    const bool gone = IsGone(contact, now);
     // Replacing a lost voter takes priority over a request to drain a node.
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);

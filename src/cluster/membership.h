@@ -1,6 +1,7 @@
 // Decides who belongs to the cluster, who is fit to vote, and who should lead next.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <set>
 #include <span>
@@ -30,6 +31,14 @@ class Membership {
   // now.
   void OnLead(int64_t now);
   [[nodiscard]] int64_t leads_since() const { return leads_since_; }
+  // Whether the node has been silent for so long that it may be replaced or removed.
+  [[nodiscard]] bool IsGone(const Contacts::Contact& contact, int64_t now) const {
+    return now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
+  }
+  // Whether it has not answered this leader for the time of an election.
+  [[nodiscard]] bool IsSilent(const Contacts::Contact& contact, int64_t now) const {
+    return now > std::max(contact.confirms, leads_since_) + options_.election_millis;
+  }
   // Adds the nodes that asked to join, as standbys, and corrects addresses. False: nothing changed.
   bool Enroll(const Contacts::Joining& joining, std::vector<Member>* members) const;
   // The state of each member, for NextVoteChange. Forgets the drains that are over.

@@ -103,7 +103,11 @@ Status Node::HandOver(uint64_t to, size_t own_requests) {
     return {ErrorCode::kUnavailable,
             to == 0 ? "no other node can lead now" : "there is no such node, or it does not vote"};
   }
-  if (gate_.WithContacts([to](Contacts& contacts) { return contacts[to].progress.stalled(); })) {
+  const Contacts::Contact contact =
+      gate_.WithContacts([to](Contacts& contacts) { return contacts[to]; });
+  if (membership_.IsSilent(contact, Now()))
+    return {ErrorCode::kUnavailable, "that node does not answer"};
+  if (contact.progress.stalled()) {
     return {ErrorCode::kUnavailable, "that node does not apply the log: look at its disk"};
   }
   duties_.set_hands_over(true);
@@ -131,7 +135,7 @@ Status Node::Remove(uint64_t id) {
     return NoMember(id);
   }
   const bool forgotten = gate_.WithContacts([&](Contacts& contacts) {
-    if (id == options_.id || contacts.WasHeardRecently(id, Now())) return false;
+    if (id == options_.id || !membership_.IsGone(contacts[id], Now())) return false;
     contacts.Forget(id);
     return true;
   });

@@ -111,6 +111,9 @@ class TestCluster(unittest.TestCase):
         remove = "CLUSTER REMOVE %d" % (cluster.nodes.index(gone) + 1)
         self.assertIn("is at work", client.dicts(remove)[0]["error"])
         gone.kill()
+        transfer = "CLUSTER TRANSFER-LEADER %d" % cluster.number(gone)
+        until(lambda: cluster.members()[cluster.number(gone)][1] == "offline", "it is missed")
+        until(lambda: "does not answer" in client.dicts(transfer)[0]["error"], "the lead is not offered to it")
         until(lambda: client.dicts(remove)[0]["success"], "it is removed")
         self.assertEqual(client.value("SELECT COUNT(*) FROM system.cluster"), "2")
         self.assertIn("node %d is removed" % cluster.number(gone), log_of(leader))
@@ -118,6 +121,14 @@ class TestCluster(unittest.TestCase):
         gone.start()
         cluster.settle()
         self.assertEqual(len(gone.login().rows("SELECT * FROM c.t")), 1)
+        # Followers do not hear each other, so a new leader counts the silence from its election.
+        cluster.settle()
+        until(lambda: cluster.members()[cluster.number(gone)][0] != "learner", "it votes")
+        cluster.hand_to(leader)
+        third = next(node for node in cluster.nodes if node not in (leader, gone))
+        third.kill()
+        cluster.hand_to(gone)
+        self.assertIn("is at work", gone.login().dicts("CLUSTER REMOVE %d" % cluster.number(third))[0]["error"])
 
     def test_a_node_that_lost_its_disk_gets_everything_back(self):
         cluster = self.serve()
