@@ -257,8 +257,8 @@ Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* repl
                     std::string_view user) {
   const fs::path directory = ExportsOf(data, user);
   KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(directory));
-  // The whole directory, for a former leader may have left half an archive in it.
-  if (replicas != nullptr && !files.empty())
+  // The whole directory, even if it is empty here: a former leader may have left an archive in it.
+  if (replicas != nullptr)
     KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data.root())));
   return DeleteFiles(data, nullptr, files);
 }
