@@ -49,7 +49,8 @@ class Checker {
     while (!text.empty()) {
       const char c = text[0];
       if (c == '}') return Refuse("has a } without {");
-      if (c == '\\' || c == '\0') return Refuse("must not contain a backslash or NUL");
+      if (c == '\\' || static_cast<unsigned char>(c) < ' ')
+        return Refuse("must not contain a backslash or a control character");
       if (c != '{') {
         out.text.push_back(c);
         text.remove_prefix(1);

@@ -381,6 +381,8 @@ TEST(ConfigRefusal, ChecksTemplatesOfTheLocalStorage) {
             start + "Shared table template: {namespace} must appear before {tableName}");
   EXPECT_EQ(Refusal(with("user_tables_template = \"{namespace}/{tableName}\"")),
             start + "User table template: {userId} is required");
+  EXPECT_EQ(Refusal(with(R"(user_tables_template = "a\nb/{namespace}/{tableName}/{userId}")")),
+            start + "User table template: must not contain a backslash or a control character");
   EXPECT_EQ(Refusal(with("user_tables_template = \"../{userId}\"")),
             start + "User table template: must not contain '..'");
   for (const std::string path : {"a//{userId}", "./{userId}", "{userId}/."}) {
