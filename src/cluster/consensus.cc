@@ -460,8 +460,7 @@ Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
 
 Status Consensus::OnTime(int64_t now) {
   // A voter becomes a candidate now. A standby would keep the silent leader, and refuse every vote.
-  // The library reads the address that stays only while entries are being stored, never across
-  // calls.
+  // The leader's address may stay: the library reads it only within a call that stores entries.
   if (role() == Role::kFollower && now >= due()) raft_->follower_state.current_leader.id = 0;
   raft_event event{};
   event.type = RAFT_TIMEOUT;
@@ -565,7 +564,9 @@ uint64_t Consensus::members_index() const { return raft_->configuration_committe
 Result<LogBase> Consensus::BaseAt(uint64_t index) const {
   LogBase base;
   if (index > reported_commit_ || index < raft_->configuration_committed_index) {
-    return Status(ErrorCode::kRetry, "the log cannot begin there");
+    return Status(ErrorCode::kRetry,
+                  fmt::format("the log can be cut at entries {} (the last change of members) to {}",
+                              raft_->configuration_committed_index, reported_commit_));
   }
   KDB_ASSIGN_OR_RETURN(const LogEntry entry, Read(index));
   base.index = index;

@@ -12,7 +12,7 @@ enum class Duty : uint8_t {
   kFollow,  // applies the log, and asks the leader for the rest
   kLead,    // decides
   kCopy,    // its data is too old for the log: it needs a copy
-  kEnd,     // its log is broken
+  kEnd,     // it cannot go on: its log or a file is broken, or its history is not the cluster's
 };
 
 // Not thread-safe. `term` and `committed` are always the replica's present ones.
