@@ -166,7 +166,7 @@ class ColdTable {
   // Every row behind it is in the store.
   [[nodiscard]] int64_t until() const { return until_; }
 
-  // The rows in segments, but for those whose _seq kdb_scan(superseded) gives; 0: there are none.
+  // SQL for the rows in segments, without those whose _seq the scan `superseded` gives, if any.
   // Nothing when only our own scan can read them. The statement rejects every row that fails one of
   // `comparisons`.
   Result<std::optional<std::string>> Select(std::optional<size_t> superseded,

@@ -39,8 +39,8 @@ Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& 
       DataType::Of(TypeKind::kBoolean));
 }
 
-// DuckDB would make a table of the elements and join it with the rows. An array without NULL whose
-// least and greatest elements are known answers everything.
+// DuckDB would make a table of the elements and join it with the rows. Instead, the value is
+// looked up in the array, or compared with its least or greatest element.
 Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
                              const Scope& scope) {
   TypeTextAsElement(*e.args[0], 0, args[1], &args[0]);

@@ -361,7 +361,7 @@ Fragment SqlWriter::CastToArray(const sql::Expr& operand, Fragment arg, const Da
   }
   if (element.type == to) return Fragment::Of(native(arg.sql, to), type);
   // DuckDB does not see that a lambda can fail, and would compute it for a file's whole dictionary.
-  // It knows that of a slice.
+  // It knows that a slice can fail, so the array goes through one.
   if (NamesColumns(operand)) arg.sql = fmt::format("({})[:]", arg.sql);
   std::string sql = Cast(element, to, try_cast).sql;
   for (int level = depth; level-- > 0;) {

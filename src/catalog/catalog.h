@@ -185,7 +185,7 @@ class Catalog : public MetaListener {
   // Deletes the rows of a table that is in no catalog any more.
   static MetaChange PrepareDeleteRows(const TablePtr& table);
 
-  // What is told of a version that has gone. One commit may drop more definitions than fit the memory.
+  // A summary of a replaced or dropped definition. One commit may drop more definitions than fit the memory.
   struct FormerTable {
     TableId id;
     bool has_files;
@@ -209,7 +209,7 @@ class Catalog : public MetaListener {
 
   // Bounds the definitions of each account that are in use. Set it once, before the server runs.
   void set_definition_share(DefinitionShare share);
-  // Drops what is cached and not in use; the quiet step.
+  // Drops what is cached and not in use. The server calls it when it becomes idle.
   void TrimCache();
   // Tables kept in memory for the next use; at most kMaxCachedTables.
   [[nodiscard]] size_t cached_tables() const;

@@ -22,8 +22,8 @@
 //             32 (10:) postings in blocks, 64 (11:) entries in the family kPostings, 128 (12:)
 //             numbered rows;
 //             varint number of columns, varint column ids, 0 for an expression; 6:
-//             varint 0 (unused); if flagged the text of each expression and that of the
-//             condition
+//             varint 1 if it is standalone, else 0; if flagged the text of each expression and
+//             that of the condition
 //   varint    4: the number of checks, and for each: text name, text condition; 6: text named type,
 //             text column
 //   byte      4: whether it ever had a policy; varint when policies were changed last, ms; varint

@@ -141,7 +141,7 @@ class PathChooser {
 
   std::optional<Probe> ListOf(const ExprPtr& predicate, const AccessPath& path) {
     if (predicate != nullptr) Read(predicate);
-    Probe one;  // of an array of one element, as above
+    Probe one;  // an array of one element was read as an equality
     if (FindIndex(Find(*pk_), &one.path, path.index) && one.path.keys.size() > path.keys.size())
       return one;
     return FindList(path);

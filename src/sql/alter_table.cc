@@ -392,7 +392,7 @@ class AlterTableParser {
 
   TokenCursor& cursor_;
   AlterTable alter_;
-  // What was asked for instead.
+  // Some forms of ALTER TABLE parse to one of these statements instead.
   std::optional<CreateIndex> create_index_;
   std::optional<AddCheck> add_check_;
   std::optional<DropIndex> drop_index_;

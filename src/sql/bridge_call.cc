@@ -75,7 +75,7 @@ ExprPtr Bridge::ToCall(const PgQuery__FuncCall& m) {
            location);
     return nullptr;
   }
-  // A form has put its files in the place of these (file_placeholders.h).
+  // In a multipart request these calls were replaced before parsing (file_placeholders.h).
   if (name.back() == "file" && m.n_args == 1) {
     error_ = Status(ErrorCode::kInvalidInput, "FILE placeholders require multipart/form-data")
                  .At(location);

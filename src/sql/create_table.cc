@@ -13,7 +13,7 @@ namespace kalamdb::sql {
 
 namespace {
 
-bool IsPlainName(std::string_view name) {
+bool IsAsciiWord(std::string_view name) {
   if (name.empty()) return false;
   for (char c : name) {
     const bool fine =
@@ -75,7 +75,7 @@ class CreateTableParser {
     const size_t after = cursor_.position();
     const bool qualified = after - at > 1;
     const auto check = [&](const std::string& part, std::string_view what, size_t token) -> Status {
-      if (IsPlainName(part)) return Status::Ok();
+      if (IsAsciiWord(part)) return Status::Ok();
       cursor_.Rewind(token);
       const TextPosition where = cursor_.Where();
       return InvalidSql(fmt::format(
@@ -167,7 +167,7 @@ class CreateTableParser {
     }
     const std::string written = NameValue(cursor_.Text(token));
     cursor_.Skip();
-    if (!IsPlainName(written)) {
+    if (!IsAsciiWord(written)) {
       return InvalidSql(fmt::format(
           "Invalid column name '{}'. Only alphanumeric characters and underscores are allowed.",
           written));
