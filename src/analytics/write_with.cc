@@ -1,4 +1,5 @@
 // WITH queries, also recursive ones.
+#include <set>
 #include <utility>
 
 #include "analytics/sql_writer.h"
@@ -23,26 +24,34 @@ std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
   return finer ? std::optional(numeric) : std::nullopt;
 }
 
-// Finds out whether a query names a table without a namespace.
-class NameSearch final : public sql::TreeWalk {
+// The tables that a query names without a namespace.
+class BareNames final : public sql::TreeWalk {
  public:
-  explicit NameSearch(std::string_view name) : name_(name) {}
-  bool found = false;
+  explicit BareNames(sql::Select* query) { Walk(query); }
+  [[nodiscard]] bool Has(const sql::CommonTable& table) const {
+    return names_.contains(table.name);
+  }
 
  private:
   void EnterTable(sql::TableRef* table) override {
-    found |= table->kind == sql::TableRef::Kind::kTable && table->schema.empty() &&
-             table->table == name_;
+    if (table->kind == sql::TableRef::Kind::kTable && table->schema.empty())
+      names_.insert(table->table);
   }
-  const std::string_view name_;
+  std::set<std::string_view> names_;
 };
 
 // RECURSIVE stands before all queries of a WITH, but only those that name themselves recurse.
-bool Recurses(const sql::CommonTable& table) {
-  if (table.query->set_op != sql::SetOp::kUnion) return false;
-  NameSearch search(table.name);
-  search.Walk(table.query.get());
-  return search.found;
+// `table` is one of `select.with`.
+Result<bool> Recurses(const sql::Select& select, const sql::CommonTable& table) {
+  if (!select.recursive) return false;
+  const BareNames names(table.query.get());
+  // The name would otherwise mean a stored table.
+  for (const sql::CommonTable* later = &select.with.back(); later != &table; --later) {
+    if (!names.Has(*later)) continue;
+    return NotImplemented(fmt::format(R"(WITH query "{}" must stand before "{}", which names it)",
+                                      later->name, table.name));
+  }
+  return table.query->set_op == sql::SetOp::kUnion && names.Has(table);
 }
 
 }  // namespace
@@ -55,7 +64,7 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
     }
     const CorrelationWatch watch(scope);
-    const bool recursive = select.recursive && Recurses(table);
+    KDB_ASSIGN_OR_RETURN(const bool recursive, Recurses(select, table));
     KDB_ASSIGN_OR_RETURN(const Query query, recursive ? WriteRecursive(table, name, scope)
                                                       : WriteRelation(*table.query, scope));
     CommonTableInfo info{name, query.columns, query.tables};

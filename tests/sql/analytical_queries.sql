@@ -473,3 +473,6 @@ SELECT x::text, n FROM steps ORDER BY n
 ----
 0.000000000001|1
 0.000000000001|2
+
+statement error must stand before
+WITH RECURSIVE early AS (SELECT id FROM intact), intact(id) AS (SELECT 77) SELECT * FROM early
