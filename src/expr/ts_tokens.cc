@@ -57,7 +57,7 @@ class Tokenizer {
     if (static_cast<unsigned char>(At(i)) < 0x80) return 0;
     size_t n = 0;
     const uint32_t c = DecodeChar(text_.substr(i), &n);
-    return n > 1 && (IsAlphanumeric(c) || (within && c >= 0x300 && c < 0x370)) ? n : 0;
+    return n > 1 && (IsAlphanumeric(c) || (within && IsCombiningMark(c))) ? n : 0;
   }
   bool BeginsWord(size_t i) { return IsLetterOrDigit(At(i)) || WideLetter(i, false) != 0; }
   Letters LettersAndDigits(size_t begin) {

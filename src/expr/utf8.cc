@@ -76,6 +76,12 @@ uint32_t ToLower(uint32_t c) {
   if (c < 0x80) return static_cast<unsigned char>(AsciiLower(static_cast<char>(c)));
   return Unicode() == nullptr ? c : static_cast<uint32_t>(towlower_l(c, Unicode()));
 }
+bool IsCombiningMark(uint32_t code_point) {
+  if (Unicode() == nullptr) return false;
+  static const wctype_t combining = wctype_l("combining", Unicode());
+  return iswctype_l(code_point, combining, Unicode()) != 0;
+}
+
 bool IsAlphanumeric(uint32_t c) {
   if (c < 0x80) {
     const char l = AsciiLower(static_cast<char>(c));

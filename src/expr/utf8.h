@@ -32,6 +32,8 @@ size_t CharOffset(std::string_view s, int64_t n);
 uint32_t ToUpper(uint32_t code_point);
 uint32_t ToLower(uint32_t code_point);
 bool IsAlphanumeric(uint32_t code_point);
+// An accent, a vowel sign or the like, which belongs to the letter before it.
+bool IsCombiningMark(uint32_t code_point);
 void AppendUpper(std::string* out, std::string_view s);
 void AppendLower(std::string* out, std::string_view s);
 

@@ -146,3 +146,9 @@ true
 
 statement error an array of so many dimensions
 SELECT NULL::int[][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][][]
+
+# A combining mark of any script continues its word.
+query
+SELECT to_tsvector('simple', 'क्या தமிழ் ไม่ใช่')::text, to_tsvector('hindi', 'नमस्ते') @@ plainto_tsquery('hindi', 'नमस')
+----
+'क्या':1 'தமிழ்':2 'ไม่ใช่':3|false
