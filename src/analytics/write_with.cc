@@ -31,13 +31,20 @@ class BareNames final : public sql::TreeWalk {
   [[nodiscard]] bool Has(const sql::CommonTable& table) const {
     return names_.contains(table.name);
   }
+  // Whether a WITH within the query has the same name, and so may be what is meant.
+  [[nodiscard]] bool Hides(const sql::CommonTable& table) const {
+    return inner_.contains(table.name);
+  }
 
  private:
+  void EnterSelect(sql::Select* select) override {
+    for (const sql::CommonTable& table : select->with) inner_.insert(table.name);
+  }
   void EnterTable(sql::TableRef* table) override {
     if (table->kind == sql::TableRef::Kind::kTable && table->schema.empty())
       names_.insert(table->table);
   }
-  std::set<std::string_view> names_;
+  std::set<std::string_view> names_, inner_;
 };
 
 // RECURSIVE stands before all queries of a WITH, but only those that name themselves recurse.
@@ -47,7 +54,7 @@ Result<bool> Recurses(const sql::Select& select, const sql::CommonTable& table) 
   const BareNames names(table.query.get());
   // The name would otherwise mean a stored table.
   for (const sql::CommonTable* later = &select.with.back(); later != &table; --later) {
-    if (!names.Has(*later)) continue;
+    if (!names.Has(*later) || names.Hides(*later)) continue;
     return NotImplemented(fmt::format(R"(WITH query "{}" must stand before "{}", which names it)",
                                       later->name, table.name));
   }

@@ -476,3 +476,8 @@ SELECT x::text, n FROM steps ORDER BY n
 
 statement error must stand before
 WITH RECURSIVE early AS (SELECT id FROM intact), intact(id) AS (SELECT 77) SELECT * FROM early
+
+query
+WITH RECURSIVE early AS (WITH late AS (SELECT 1 x) SELECT * FROM late), late AS (SELECT 2 x) SELECT * FROM early, late
+----
+1|2
