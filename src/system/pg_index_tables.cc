@@ -152,7 +152,7 @@ PgConstraint Referring(const catalog::TableInfo& table, const catalog::Reference
   c.name = reference.name;
   c.type = "f";
   c.referred = referred_oid;
-  c.index = PgIndexOid(referred.id, reference.key);
+  c.index = PgIndexOid(referred, reference.key);
   c.columns = PgColumnNumbers(*table.schema, reference.columns);
   const std::vector<uint32_t> key = referred.KeyColumns(reference.key);
   c.referred_columns = PgColumnNumbers(*referred.schema, key);

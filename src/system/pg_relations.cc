@@ -1,5 +1,7 @@
 #include "system/pg_relations.h"
 
+#include <bitset>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -50,8 +52,22 @@ int64_t PgRoleOid(std::string_view user) {
   return user == "root" ? kRootOid : kRoleOids + HashOf(user);
 }
 
-int64_t PgIndexOid(TableId table, uint32_t number) {
-  return PgTableOid(table) + (number == 0 ? 1 : 2 + (number - 1) % (kOidsOfTable - 2));
+int64_t PgIndexOid(const catalog::TableInfo& table, uint32_t number) {
+  if (number == 0) return PgTableOid(table.id) + 1;
+  // The numbers of indexes only rise, so they wrap here. Of two that meet, the later one moves on.
+  constexpr size_t kSlots = kOidsOfTable - 2;
+  std::bitset<kSlots> taken;
+  const auto take = [&](uint32_t index) {
+    size_t slot = (index - 1) % kSlots;
+    while (taken[slot] && !taken.all()) slot = (slot + 1) % kSlots;
+    taken.set(slot);
+    return static_cast<int64_t>(slot);
+  };
+  for (const catalog::IndexInfo& index : table.indexes) {
+    if (index.number == number) break;
+    take(index.number);
+  }
+  return PgTableOid(table.id) + 2 + take(number);
 }
 
 std::string_view PgOwnerShown(const ScanContext& context, std::string_view owner) {
@@ -140,7 +156,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     const Column& column = schema.column(i);
     if (!column.primary_key || column.is_system()) continue;
     PgIndex key;
-    key.oid = PgIndexOid(table.id, 0);
+    key.oid = PgIndexOid(table, 0);
     key.name = catalog::PrimaryKeyName(table.name);
     key.unique = key.primary = key.constraint = true;
     key.columns = {i + 1};
@@ -153,7 +169,7 @@ std::vector<PgIndex> PgIndexes(const catalog::TableInfo& table) {
     // PostgreSQL makes no index for a foreign key, so tools for migrations would try to drop it.
     if (table.BelongsToReference(info)) continue;
     PgIndex index;
-    index.oid = PgIndexOid(table.id, info.number);
+    index.oid = PgIndexOid(table, info.number);
     index.name = info.name;
     index.unique = info.unique;
     index.primary = info.primary;

@@ -24,7 +24,7 @@ int64_t PgTableOid(TableId table);
 int64_t PgRoleOid(std::string_view user);
 // Only administrators learn the names of other accounts. For everybody else root stands in.
 std::string_view PgOwnerShown(const ScanContext& context, std::string_view owner);
-int64_t PgIndexOid(TableId table, uint32_t number);  // 0: of the storage key
+int64_t PgIndexOid(const catalog::TableInfo& table, uint32_t number);  // 0: of the storage key
 
 // Of a view or a sequence, and of a named type.
 int64_t PgNamedOid(std::string_view ns, std::string_view name);

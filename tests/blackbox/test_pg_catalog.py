@@ -97,6 +97,12 @@ class TestCatalog(PgTest):
             with self.subTest(sql[:80]):
                 self.assertIn(value, [cell for row in self.rows(sql) for cell in row])
 
+    def test_indexes_keep_different_numbers_however_many_were_dropped(self):
+        self.db.execute("CREATE TABLE churned (a INT, b INT); CREATE INDEX kept ON churned (a)")
+        self.addCleanup(self.db.execute, "DROP TABLE churned")
+        self.db.execute("CREATE INDEX passing ON churned (b); DROP INDEX passing;" * 253 + "CREATE INDEX latest ON churned (b)")
+        self.assertEqual(self.rows("SELECT count(DISTINCT oid) FROM pg_class WHERE relname IN ('kept', 'latest')"), [(2,)])
+
     def test_subscripts_of_catalog_columns(self):
         self.assertEqual(self.rows("SELECT typname[0] FROM pg_type WHERE typname IN ('int4', '_int4') ORDER BY 1"), [("_",), ("i",)])
         self.assertEqual(self.rows("SELECT proargnames[1], array_length(proargmodes, 1) FROM pg_proc"), [(None, None)])
