@@ -42,6 +42,17 @@ Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog:
   return deps.jobs->Submit(cold::FlushJobs::FlushOf(table));
 }
 
+// Commits the job together with its audit entry, so that no crash leaves one without the other.
+// Returns the id of the job.
+Result<std::string> StartAudited(const Deps& deps, const Scope& scope, jobs::JobRequest request,
+                                 std::string action, std::string target) {
+  catalog::MetaChange change;
+  KDB_ASSIGN_OR_RETURN(const jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(request)));
+  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::move(action),
+                                    std::move(target), "Job: " + job.id()));
+  return job.id();
+}
+
 }  // namespace
 
 Result<Report> FlushOrCompactTable(const Deps& deps, const Scope& scope,
@@ -108,9 +119,9 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
 
 Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s) {
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
-  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(backup::BackupTo(s.directory)));
-  RecordAudit(deps, MakeAuditEntry(scope, "BACKUP_DATABASE", s.directory, "Job: " + job),
-              "a backup");
+  KDB_ASSIGN_OR_RETURN(
+      const std::string job,
+      StartAudited(deps, scope, backup::BackupTo(s.directory), "BACKUP_DATABASE", s.directory));
   return Started(fmt::format("Database backup started to '{}'. Job ID: {}", s.directory, job),
                  {job});
 }
@@ -122,9 +133,9 @@ Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
   if (deps.sources.storages->in_cluster()) {
     return NotImplemented("RESTORE DATABASE is for a server without a cluster");
   }
-  KDB_ASSIGN_OR_RETURN(const std::string job, deps.jobs->Submit(backup::RestoreFrom(s.directory)));
-  RecordAudit(deps, MakeAuditEntry(scope, "RESTORE_DATABASE", s.directory, "Job: " + job),
-              "a restore");
+  KDB_ASSIGN_OR_RETURN(
+      const std::string job,
+      StartAudited(deps, scope, backup::RestoreFrom(s.directory), "RESTORE_DATABASE", s.directory));
   return Started(fmt::format("Database restore started from '{}'. Job ID: {}. Server restart "
                              "required after completion.",
                              s.directory, job),
