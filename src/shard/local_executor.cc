@@ -124,7 +124,8 @@ struct LocalExecutor::Impl {
   void Submit(Command&& command);
   void Run();
   void AwaitSenders(std::unique_lock<std::mutex>* lock);
-  bool Take(std::vector<Pending>* taken, std::vector<Done>* turned_away);
+  bool Take(std::vector<Pending>* taken, std::vector<Pending>* long_one,
+            std::vector<Done>* turned_away);
   size_t CommitFrom(std::vector<Pending>* taken, size_t begin);
   bool WaitsForEarlier(const Pending& p);
   Status Apply();
@@ -218,7 +219,8 @@ void LocalExecutor::Impl::AwaitSenders(std::unique_lock<std::mutex>* lock) {
   awaited = 0;
 }
 
-bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* turned_away) {
+bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Pending>* long_one,
+                               std::vector<Done>* turned_away) {
   std::unique_lock lock(mutex);
   AwaitSenders(&lock);
   if (IsIdle()) {
@@ -241,22 +243,25 @@ bool LocalExecutor::Impl::Take(std::vector<Pending>* taken, std::vector<Done>* t
   }
   taken->swap(queue);
   if (!long_queue.empty()) {
-    taken->push_back(std::move(long_queue.front()));
+    long_one->push_back(std::move(long_queue.front()));
     long_queue.pop_front();
   }
   turned_away->swap(refused);
-  return !taken->empty() || !turned_away->empty();
+  return !taken->empty() || !long_one->empty() || !turned_away->empty();
 }
 
 void LocalExecutor::Impl::Run() {
   pthread_setname_np(pthread_self(), "kdb-commit");
-  std::vector<Pending> taken;
+  std::vector<Pending> taken, long_one;
+  long_one.reserve(1);  // taking commands must not allocate: nobody could answer its failure
   std::vector<Done> turned_away;
-  while (Take(&taken, &turned_away)) {
+  while (Take(&taken, &long_one, &turned_away)) {
     for (const Done& done : turned_away) Answer(done, Refusal(kQueueFull));
     turned_away.clear();
     for (size_t next = 0; next < taken.size();) next = CommitFrom(&taken, next);
     taken.clear();
+    if (!long_one.empty()) CommitFrom(&long_one, 0);
+    long_one.clear();
   }
 }
 
