@@ -68,7 +68,7 @@ class PrometheusRoute final : public ReportRoute {
     PrometheusText text;
     text.Metric("kalamdb_http_responses_total", "counter", "Answers over HTTP by status");
     for (size_t i = 0; i < context.responses.size(); ++i) {
-      const uint32_t count = context.responses[i].load(std::memory_order_relaxed);
+      const uint64_t count = context.responses[i].load(std::memory_order_relaxed);
       if (count != 0) text.Sample(count, fmt::format("status=\"{}\"", i + 100));
     }
     if (context.deps.metrics) context.deps.metrics(&text);

@@ -69,7 +69,7 @@ struct ServerContext {
   std::atomic<size_t> websockets{0};
   std::atomic<size_t> websockets_peak{0};
   std::atomic<uint64_t> slow_clients_closed{0};
-  std::array<std::atomic<uint32_t>, 500> responses{};  // by status, from 100 on
+  std::array<std::atomic<uint64_t>, 500> responses{};  // by status, from 100 on
   void CountResponse(int status) {
     const auto i = static_cast<size_t>(status - 100);
     if (i < responses.size()) responses[i].fetch_add(1, std::memory_order_relaxed);
