@@ -59,7 +59,7 @@ export interface SqlOptions {
   signal?: AbortSignal;
   /** Uploads: `{cat: file}` for `FILE("cat")` in one INSERT or UPDATE. Not with `transaction`. */
   files?: Record<string, Blob | ArrayBuffer | ArrayBufferView>;
-  /** All statements of the text take effect, or none. */
+  /** All statements of the text take effect, or none. DDL is refused: it needs a transaction of several requests. */
   atomic?: boolean;
   /** A statement that would change anything is refused. Not with `files`. */
   read_only?: boolean;

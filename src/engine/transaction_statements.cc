@@ -169,10 +169,11 @@ Status CheckTransaction(const OpenTransaction& t, const StatementTraits& traits)
   }
   if (traits.fits_transactions || (t.lasting && traits.changes_tables)) return {};
   return InvalidOperation(
-      fmt::format("DDL is not allowed inside explicit transaction '{}'{}", t.id,
-                  t.lasting ? ", except for tables, indexes, views, types, sequences and CREATE or "
-                              "DROP NAMESPACE: run this statement by itself"
-                            : ": leave BEGIN out, or use a transaction of several requests"),
+      fmt::format(
+          "DDL is not allowed inside explicit transaction '{}'{}", t.id,
+          t.lasting ? ", except for tables, indexes, views, types, sequences and CREATE or "
+                      "DROP NAMESPACE: run this statement by itself"
+                    : ": leave out BEGIN and \"atomic\", or use a transaction of several requests"),
       Reason::kActiveTransaction);
 }
 
