@@ -45,12 +45,13 @@ class Page(unittest.TestCase):
         with Server(extra=GENEROUS) as server:
             root = server.login()
             root.sql("CREATE TABLE pairs (a INT, b INT, v TEXT, PRIMARY KEY (a, b)); INSERT INTO pairs VALUES (1, 1, 'first'), (1, 2, 'second'), (1, 3, 'third')")
+            root.sql("INSERT INTO pairs VALUES (1, 4, $1), (1, 5, $2)", ["mixed\r\nb\nc", "lone\rb"])
             root.sql("CREATE TABLE blobs (id BYTES PRIMARY KEY, b BYTES, ok BOOLEAN, note TEXT); INSERT INTO blobs VALUES (X'00ff', X'01', false, 'x')")
             root.sql("CREATE TABLE instants (at TIMESTAMP PRIMARY KEY, v TEXT); INSERT INTO instants VALUES ('2026-01-02 03:04:05.123456', 'exact')")
             done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "editor.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
                                   env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
             self.assertEqual(json.loads(done.stdout), [])
-            self.assertEqual(root.rows("SELECT b, v FROM pairs ORDER BY b"), [[1, "two\u00e9"], [3, "third"]])
+            self.assertEqual(root.rows("SELECT b, v FROM pairs ORDER BY b"), [[1, "two\u00e9"], [3, "third"], [4, "mixed\r\nb\nc!"], [5, "lone\rb!"]])
             self.assertEqual(root.rows("SELECT b, ok, note FROM blobs"), [[[0, 254], True, None]])
             self.assertEqual(root.value("SELECT v FROM instants"), "found")
 

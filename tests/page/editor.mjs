@@ -22,6 +22,12 @@ try {
     await dialog.getByRole('button', {name, exact: true}).click();
     await dialog.waitFor({state: 'detached'});
   };
+  for (const row of [/mixed/, /lone/]) {
+    await open(row);
+    const field = dialog.getByLabel('v (Text)');
+    await field.fill(`${await field.inputValue()}!`);
+    await finish('Save');
+  }
   await open(/first/);
   await dialog.getByLabel('v (Text)').fill('two\u00e9');
   await finish('Save');

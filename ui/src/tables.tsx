@@ -146,6 +146,8 @@ function Table({schema, table}: {schema: string; table: string}) {
   );
 }
 
+const LINE_BREAK = /\r\n?|\n/g;
+
 /** One row, to be changed, deleted or made. */
 function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
   const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row?.[column.name] == null ? null : shown(column, row[column.name])])), []);
@@ -159,8 +161,12 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
   const condition = (first: number) => keys.map((key, i) => `${name(key)} = $${first + i}`).join(' AND ');
   // As texts, which the server converts to exactly the column's type.
   const keyValues = () => keys.map(key => key in before ? before[key] : row![key]);
-  // A textarea has only one kind of line break.
-  const withItsBreaks = (column: string) => before[column]?.includes('\r\n') ? texts[column]?.replace(/\r?\n/g, '\r\n') ?? null : texts[column];
+  // A textarea has only one kind of line break. The text gets its own back, in their order.
+  const withItsBreaks = (column: string) => {
+    const breaks = before[column]?.match(LINE_BREAK) ?? [];
+    let next = 0;
+    return texts[column]?.replace(LINE_BREAK, typed => breaks[next++] ?? breaks.at(-1) ?? typed) ?? null;
+  };
   const values = typed.map(column => written(column, withItsBreaks(column.name)));
   const [save, saving, saveProblem] = useAction(async () => {
     const names = changed.map(column => name(column.name));
@@ -186,7 +192,7 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
         {columns.map(column => (
           <div key={column.name}>
             <Field label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
-                   value={texts[column.name] ?? ''} lines={before[column.name]?.includes('\n')}
+                   value={texts[column.name] ?? ''} lines={/[\r\n]/.test(before[column.name] ?? '')}
                    change={text => setTexts({...texts, [column.name]: text === '' && (!row || column.data_type !== 'Text') ? null : text})}
                    readOnly={!editable || (row !== null && keys.includes(column.name))} placeholder={texts[column.name] !== null ? '' : row ? 'null' : 'default'} />
             {row && editable && column.data_type === 'Text' && !keys.includes(column.name) && (
