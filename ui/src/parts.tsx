@@ -46,9 +46,12 @@ export function useAction(action: () => Promise<unknown>): [(event?: Event) => v
   return [run, busy, problem];
 }
 
-/** [rows, problem, again]: the rows of a statement, asked for anew every so many seconds. `readOnly` keeps typed parts of it from writing. */
-export function useRows(sql: string | null, seconds = 0, readOnly = true): [Rows | null, string, () => void] {
-  const [rows, setRows] = useState<Rows | null>(null);
+/**
+ * [rows, problem, again]: the rows of a statement, asked for anew every so many seconds. `readOnly` keeps typed parts of it from writing.
+ * When the statement changes, the former rows stay until the new ones come, unless `owner` has changed too.
+ */
+export function useRows(sql: string | null, seconds = 0, readOnly = true, owner = ''): [Rows | null, string, () => void] {
+  const [last, setLast] = useState<{rows: Rows; owner: string} | null>(null);
   const [problem, setProblem] = useState('');
   const current = useRef(sql);
   current.current = sql;
@@ -56,7 +59,7 @@ export function useRows(sql: string | null, seconds = 0, readOnly = true): [Rows
     if (sql === null) return;
     db.sql(sql, undefined, {read_only: readOnly}).then(answer => {
       if (current.current !== sql) return;
-      setRows(answer);
+      setLast({rows: answer, owner});
       setProblem('');
     }, error => { if (current.current === sql) setProblem(messageOf(error)); });
   }, [sql]);
@@ -66,7 +69,7 @@ export function useRows(sql: string | null, seconds = 0, readOnly = true): [Rows
     const timer = setInterval(() => { if (!document.hidden) ask(); }, seconds * 1000);
     return () => clearInterval(timer);
   }, [ask, seconds]);
-  return [rows, problem, ask];
+  return [last?.owner === owner ? last.rows : null, problem, ask];
 }
 
 interface GridProps {

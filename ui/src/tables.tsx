@@ -106,7 +106,7 @@ function Table({schema, table}: {schema: string; table: string}) {
   // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
   const sorted = order ? ` ORDER BY ${name(order.by)} ${order.descending ? 'DESC' : 'ASC'}` : '';
   const select = `SELECT * FROM ${from}${sorted} LIMIT ${size}`;
-  const [asked, askedProblem, askAgain] = useRows(live || !shape ? null : owner ? `EXECUTE AS USER ${quote(owner)} (${select})` : select, owner ? 0 : 5);
+  const [asked, askedProblem, askAgain] = useRows(live || !shape ? null : owner ? `EXECUTE AS USER ${quote(owner)} (${select})` : select, owner ? 0 : 5, true, owner);
   const rows = live ? window.rows : asked;
   const [everybody] = useRows(isAdmin() && !isSystem(schema) ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
     AND table_name = ${quote(table)}` : null, 10);
