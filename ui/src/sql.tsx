@@ -68,7 +68,7 @@ export function Sql() {
     const ended = {is: false};
     stop.current = () => { ended.is = true; };
     try {
-      setColumns(visible((await db.sql(/\b(limit\s+\d+|fetch\s+(first|next)\b)[^)]*$/i.test(text) ? text : `${text} LIMIT 0`, undefined, {namespace: namespace.current, read_only: true})).columns));
+      setColumns(visible((await db.sql(/\b(limit\s+\d+|fetch\s+(first|next)\b)[^)]*$/i.test(text) ? text : `${text}\nLIMIT 0`, undefined, {namespace: namespace.current, read_only: true})).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }

@@ -100,7 +100,8 @@ function Table({schema, table}: {schema: string; table: string}) {
   const [ownerDraft, setOwnerDraft] = useState('');
   const [owner, setOwner] = useState('');
   const follows = !isSystem(schema) && shape !== null && !owner;
-  const from = filter ? `${full} WHERE ${filter}` : full;
+  // The line break ends a comment in the filter.
+  const from = filter ? `${full} WHERE ${filter}\n` : full;
   const window = useWindow(from, order, size, keys, follows);
   const live = follows && !window.refused;  // a filter with NOW(), for example, is asked for again and again instead
   // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
