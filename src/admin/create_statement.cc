@@ -171,7 +171,7 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
   }
   std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
-    // It comes with its constraint.
+    // The index of a foreign key is not listed: the constraint creates it.
     const auto is_its = [&](const catalog::ReferenceInfo& r) {
       return r.name == index.name && !index.unique;
     };

@@ -72,7 +72,7 @@ Status Postpone(Command* command, ReferrerSearch* search) {
     if (std::ranges::any_of(rows.writes, decides)) {
       return {ErrorCode::kNeedsPool, "many rows that referred to a key were deleted"};
     }
-    // This run has counted as a write.
+    // The abandoned run has raised the count of writes, so the next one must start from the new count.
     if (rows.watched != 0) rows.watched = rows.table->watch.WatchAndCount();
   }
   search->Suspend();

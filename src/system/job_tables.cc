@@ -1,5 +1,5 @@
-// system.jobs and system.job_nodes. One server does all of a job: its second row says nothing that
-// the first does not.
+// system.jobs and system.job_nodes. One server does all of a job, so job_nodes has one row for each
+// row of jobs.
 #include "base/json_text.h"
 #include "system/table_families.h"
 

@@ -9,7 +9,7 @@ import {db, isAdmin, name, quote, shown, visible, written, type Column, type Row
 const PAGE = 100;
 const RETRY_MILLIS = 5000;
 const isSystem = (schema: string) => schema === 'system' || schema === 'information_schema';
-const comesWithIt = (schema: string) => isSystem(schema) || schema === 'dba';
+const isBuiltIn = (schema: string) => isSystem(schema) || schema === 'dba';
 
 export function Tables() {
   const [tables, problem] = useRows('SELECT table_schema, table_name FROM information_schema.tables ORDER BY table_schema, table_name', 10);
@@ -23,7 +23,7 @@ export function Tables() {
       found.set(row.table_schema, [...(found.get(row.table_schema) ?? []), row.table_name]);
     }
     // What applications made comes first.
-    return [...found].sort(([a], [b]) => Number(comesWithIt(a)) - Number(comesWithIt(b)));
+    return [...found].sort(([a], [b]) => Number(isBuiltIn(a)) - Number(isBuiltIn(b)));
   }, [tables, find]);
   return (
     <div class="split">
@@ -31,7 +31,7 @@ export function Tables() {
         <Field label="Find a table" value={find} change={setFind} type="search" />
         <Problem text={problem} />
         {groups.map(([group, names]) => (
-          <details key={group} open={!comesWithIt(group) || group === schema || find !== ''}>
+          <details key={group} open={!isBuiltIn(group) || group === schema || find !== ''}>
             <summary>{group}</summary>
             <ul>
               {names.map(each => (
@@ -102,13 +102,13 @@ function Table({schema, table}: {schema: string; table: string}) {
   const follows = !isSystem(schema) && shape !== null && !owner;
   // The line break ends a comment in the filter.
   const from = filter ? `${full} WHERE ${filter}\n` : full;
-  const window = useWindow(from, order, size, keys, follows);
-  const live = follows && !window.refused;  // a filter with NOW(), for example, is asked for again and again instead
+  const followed = useWindow(from, order, size, keys, follows);
+  const live = follows && !followed.refused;  // a filter with NOW(), for example, is asked for again and again instead
   // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
   const sorted = order ? ` ORDER BY ${name(order.by)} ${order.descending ? 'DESC' : 'ASC'}` : '';
   const select = `SELECT * FROM ${from}${sorted} LIMIT ${size}`;
   const [asked, askedProblem, askAgain] = useRows(live || !shape ? null : owner ? `EXECUTE AS USER ${quote(owner)} (${select})` : select, owner ? 0 : 5, true, owner);
-  const rows = live ? window.rows : asked;
+  const rows = live ? followed.rows : asked;
   const [everybody] = useRows(isAdmin() && !isSystem(schema) ? `SELECT logical_rows FROM system.tables WHERE table_type = 'user' AND namespace_id = ${quote(schema)}
     AND table_name = ${quote(table)}` : null, 10);
   const problem = shapeProblem || (live ? '' : askedProblem);
@@ -137,8 +137,8 @@ function Table({schema, table}: {schema: string; table: string}) {
         </form>
       )}
       {rows && (live || !problem) && (
-        <Grid caption={`Rows of ${schema}.${table}`} columns={columns} rows={rows} keyOf={live ? window.keyOf : undefined}
-              fresh={live ? window.fresh : undefined} order={order ?? undefined} sort={sort} open={live ? setOpen : undefined} cell={cell} />
+        <Grid caption={`Rows of ${schema}.${table}`} columns={columns} rows={rows} keyOf={live ? followed.keyOf : undefined}
+              fresh={live ? followed.fresh : undefined} order={order ?? undefined} sort={sort} open={live ? setOpen : undefined} cell={cell} />
       )}
       {rows?.length === size && !problem && <button type="button" onClick={() => setSize(size + PAGE)}>More rows</button>}
       {file && <FileDialog place={place} file={file} close={() => setFile(null)} />}
