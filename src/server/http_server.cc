@@ -122,7 +122,7 @@ class Acceptor final : private net::Pollable, private Deadline {
   }
   void AcceptAll() {
     for (int i = 0; socket_.open(); ++i) {
-      // The edge is used up: the others get their turn, and then this goes on.
+      // Epoll reports waiting connections only once. So continue later, after other sockets had a turn.
       if (i == kAcceptsPerTurn) return own_loop()->Post([this] { Accept(); });
       sockaddr_storage peer{};
       socklen_t size = sizeof peer;
@@ -149,8 +149,8 @@ class Acceptor final : private net::Pollable, private Deadline {
       } else {
         ++handed_over_;
         loop->Post([this, loop, fd, address, crowded] {
+          --handed_over_;  // first, because Adopt may run out of memory
           loop->Adopt(fd, address, wire_, crowded);
-          --handed_over_;
         });
       }
     }
