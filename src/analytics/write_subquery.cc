@@ -113,6 +113,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   // DuckDB makes a join of each subquery, also of one without tables.
   if (tables_ == tables_before) ++tables_;
   const ColumnUses after = CountColumnUses(scope);
+  const bool correlated = after.own != before.own || after.outer != before.outer;
   --subquery_depth_;
   ordered_ = ordered;
   tainted_ = tainted;
@@ -123,7 +124,6 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
     case sql::SubLink::kArray: {
       if (query.columns.size() != 1) return InvalidSql("subquery must return only one column");
       tainted_ = tainted_ || query.columns[0].masked;
-      const bool correlated = after.own != before.own || after.outer != before.outer;
       KDB_ASSIGN_OR_RETURN(
           Fragment value, WriteSubqueryValue(query, e.sublink == sql::SubLink::kArray, correlated));
       value.shape.embeddings = query.columns[0].shape.embeddings;
@@ -140,8 +140,9 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
         const std::string values = QuoteIdentifier(UniqueName("values"));
         KDB_ASSIGN_OR_RETURN(const auto pairs, AlignRow(*e.args[0], op, query, values, scope));
         const std::string from = fmt::format("({}) AS {}", query.sql, values);
-        // Where it filters rows, NULL is as good as false, and DuckDB can join.
-        if (op != "=" || e.sublink != sql::SubLink::kAny || !filters_.contains(&e)) {
+        // Where it filters rows, NULL is as good as false, and DuckDB can join with a subquery that
+        // is not correlated.
+        if (op != "=" || e.sublink != sql::SubLink::kAny || !filters_.contains(&e) || correlated) {
           return WriteRowQuantified(e, op, pairs, from);
         }
         std::vector<std::string_view> members, columns;

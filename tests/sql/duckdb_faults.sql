@@ -176,3 +176,8 @@ query
 SELECT count(*) FROM big WHERE (id, g::real) IN (SELECT id, g FROM big) AND ROW(g) IN (SELECT 1)
 ----
 600
+
+query sorted
+SELECT id FROM a WHERE (id, y) IN (SELECT id, y FROM b WHERE b.x = a.x)
+----
+1
