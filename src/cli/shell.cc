@@ -308,6 +308,9 @@ Status RunPiped(Context* context) {
       line.erase(0, client::kByteOrderMark.size());
     if (!lines.Take(line, false)) return lines.gave_up() ? Output::Reported() : Status();
   }
+  // Half of a statement must not run as a whole one.
+  if (std::ferror(stdin) != 0)
+    return {ErrorCode::kInvalidInput, "File error: Failed to read the standard input"};
   lines.Finish();
   return {};
 }

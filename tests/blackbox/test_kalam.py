@@ -107,6 +107,13 @@ class TestKalam(ServedCase):
         self.assertTrue(r.stdout.endswith("b\n42\n\nb\n43\nc\n44\n"), r.stdout)
         self.assertIn("✗ Expected: an SQL statement, found: SELEC", r.stderr)
 
+    def test_input_that_cannot_be_read_is_not_taken_for_its_end(self):
+        directory = os.open(self.home, os.O_RDONLY)
+        self.addCleanup(os.close, directory)
+        done = subprocess.run(self.command(), stdin=directory, capture_output=True, text=True, env=self.environment())
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("Failed to read the standard input", done.stderr)
+
     def test_piped_statements_print_answers_only(self):
         r = self.kalam("--csv", text="SELECT 1 AS a;\nquit;\nSELECT 2 AS b;")
         self.assertEqual((r.returncode, r.stdout, r.stderr), (0, "a\n1\n", ""))
