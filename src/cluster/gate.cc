@@ -11,8 +11,6 @@ namespace {
 constexpr int64_t kSilentMillis = 3'000;
 // A node that is silent for longer is shown as offline.
 constexpr int64_t kAwayMillis = 2'000;
-// What a node understands: 1 commit records, 2 also files (file_entry.h) and tickets.
-constexpr unsigned kLogVersion = 2;
 // The others send again and again while the disk of the log hangs.
 constexpr size_t kMostArrivals = 256;
 

@@ -283,7 +283,7 @@ TicketOutcome Node::Outcome(const LeaderWatch::Attempt& attempt) {
   // An older server ignores tickets, and may have sent the request on.
   const bool takes_tickets = gate_.WithContacts([&](const Contacts& contacts) {
     const Contacts::Contact* const leader = contacts.Find(attempt.leader);
-    return leader != nullptr && leader->traits.log_version >= 2;
+    return leader != nullptr && leader->traits.log_version >= kLogVersionOfFiles;
   });
   if (!takes_tickets) return TicketOutcome::kMayBeDone;
   return OutcomeOf(attempt.ticket, attempt.issued, committed_,

@@ -76,7 +76,7 @@ Status Node::AgreeOnFiles(std::string entry) {
   std::unique_lock lock(mutex_);
   const uint64_t old = gate_.WithContacts([](Contacts& contacts) -> uint64_t {
     for (const Member& member : contacts.members()) {
-      if (contacts[member.id].traits.log_version == 1) return member.id;
+      if (contacts[member.id].traits.log_version == kLogVersionOfRecords) return member.id;
     }
     return 0;
   });

@@ -14,7 +14,7 @@ std::string EncodeTraits(const NodeTraits& traits) {
 NodeTraits DecodeTraits(std::string_view text) {
   std::string_view fields = TakeWord(&text);
   NodeTraits traits;
-  traits.log_version = ParseWhole<unsigned>(TakeWord(&fields, ',')).value_or(1);
+  traits.log_version = ParseWhole<unsigned>(TakeWord(&fields, ',')).value_or(kLogVersionOfRecords);
   traits.voters = ParseWhole<unsigned>(TakeWord(&fields, ',')).value_or(0);
   traits.program = TakeWord(&fields, ',');
   traits.zone = text;

@@ -10,6 +10,11 @@
 
 namespace kalamdb::cluster {
 
+// What a node understands: commit records, and from the second version on files (file_entry.h) and
+// tickets.
+inline constexpr unsigned kLogVersionOfRecords = 1, kLogVersionOfFiles = 2;
+inline constexpr unsigned kLogVersion = kLogVersionOfFiles;
+
 struct NodeTraits {
   unsigned log_version = 0;  // of the entries that it understands; 0: it has not answered yet
   unsigned voters = 0;       // as its configuration has it; 0: not known
