@@ -9,8 +9,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 Datum CurrentUser(const ScalarCall& call, Args) { return call.View(call.frame.user); }
 Datum CurrentRole(const ScalarCall& call, Args) { return call.View(RoleName(call.frame.role)); }
 Datum CurrentDatabase(const ScalarCall& call, Args) { return call.View("kalam"); }

@@ -10,8 +10,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 Datum Ascii(const ScalarCall& call, Args a) {
   size_t n = 0;
   return call.Int(a[0].text().empty() ? 0 : DecodeChar(a[0].text(), &n));

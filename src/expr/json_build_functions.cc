@@ -10,8 +10,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 // Numbers and booleans as they are, JSON as it is, everything else as a string of its text.
 void AppendValue(std::string* out, const Datum& d) {
   if (d.null) {

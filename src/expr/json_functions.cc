@@ -16,7 +16,6 @@ namespace kalamdb::expr {
 namespace {
 
 namespace json = boost::json;
-using Args = std::span<const Datum>;
 
 // One step down: an integer names an element, text a member. Each reads the whole value, so a long
 // path into a deep document costs their product.

@@ -11,8 +11,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 Datum Checked(const ScalarCall& call, double r, double x, double y = 0) {
   if (std::isinf(r) && std::isfinite(x) && std::isfinite(y)) {
     return call.Fail("value out of range: overflow", Reason::kOutOfRange);

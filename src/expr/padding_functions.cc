@@ -8,8 +8,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 Datum Pad(const ScalarCall& call, Args a, bool left) {
   const std::string_view s = a[0].text();
   const std::string_view fill = a.size() > 2 ? a[2].text() : std::string_view(" ");

@@ -55,7 +55,8 @@ inline void AppendPrinted(std::string* out, const Datum& d) {
   }
 }
 
-using ScalarFn = Datum (*)(const ScalarCall& call, std::span<const Datum> args);
+using Args = std::span<const Datum>;
+using ScalarFn = Datum (*)(const ScalarCall& call, Args args);
 
 // Flags that tell the evaluator how to call an overload.
 enum ScalarTraits : unsigned char {

@@ -13,8 +13,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 constexpr uint64_t kUnitsPerLookup = 16;
 
 Datum Upper(const ScalarCall& call, Args a) {

@@ -8,8 +8,6 @@
 namespace kalamdb::expr {
 namespace {
 
-using Args = std::span<const Datum>;
-
 // Nothing, with the failure set, when the argument is no such value or too long to pay for.
 template <typename Parsed>
 std::optional<Parsed> ReadNotation(const ScalarCall& call, const Datum& d,
