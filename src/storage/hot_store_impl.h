@@ -14,10 +14,10 @@
 #include <thread>
 
 #include "storage/families.h"
-#include "storage/flusher.h"
 #include "storage/hot_store.h"
 #include "storage/key_cache.h"
 #include "storage/log_ledger.h"
+#include "storage/memtable_flusher.h"
 #include "storage/store_health.h"
 
 namespace kalamdb::storage {
@@ -44,8 +44,8 @@ struct HotStore::Impl {
   Families families;
   // Nobody writes while the store recovers.
   std::mutex writing;
-  Clock::time_point next_recovery;  // under `writing`
-  std::optional<Flusher> flusher;   // while the store is open
+  Clock::time_point next_recovery;         // under `writing`
+  std::optional<MemtableFlusher> flusher;  // while the store is open
   DeadRanges dead_ranges;
   KeyCache keys;
   // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
@@ -88,7 +88,7 @@ struct HotStore::Impl {
   // Writes, and once more after an error that can be recovered from. Under `writing`.
   Status WriteOrRecover(const rocksdb::WriteOptions& options, rocksdb::WriteBatch* batch,
                         bool announced);
-  // As Flusher::Recover. Under `writing`.
+  // As MemtableFlusher::Recover. Under `writing`.
   bool Recover() noexcept;
   bool RecoverIfDue() { return Clock::now() >= next_recovery && Recover(); }
   // Makes the family that `batch` needs. False: the store has stopped writing. Under `writing`.

@@ -15,10 +15,10 @@
 namespace kalamdb::storage {
 
 // Thread-safe, except where noted below.
-class Flusher {
+class MemtableFlusher {
  public:
   // All arguments must outlive the flusher.
-  Flusher(rocksdb::DB* db, const Families& families, StoreHealth* health, LogLedger* ledger)
+  MemtableFlusher(rocksdb::DB* db, const Families& families, StoreHealth* health, LogLedger* ledger)
       : db_(db), families_(families), health_(health), ledger_(ledger) {}
 
   // Writes what is in memory to files. Refused while the store has stopped writing.

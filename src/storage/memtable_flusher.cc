@@ -1,4 +1,4 @@
-#include "storage/flusher.h"
+#include "storage/memtable_flusher.h"
 
 #include <rocksdb/convenience.h>
 #include <rocksdb/write_batch.h>
@@ -16,13 +16,13 @@ constexpr std::chrono::milliseconds kFlushLook{200};
 
 }  // namespace
 
-uint64_t Flusher::FullMemtables(rocksdb::ColumnFamilyHandle* family) const {
+uint64_t MemtableFlusher::FullMemtables(rocksdb::ColumnFamilyHandle* family) const {
   uint64_t full = 0;
   db_->GetIntProperty(family, rocksdb::DB::Properties::kNumImmutableMemTable, &full);
   return full;
 }
 
-void Flusher::WaitForRoom() {
+void MemtableFlusher::WaitForRoom() {
   while (health_->flushes_due() && !health_->stopped() && !stopping_) {
     const StoreHealth::Events seen = health_->events();
     health_->set_flushes_due(false);
@@ -34,14 +34,14 @@ void Flusher::WaitForRoom() {
   }
 }
 
-Status Flusher::Flush() {
+Status MemtableFlusher::Flush() {
   if (health_->stopped()) {
     return StorageError(fmt::format("the store has stopped writing: {}", health_->problem()));
   }
   return FlushAll();
 }
 
-Status Flusher::FlushAll() noexcept {
+Status MemtableFlusher::FlushAll() noexcept {
   const uint64_t failures = health_->events().failures;
   const rocksdb::SequenceNumber last = db_->GetLatestSequenceNumber();
   const auto flushed = [&](rocksdb::ColumnFamilyHandle* family) {
@@ -67,7 +67,7 @@ Status Flusher::FlushAll() noexcept {
   }
 }
 
-bool Flusher::LeaveLogs() {
+bool MemtableFlusher::LeaveLogs() {
   const uint64_t failures = health_->events().failures;
   if (ledger_->NewestFailed()) {
     // This write fails, and RocksDB sees a log that is not empty, which it would keep.
@@ -93,7 +93,7 @@ bool Flusher::LeaveLogs() {
   return !ledger_->NewestFailed() && health_->Recovered(failures);
 }
 
-bool Flusher::AwaitBackgroundWork() {
+bool MemtableFlusher::AwaitBackgroundWork() {
   uint64_t compactions = 0;
   if (!db_->GetIntProperty(rocksdb::DB::Properties::kNumRunningCompactions, &compactions) ||
       compactions != 0) {
@@ -104,7 +104,7 @@ bool Flusher::AwaitBackgroundWork() {
   return true;
 }
 
-Status Flusher::AwaitDeletions(std::chrono::milliseconds patience) {
+Status MemtableFlusher::AwaitDeletions(std::chrono::milliseconds patience) {
   const auto end = std::chrono::steady_clock::now() + patience;
   bool quiet = AwaitBackgroundWork();
   while (!quiet && !stopping_ && std::chrono::steady_clock::now() < end) {
@@ -124,7 +124,7 @@ Status Flusher::AwaitDeletions(std::chrono::milliseconds patience) {
   return s.ok() ? Status() : StorageError(fmt::format("delete old files: {}", s.ToString()));
 }
 
-bool Flusher::Recover() noexcept {
+bool MemtableFlusher::Recover() noexcept {
   if (health_->corrupt() || stopping_) return false;
   ledger_->set_recovering(true);
   const bool recovered = LeaveLogs();
@@ -132,7 +132,7 @@ bool Flusher::Recover() noexcept {
   return recovered;
 }
 
-void Flusher::Stop() {
+void MemtableFlusher::Stop() {
   stopping_ = true;
   rocksdb::CancelAllBackgroundWork(db_, false);
 }
