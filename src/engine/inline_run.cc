@@ -100,7 +100,7 @@ void AnswerWrite(Call* call, const query::PreparedDml& prepared,
   WorkMeter budget(nullptr, UINT64_MAX / 2, ErrorCode::kInternal, "the answer would have to wait");
   const StatementSteps steps(call->deps, &call->session, call->request.params, &budget);
   const Scope& scope = steps.scope();
-  call->answer->Start(prepared.returning() ? Pace::kTogether : Pace::kAtOnce, nullptr);
+  call->answer->Start(prepared.returning() ? Pace::kCommitted : Pace::kAtOnce, nullptr);
   StatementRows rows(call->answer.get(), scope.role);
   const query::RunContext context = prepared.returning() ? steps.Context() : query::RunContext();
   const Result<StatementResult> result = steps.Finish(prepared, outcome, context, rows);

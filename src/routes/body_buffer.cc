@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
@@ -15,6 +16,9 @@ namespace kalamdb::server {
 
 namespace {
 constexpr size_t kChunkBytes = 64 << 10;
+// A complete answer frees its worker, and then nothing limits how many of them wait unread. So a
+// longer one is streamed.
+constexpr size_t kMostAtOnceBytes = 128 << 10;
 // The tenth part of a disk is left free, as by the analytical engine.
 constexpr unsigned kSpareShare = 10;
 
@@ -55,10 +59,10 @@ Status BodyBuffer::SpillIfFull() {
                   "the disk is nearly full, and the results of the batch need it; send its "
                   "statements one by one");
   }
-  file_bytes_ += tail_.size();
   if (!WriteAll(fd_, tail_)) {
     return StorageError(fmt::format("cannot write a temporary file: {}", std::strerror(errno)));
   }
+  file_bytes_ += tail_.size();
   tail_.clear();
   if (tail_.capacity() > 4 * kChunkBytes) tail_.shrink_to_fit();
   // Later results fill the memory again only in pieces of a chunk.
@@ -67,19 +71,21 @@ Status BodyBuffer::SpillIfFull() {
 }
 
 bool BodyBuffer::SendTo(int http_status, Reply& reply) {
-  if (fd_ < 0) {
+  if (fd_ < 0 && tail_.size() <= kMostAtOnceBytes) {
     reply.Complete(http_status, std::move(tail_));
     return true;
   }
+  // A client may read slowly, so the answer waits on the disk. If that fails, it stays in memory.
+  bound_ = kChunkBytes;
+  (void)SpillIfFull();
   if (!reply.Begin(http_status)) return false;
-  lseek(fd_, 0, SEEK_SET);
-  while (true) {
-    std::string chunk(kChunkBytes, '\0');
-    const ssize_t n = read(fd_, chunk.data(), chunk.size());
+  for (uint64_t sent = 0; sent < file_bytes_;) {
+    std::string chunk(std::min<uint64_t>(kChunkBytes, file_bytes_ - sent), '\0');
+    const ssize_t n = pread(fd_, chunk.data(), chunk.size(), static_cast<off_t>(sent));
     if (n < 0 && errno == EINTR) continue;
     // An answer that breaks off must not look complete.
-    if (n < 0) return false;
-    if (n == 0) break;
+    if (n <= 0) return false;
+    sent += static_cast<uint64_t>(n);
     chunk.resize(static_cast<size_t>(n));
     if (!reply.Write(std::move(chunk))) return false;
   }

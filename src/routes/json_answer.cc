@@ -82,6 +82,8 @@ Status JsonAnswer::Row(std::span<const Datum> cells) {
   switch (pace_) {
     case Pace::kAtOnce:
       return body.size() > engine::kAtOnceBytes ? Status(ErrorCode::kNeedsPool, "") : Status();
+    case Pace::kCommitted:
+      return {};
     case Pace::kStreamed:
       return body.size() < kStreamChunkBytes ? Status() : SendChunk();
     case Pace::kTogether:

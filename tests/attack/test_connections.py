@@ -94,6 +94,20 @@ class TestConnections(AttackTest):
             self.assertLess(time.monotonic() - begun, 2)
         others.check(self)
 
+    def test_answers_of_batches_that_nobody_reads_take_no_memory(self):
+        server = self.serve()
+        self.root.sql("CREATE USER 'mallory' WITH PASSWORD '%s' ROLE user; CREATE USER TABLE calm.bulk (id INT PRIMARY KEY, v TEXT)" % PASSWORD)
+        mallory = server.login("mallory")
+        for first in range(0, 700, 100):
+            mallory.sql("INSERT INTO calm.bulk VALUES " + ", ".join("(%d, repeat('x', 10000))" % (first + i) for i in range(100)))
+        body = json.dumps({"sql": "SELECT * FROM calm.bulk; SELECT 1"}).encode()
+        before = server.memory()[1]
+        for s in self.open(server, 60):
+            s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            s.sendall(head("/v1/api/sql", len(body), mallory.token) + body)
+        time.sleep(HOLD_SECONDS)
+        self.assertLess(server.memory()[1] - before, 64 << 10, "KiB")
+
     def test_a_flood_of_logins_starves_no_statement(self):
         server = self.serve()
         self.root.sql("CREATE USER 'eager' WITH PASSWORD '%s' ROLE user" % PASSWORD)

@@ -113,6 +113,12 @@ class TestHttp(unittest.TestCase):
         self.assertIn(b" 413 ", answer.split(b"\r\n")[0])
         self.assertIn(b"BODY_TOO_LARGE", answer)
 
+    def test_a_short_row_with_a_long_answer_is_returned_by_its_write(self):
+        self.root.sql("CREATE TABLE h.escaped (id INT PRIMARY KEY, n INT, v TEXT)")
+        self.root.sql("INSERT INTO h.escaped VALUES (1, 0, repeat(chr(1), 60000))")
+        for n in (1, 2):
+            self.assertEqual(self.root.rows("UPDATE h.escaped SET n = n + 1 WHERE id = 1 RETURNING n, v"), [[n, "\x01" * 60000]])
+
     def test_a_statement_of_a_mebibyte_works(self):
         text = "x" * (1024 * 1024 - 20)
         self.assertEqual(self.root.value("SELECT LENGTH('%s')" % text), len(text))

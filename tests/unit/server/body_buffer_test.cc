@@ -61,6 +61,17 @@ TEST(BodyBuffer, LargeOnesComeBackFromTheirFileInOrder) {
   EXPECT_TRUE(reply.ended);
 }
 
+TEST(BodyBuffer, ALongAnswerIsStreamedEvenIfItFitsTheMemory) {
+  for (const std::string& directory : {Directory(), std::string("/nowhere")}) {
+    BodyBuffer buffer(directory, 8 << 20);
+    buffer.tail()->append(1 << 20, 'x');
+    Collected reply;
+    EXPECT_TRUE(buffer.SendTo(200, reply));
+    EXPECT_EQ(reply.text.size(), size_t{1} << 20);
+    EXPECT_EQ(reply.largest, directory == Directory() ? size_t{64} << 10 : size_t{1} << 20);
+  }
+}
+
 TEST(BodyBuffer, AClientThatGoesEndsTheSending) {
   BodyBuffer buffer(Directory(), 10);
   buffer.tail()->append(1 << 20, 'x');
