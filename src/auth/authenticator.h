@@ -82,6 +82,9 @@ struct LoginAttempt {
 struct LoginOutlook {
   int wait_seconds = 0;  // not 0: it would be refused as kTooMany
   bool known = false;    // the account logged in from there before, or it is this machine
+  // Whose share of the queue it takes: its network's, or its account's if that is known from many
+  // networks. So neither one network nor one account can fill the queue.
+  std::string share;
 };
 
 struct LoginResult {

@@ -75,6 +75,11 @@ bool LoginBook::Knows(const User& user, std::string_view network) {
   return std::find(networks.begin(), networks.end(), network) != networks.end();
 }
 
+size_t LoginBook::CountNetworks(const User& user) {
+  const std::lock_guard lock(mutex_);
+  return Current(user).networks.size();
+}
+
 void LoginBook::NoteFailure(const User& user, int64_t locked_until) {
   {
     const std::lock_guard lock(mutex_);

@@ -30,6 +30,7 @@ class LoginBook {
 
   // Whether the account logged in from `network` lately.
   [[nodiscard]] bool Knows(const User& user, std::string_view network);
+  [[nodiscard]] size_t CountNetworks(const User& user);
   // `locked_until`: Unix ms until which logins from new networks are refused; 0: they are not.
   void NoteFailure(const User& user, int64_t locked_until);
   // Resets the count of failures.

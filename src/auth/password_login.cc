@@ -61,7 +61,11 @@ LoginOutlook Authenticator::LookAhead(const LoginAttempt& attempt) {
   const Result<UserPtr> found = impl_->users->Find(attempt.user);
   const UserPtr user = found.ok() ? WithPassword(*found) : nullptr;
   const LoginThrottle::Attempt ahead = impl_->AttemptOf(attempt, user);
-  return {impl_->throttle.SecondsToWait(ahead), ahead.known};
+  constexpr size_t kFewNetworks = 4;
+  const bool roams = ahead.known && !attempt.local && user != nullptr &&
+                     impl_->logins.CountNetworks(*user) > kFewNetworks;
+  return {impl_->throttle.SecondsToWait(ahead), ahead.known,
+          roams ? "account " + user->id : attempt.network};
 }
 
 LoginResult Authenticator::Login(const LoginAttempt& attempt) {

@@ -27,7 +27,7 @@ class LoginRoute final : public AuthRoute {
     const auth::LoginOutlook ahead = deps.authenticator->LookAhead(attempt);
     if (ahead.wait_seconds != 0) return x->Answer(RateLimited(ahead.wait_seconds));
     x->AnswerFrom(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
-                  x->network(),
+                  ahead.share,
                   [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
                    ip = x->client.ToString()] {
                     const auth::LoginResult login = deps.authenticator->Login(attempt);

@@ -137,7 +137,7 @@ void PostgresConnection::Compare() {
     if (work->result.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, work->result, ip);
   };
   if (!RunOn(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
-             {login.attempt.network, compare}))
+             {ahead.share, compare}))
     Refuse(postgres::kTooManyConnections, "too many logins; try again");
 }
 

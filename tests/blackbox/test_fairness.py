@@ -65,6 +65,24 @@ class TestFairness(unittest.TestCase):
         self.assertLess(seconds(self.modest.sql, "UPDATE d.t SET n = 3 WHERE id = 1; SELECT n FROM d.t"), 2)
         self.assertLess(seconds(self.root.sql, "SHOW TABLES; SELECT user_id FROM system.users"), 2)
 
+    def test_logins_of_one_account_from_many_addresses_leave_room_for_others(self):
+        def log_in(server, user, address):
+            return server.request("POST", "/v1/api/auth/login", {"user": user, "password": "pw"}, {"X-Forwarded-For": address})[0]
+        addresses = ["203.0.113.%d" % i for i in range(1, 33)]
+        with Server(GENEROUS) as server:
+            server.login().sql("CREATE USER eager WITH PASSWORD 'pw' ROLE user; CREATE USER modest WITH PASSWORD 'pw' ROLE user")
+            for address in addresses:
+                self.assertEqual(log_in(server, "eager", address), 200)
+            self.assertEqual(log_in(server, "modest", "198.51.100.7"), 200)
+            server.stop()
+            server.bcrypt_cost = 10
+            server.start().login().sql("ALTER USER eager SET PASSWORD 'pw'")
+            with concurrent.futures.ThreadPoolExecutor(96) as pool:
+                flood = [pool.submit(log_in, server, "eager", address) for address in addresses * 3]
+                next(done for done in concurrent.futures.as_completed(flood) if done.result() != 200)
+                self.assertEqual(log_in(server, "modest", "198.51.100.7"), 200)
+            self.assertLess(sum(done.result() == 200 for done in flood), 60)
+
     def test_others_are_served_beside_statements_without_end(self):
         self.flood(self.greedy, 100, JOIN)
         wait_until_busy(self.server)
