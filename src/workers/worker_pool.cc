@@ -206,6 +206,12 @@ WorkerPool::Admission WorkerPool::Submit(Job job) {
       (p.queued > 0 && p.queued_bytes + job.bytes > p.options.max_queued_bytes)) {
     return Admission::kFull;
   }
+  if (p.queued > 0 && p.queued_bytes + job.bytes > p.options.max_queued_bytes / 4 * 3) {
+    const auto known = p.accounts.find(job.account);
+    const size_t held = known == p.accounts.end() ? 0 : known->second.bytes;
+    if (held + job.bytes > p.options.max_queued_bytes_of_account_when_busy)
+      return held == 0 ? Admission::kFull : Admission::kAccountFull;
+  }
   Impl::Entry* entry = &*p.accounts.try_emplace(job.account).first;
   Impl::Account& a = entry->second;
   const bool busy = p.queued >= p.options.max_queued / 4 * 3;

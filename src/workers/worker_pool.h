@@ -27,6 +27,8 @@ struct PoolOptions {
   // Limits on the memory that waiting jobs hold. A job is always accepted if no other is waiting.
   size_t max_queued_bytes = 64 << 20;
   size_t max_queued_bytes_of_account = 16 << 20;
+  // The same for the last quarter of the memory, so that it takes many accounts to fill it.
+  size_t max_queued_bytes_of_account_when_busy = 128 << 10;
   // Added to the niceness of the process. A thread cannot lower it again, so it is fixed per pool.
   int niceness = 0;
   Logger* log = nullptr;  // logs exceptions that escape from a job; may be null

@@ -98,6 +98,27 @@ TEST(WorkerPool, AFullQueueRefuses) {
   EXPECT_EQ(ran, 3);
 }
 
+TEST(WorkerPool, TheLastOfItsMemoryIsForAccountsThatHoldLittle) {
+  PoolOptions options = Options(1, 100);
+  options.max_queued_bytes = 400;
+  options.max_queued_bytes_of_account_when_busy = 10;
+  std::latch go(1), started(1);
+  WorkerPool pool(options);
+  Submit(pool, [&] {
+    started.count_down();
+    go.wait();
+  });
+  started.wait();
+  const auto queue = [&](std::string account, size_t bytes) {
+    return pool.Submit({std::move(account), [] {}, bytes, {}});
+  };
+  EXPECT_EQ(queue("first", 300), Admission::kTaken);
+  EXPECT_EQ(queue("first", 1), Admission::kAccountFull);
+  EXPECT_EQ(queue("second", 100), Admission::kFull);
+  EXPECT_EQ(queue("modest", 10), Admission::kTaken);
+  go.count_down();
+}
+
 TEST(WorkerPool, AnAccountThatFillsItsQueueIsRefusedAlone) {
   PoolOptions options = Options(1, 100);
   options.max_queued_of_account = 2;
