@@ -49,7 +49,7 @@ ChunkedBody::Progress ChunkedBody::Feed(std::string_view bytes, size_t* used, st
       case State::kExtension:
         if (c == '\r') {
           state_ = State::kSizeEnd;
-        } else if (IsControl(c) || ++overhead_ > kMaxLineBytes) {
+        } else if (IsControl(c) || ++overhead_ > kMaxOverheadBytes) {
           return Progress::kMalformed;
         }
         break;
@@ -57,7 +57,7 @@ ChunkedBody::Progress ChunkedBody::Feed(std::string_view bytes, size_t* used, st
         if (c != '\n') return Progress::kMalformed;
         if (size_ > limit_ - body->size()) return Progress::kTooLarge;
         state_ = size_ == 0 ? State::kTrailerStart : State::kData;
-        digits_ = overhead_ = 0;
+        digits_ = 0;
         break;
       case State::kData:
         break;
@@ -79,7 +79,7 @@ ChunkedBody::Progress ChunkedBody::Feed(std::string_view bytes, size_t* used, st
       case State::kTrailer:
         if (c == '\r') {
           state_ = State::kTrailerEnd;
-        } else if (IsControl(c) || ++overhead_ > kMaxTrailerBytes) {
+        } else if (IsControl(c) || ++overhead_ > kMaxOverheadBytes) {
           return Progress::kMalformed;
         }
         break;

@@ -38,13 +38,13 @@ class ChunkedBody {
   };
   bool SizeDigit(unsigned char c);
 
-  static constexpr uint32_t kMaxLineBytes = 4096;      // of a size line
-  static constexpr uint32_t kMaxTrailerBytes = 16384;  // of all trailers
+  // Of all extensions and trailers together, because they do not count towards the limit.
+  static constexpr uint32_t kMaxOverheadBytes = 16384;
 
   const size_t limit_;
   uint64_t size_ = 0;  // the size of the chunk, then its bytes that are still missing
   uint32_t digits_ = 0;
-  uint32_t overhead_ = 0;  // bytes of the line or of the trailers so far
+  uint32_t overhead_ = 0;  // bytes of extensions and trailers so far
   State state_ = State::kSize;
 };
 

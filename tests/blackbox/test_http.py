@@ -133,6 +133,9 @@ class TestHttp(unittest.TestCase):
                 "Connection: close\r\nAuthorization: Bearer %s\r\n\r\n" % self.root.token).encode()
         chunks = b"".join(b"%x\r\n%s\r\n" % (len(c), c) for c in (body[:5], body[5:])) + b"0\r\n\r\n"
         self.assertIn(b'"packed"', self.raw(head + chunks))
+        for padding, status in ((100, b" 200 "), (1000, b" 400 ")):
+            chunks = b"".join(b"1;%s\r\n%c\r\n" % (b"x" * padding, c) for c in body) + b"0\r\n\r\n"
+            self.assertIn(status, self.raw(head + chunks)[:20])
 
     def test_pipelined_requests_are_answered_in_order(self):
         one = ("POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer %s\r\n"
