@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "admin/user_erasure.h"
+#include "auth/login_reporter.h"
 #include "auth/password.h"
 
 namespace kalamdb::admin {
@@ -85,7 +86,8 @@ Status CheckMayChange(const Scope& scope, const auth::User& target) {
 
 // A stolen token must not be enough to take over the account. Returns the account's generation,
 // which changes with the password.
-Result<uint32_t> CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) {
+Result<uint32_t> CheckFormerPassword(const Deps& deps, const Scope& scope,
+                                     const sql::AlterUser& s) {
   if (!s.former) {
     return Unauthorized(
         "Changing your own password needs the old one: SET PASSWORD '<new>' REPLACE '<old>'");
@@ -99,6 +101,8 @@ Result<uint32_t> CheckFormerPassword(const Deps& deps, const sql::AlterUser& s) 
     return Unauthorized(
         fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
   }
+  if (login.failure == auth::AuthFailure::kInvalid)
+    auth::LoginReporter(deps.audit, deps.log).WrongPassword(login, scope.client_ip);
   if (login.failure != auth::AuthFailure::kNone) return Unauthorized("The old password is wrong");
   return login.user->generation;
 }
@@ -155,7 +159,7 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
       KDB_ASSIGN_OR_RETURN(const auth::UserPtr other, deps.users->Find(s.user));
       if (other != nullptr) KDB_RETURN_IF_ERROR(CheckMayChange(scope, *other));
     }
-    KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, s));
+    KDB_ASSIGN_OR_RETURN(proven_generation, CheckFormerPassword(deps, scope, s));
   }
   if (s.change == Change::kPassword) {
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));

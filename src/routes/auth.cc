@@ -1,10 +1,10 @@
 // /v1/api/auth: login, refresh, logout (everywhere), me. Setup and status have a file of their own.
+#include "auth/login_reporter.h"
 #include "auth/password.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "server/bearer.h"
-#include "server/login_reports.h"
 
 namespace kalamdb::server {
 
@@ -35,10 +35,10 @@ class LoginRoute final : public AuthRoute {
                       return RateLimited(login.wait_seconds);
                     }
                     if (login.failure == AuthFailure::kInvalid)
-                      ReportWrongPassword(deps, login, ip);
+                      deps.logins().WrongPassword(login, ip);
                     if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
                     if (IsAdmin(login.user->role))
-                      AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
+                      deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
                     return TokensAnswer(*login.user, login.tokens, secure);
                   });
   }
@@ -70,7 +70,7 @@ class RefreshRoute final : public AuthRoute {
       const std::string ip = x->client.ToString();
       deps.log->Warn("auth", "a refresh token of '{}' was used again from {}: its login is ended",
                      fresh.user->id, ip);
-      AuditLogin(deps, "REFRESH_TOKEN_REUSED", kNobody, fresh.user->id, ip);
+      deps.logins().Record("REFRESH_TOKEN_REUSED", auth::kNobody, fresh.user->id, ip);
     }
     if (fresh.failure != AuthFailure::kNone) return x->Answer(AuthError(fresh.failure));
     x->Answer(TokensAnswer(*fresh.user, fresh.tokens, SecureCookies(*x)));

@@ -1,10 +1,10 @@
 // /v1/api/auth/login-options and /v1/api/auth/oidc: how people log in at another issuer, and tokens
 // of our own for what they bring back from there.
 #include "auth/jwt.h"
+#include "auth/login_reporter.h"
 #include "base/json_text.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
-#include "server/login_reports.h"
 
 namespace kalamdb::server {
 
@@ -63,7 +63,7 @@ class ExchangeRoute : public AuthRoute {
                         deps.authenticator->LoginWithForeignToken(*token);
                     if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
                     if (IsAdmin(login.user->role))
-                      AuditLogin(deps, "LOGIN", login.user->id, login.user->id, ip);
+                      deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
                     return TokensAnswer(*login.user, login.tokens, secure);
                   });
   }

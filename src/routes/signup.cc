@@ -3,13 +3,13 @@
 #include <algorithm>
 #include <iterator>
 
+#include "auth/login_reporter.h"
 #include "auth/password.h"
 #include "base/ascii.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "server/bearer.h"
-#include "server/login_reports.h"
 
 namespace kalamdb::server {
 
@@ -148,8 +148,8 @@ class TicketRoute final : public AuthRoute {
         deps.clock->WallMillis() / 1000 + (reset ? kResetSeconds : kInvitationSeconds);
     const std::string token = deps.authenticator->IssueTicket(
         reset ? TicketPurpose::kReset : TicketPurpose::kSignup, ticket, actor, expires);
-    AuditLogin(deps, reset ? "RESET_TICKET" : "INVITATION", actor.user, *user,
-               x->client.ToString());
+    deps.logins().Record(reset ? "RESET_TICKET" : "INVITATION", actor.user, *user,
+                         x->client.ToString());
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_at":"{}"}})", token,
                                               Rfc3339(expires * 1000))));
   }

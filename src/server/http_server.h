@@ -8,6 +8,7 @@
 
 #include "auth/audit.h"
 #include "auth/authenticator.h"
+#include "auth/login_reporter.h"
 #include "auth/users.h"
 #include "base/activity.h"
 #include "base/clock.h"
@@ -76,6 +77,8 @@ struct ServerDeps {
   std::function<void(PrometheusText*)> metrics;
   std::string version;
   std::string build_date;
+
+  [[nodiscard]] auth::LoginReporter logins() const { return {audit, log}; }
 };
 
 struct ServerStats {

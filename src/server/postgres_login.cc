@@ -1,5 +1,5 @@
 // A connection of PostgreSQL's wire until its client is known: encryption, start-up, password.
-#include "server/login_reports.h"
+#include "auth/login_reporter.h"
 #include "server/postgres_connection.h"
 #include "server/server_context.h"
 
@@ -134,7 +134,8 @@ void PostgresConnection::Compare() {
   DisarmRead();
   const auto compare = [work = login_, &deps, ip = peer_.ToString()] {
     work->result = deps.authenticator->Login(work->attempt);
-    if (work->result.failure == AuthFailure::kInvalid) ReportWrongPassword(deps, work->result, ip);
+    if (work->result.failure == AuthFailure::kInvalid)
+      deps.logins().WrongPassword(work->result, ip);
   };
   if (!RunOn(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
              {ahead.share, compare}))
@@ -171,7 +172,7 @@ void PostgresConnection::OpenSession(Login* login) {
   const ServerDeps& deps = context.deps;
   const auth::User& user = *login->result.user;
   access_ = user.oldest_access;
-  if (IsAdmin(user.role)) AuditLogin(deps, "LOGIN", user.id, user.id, peer_.ToString());
+  if (IsAdmin(user.role)) deps.logins().Record("LOGIN", user.id, user.id, peer_.ToString());
   if (login->scram)
     MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->ServerFinalMessage());
   postgres::StartUp& start = login->start;

@@ -124,6 +124,8 @@ class TestTokens(unittest.TestCase):
                          [401, 401, 200])
         while "Too many" not in alter("'taken' REPLACE 'guess'")[1]:
             pass
+        root = self.server.login()
+        wait_for(lambda: int(root.value("SELECT count(*) FROM system.audit_log WHERE target = 'user:owner' AND action = 'LOGIN_FAILED'")) > 4)
 
     def test_a_logout_holds_after_a_restart(self):
         with Server() as s:
