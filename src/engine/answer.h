@@ -45,6 +45,9 @@ enum class Pace : uint8_t {
 // The largest answer with Pace::kAtOnce: about 500 rows.
 inline constexpr size_t kAtOnceBytes = 128 << 10;
 
+// An error may quote what the client has sent. Its texts are cut at so many bytes.
+inline constexpr size_t kLongestErrorText = 4096;
+
 // For one thread at a time. If it is destroyed without End or Fail, the client is told that its
 // request was dropped.
 //

@@ -5,13 +5,12 @@
 #include "base/characters.h"
 #include "base/json_text.h"
 #include "base/withheld_errors.h"
+#include "engine/answer.h"
 #include "postgres/messages.h"
 
 namespace kalamdb::postgres {
 
 namespace {
-
-constexpr size_t kLongestMessage = 4096;
 
 // Empty: the class of the error decides.
 std::string_view StateOfReason(Reason reason) {
@@ -172,8 +171,7 @@ std::string_view SqlStateOf(const Status& status) {
 
 void AppendError(std::string* out, const ErrorFields& fields) {
   const bool error = fields.severity == "ERROR" || fields.severity == "FATAL";
-  // It may quote what the client has sent.
-  const std::string text = ToValidUtf8(CutAtCharacter(fields.message, kLongestMessage));
+  const std::string text = ToValidUtf8(CutAtCharacter(fields.message, engine::kLongestErrorText));
   MessageWriter message(out, error ? 'E' : 'N');
   message.Byte('S').Text(fields.severity).Byte('V').Text(fields.severity);
   message.Byte('C').Text(fields.state).Byte('M').Text(text);
@@ -186,7 +184,8 @@ void AppendError(std::string* out, const ErrorFields& fields) {
                                       {'t', &v->table},
                                       {'c', &v->column},
                                       {'n', &v->constraint}}) {
-      if (!value->empty()) message.Byte(code).Text(CutAtCharacter(*value, kLongestMessage));
+      if (!value->empty())
+        message.Byte(code).Text(CutAtCharacter(*value, engine::kLongestErrorText));
     }
   }
   message.Byte('\0');

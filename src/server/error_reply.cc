@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include "base/characters.h"
 #include "base/error_words.h"
 #include "base/json_text.h"
 #include "base/withheld_errors.h"
+#include "engine/answer.h"
 #include "sql/lexer.h"
 #include "sql/redact.h"
 
@@ -165,10 +167,10 @@ void AppendErrorObject(std::string* out, const ErrorReply& reply) {
   out->append("\"error\":{\"code\":\"");
   out->append(reply.code);
   out->append("\",\"message\":");
-  AppendJsonString(out, reply.message);
+  AppendJsonString(out, CutAtCharacter(reply.message, engine::kLongestErrorText));
   if (!reply.details.empty()) {
     out->append(",\"details\":");
-    AppendJsonString(out, reply.details);
+    AppendJsonString(out, CutAtCharacter(reply.details, engine::kLongestErrorText));
   }
   out->push_back('}');
 }

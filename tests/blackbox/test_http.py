@@ -119,6 +119,12 @@ class TestHttp(unittest.TestCase):
         for n in (1, 2):
             self.assertEqual(self.root.rows("UPDATE h.escaped SET n = n + 1 WHERE id = 1 RETURNING n, v"), [[n, "\x01" * 60000]])
 
+    def test_an_error_does_not_repeat_a_long_request(self):
+        for request in ({"sql": "SELECT 1 '%s' 'y'" % ("x" * 500000)}, {"sql": "SELECT 1", "transaction": "x" * 500000}):
+            status, answer = self.root.clone().post(json.dumps(request))
+            self.assertEqual(status // 100, 4)
+            self.assertLess(len(json.dumps(answer)), 10000)
+
     def test_a_statement_of_a_mebibyte_works(self):
         text = "x" * (1024 * 1024 - 20)
         self.assertEqual(self.root.value("SELECT LENGTH('%s')" % text), len(text))
