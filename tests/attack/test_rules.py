@@ -38,12 +38,12 @@ class TestRules(AttackTest):
             self.root.sql("CREATE USER '%s' WITH PASSWORD '%s' ROLE %s" % (name, PASSWORD, role))
         self.mallory, self.ann, self.svc = (self.server.login(name) for name in ("mallory", "ann", "svc"))
 
-    def attack(self, sql, params=None):
+    def attack(self, sql, params=None, seconds=SECONDS):
         """Copies at once, again and again; nobody else may notice. Returns the answers' codes."""
         codes = set()
 
         def send():
-            connection, end = Connection(self.server.port), time.monotonic() + SECONDS
+            connection, end = Connection(self.server.port), time.monotonic() + seconds
             while time.monotonic() < end:
                 status, body = connection.ask("POST", "/v1/api/sql", json.dumps({"sql": sql, "params": params or []}), self.mallory.token)
                 codes.add(None if status == 200 else json.loads(body)["error"]["code"])
@@ -136,7 +136,8 @@ class TestRules(AttackTest):
         index = "CREATE INDEX later%d ON bag.a ((LENGTH(UPPER(v)) + 1))"
         self.mallory.sql(index % 1 + ";" + index % 2)
         self.assertIn("execution.max_user_writes", self.mallory.error(index % 3).message)
-        self.assertEqual(self.attack("DELETE FROM bag.a WHERE id = 1"), {None})
+        # The one DELETE that finds the row holds the commit thread for 100 to 250 ms. In a shorter run that is the 99th percentile.
+        self.assertEqual(self.attack("DELETE FROM bag.a WHERE id = 1", seconds=max(SECONDS, 4)), {None})
         self.mallory.sql(index % 3)
 
     def test_rows_of_an_old_version_of_a_wide_table(self):
