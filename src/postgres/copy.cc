@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "base/json_text.h"
 #include "postgres/messages.h"
 #include "postgres/values.h"
 #include "types/convert.h"

@@ -403,10 +403,6 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
   return Parameter{std::move(value), type};
 }
 
-bool IsValidText(std::string_view text) {
-  return IsValidUtf8(text) && text.find('\0') == std::string_view::npos;
-}
-
 std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer) {
   if (!KindIn(kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) return text;
   text = Trim(text);

@@ -31,8 +31,6 @@ struct Parameter {
 // No `bytes`: NULL. `oid` 0: its type was not said.
 Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool binary, int32_t oid);
 
-// Whether a client may send this as the text of a value: UTF-8 without NUL.
-bool IsValidText(std::string_view text);
 inline constexpr std::string_view kInvalidText = R"(invalid byte sequence for encoding "UTF8")";
 
 // Whether the text is a date or a time with an offset that matters. Drivers append their own zone

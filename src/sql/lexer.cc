@@ -80,7 +80,7 @@ bool UnescapeBackslashes(std::string_view body, std::string* out) {
         }
     }
   }
-  return out->find('\0') == std::string::npos && IsValidUtf8(*out);
+  return IsValidText(*out);
 }
 
 void AppendUndoubled(std::string* out, std::string_view body, char quote) {
