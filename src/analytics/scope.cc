@@ -196,4 +196,12 @@ size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& column
   return position;
 }
 
+size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
+                             const std::vector<ScopeColumn>& columns) {
+  const size_t position = OutputPosition(e, columns);
+  if (position == 0) return 0;
+  const Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
+  return input.ok() && input->local ? 0 : position;
+}
+
 }  // namespace kalamdb::analytics

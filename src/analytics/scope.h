@@ -162,5 +162,8 @@ std::string ColumnName(std::string name);
 // The one output of that name, as a position from 1; 0 when there is none, or there are several
 // that differ.
 size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns);
+// The same in GROUP BY, where a column of the input goes before an output of that name.
+size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
+                             const std::vector<ScopeColumn>& columns);
 
 }  // namespace kalamdb::analytics

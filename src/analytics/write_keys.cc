@@ -16,16 +16,13 @@ std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& sco
   for (const sql::GroupItem& group : select.group_by) {
     if (group.kind != sql::GroupItem::Kind::kExpr) return {};
     const sql::Expr& e = *group.expr;
-    if (e.kind == sql::ExprKind::kColumn) {
+    const size_t position = e.whole_number() ? static_cast<size_t>(*e.whole_number())
+                                             : GroupedOutputPosition(e, scope, outputs);
+    if (position != 0) {
+      columns.insert(items[position - 1].sql);  // WriteGroupBy has checked the position
+    } else if (e.kind == sql::ExprKind::kColumn) {
       const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
-      if (found.ok() && found->local) {
-        columns.insert(found->column.sql);
-      } else if (const size_t output = OutputPosition(e, outputs); output != 0) {
-        columns.insert(items[output - 1].sql);
-      }
-    } else if (const std::optional<int64_t> position = e.whole_number()) {
-      const size_t item = static_cast<size_t>(*position) - 1;
-      if (item < items.size()) columns.insert(items[item].sql);
+      if (found.ok() && found->local) columns.insert(found->column.sql);
     }
   }
   return columns;

@@ -451,15 +451,9 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
                                const std::vector<Fragment>& items,
                                const std::vector<ScopeColumn>& columns, std::string* sql) {
   if (select.group_by.empty()) return Status::Ok();
-  // An input column of the name goes before an output, a position stands for the output.
   auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
     if (e.whole_number()) return Ordinal(e, items.size(), "GROUP BY");
-    const size_t position = OutputPosition(e, columns);
-    if (position != 0) {
-      Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
-      if (input.ok() && input->local) return size_t{0};
-    }
-    return position;
+    return GroupedOutputPosition(e, scope, columns);
   };
   if (CountGroupingSets(select.group_by) > kMostGroupingSets) {
     return InvalidSql(fmt::format("too many grouping sets (maximum {})", kMostGroupingSets));
