@@ -101,6 +101,10 @@ Status StagedCatalog::RelyOn(const std::string& key) {
   return {};
 }
 
+void StagedCatalog::RelyOnIndexName(const std::string& ns, const std::string& name) {
+  if (index_names_[ns].insert(name).second) bytes_ += sizeof name + name.size();
+}
+
 Result<bool> StagedCatalog::ChangesAlone(const std::string& key) const {
   const auto before = replaced_.find(key);
   if (before == replaced_.end() || !records_.contains(key)) return false;
@@ -202,6 +206,22 @@ Status StagedCatalog::CheckDependencies(const TableInfo& table) {
   return {};
 }
 
+Status StagedCatalog::CheckIndexNames() {
+  for (const auto& [ns, names] : index_names_) {
+    std::set<std::string> seen;
+    KDB_RETURN_IF_ERROR(
+        ForEachTable(ns, [&, &wanted = names](const TableInfo& table) -> Result<bool> {
+          for (const IndexInfo& index : table.indexes) {
+            // The index of a foreign key has the key's name, which counts only within its table.
+            if (!wanted.contains(index.name) || table.BelongsToReference(index)) continue;
+            if (!seen.insert(index.name).second) return ChangedByOthers("index " + index.name);
+          }
+          return true;
+        }));
+  }
+  return {};
+}
+
 Status StagedCatalog::CheckConflicts() {
   bool only_tables = true, concerns_all_tables = false;
   for (const auto& [key, before] : replaced_) {
@@ -217,6 +237,7 @@ Status StagedCatalog::CheckConflicts() {
   for (const auto& [id, table] : tables_) {
     if (table.now != nullptr) KDB_RETURN_IF_ERROR(CheckDependencies(*table.now));
   }
+  KDB_RETURN_IF_ERROR(CheckIndexNames());
   if (only_tables) return {};
   const auto check_places = [this](const auto& all) -> Status {
     KDB_RETURN_IF_ERROR(all.status());

@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,8 @@ class StagedCatalog final : public Catalog {
   Status Stage(const MetaChange& change, Role caller);
   // Combine fails if somebody else changes this record from now on.
   Status RelyOn(const std::string& key);
+  // Combine fails if two indexes of the namespace have this name by then.
+  void RelyOnIndexName(const std::string& ns, const std::string& name);
   // Whether the transaction has changed the definition with this key, and nobody else has since.
   Result<bool> ChangesAlone(const std::string& key) const;
   // All records that were staged. The transaction's indexes count as built in them. Tables, views
@@ -63,6 +66,7 @@ class StagedCatalog final : public Catalog {
   Status StageWrite(const storage::BatchedWrite& write, Role caller);
   Status StageTable(const storage::BatchedWrite& write, Role caller);
   Status CheckConflicts();
+  Status CheckIndexNames();
   // Whether the name of the table meant other rows until the commit.
   // Clients have read that meanwhile, so the time of the statement does not tell the two apart.
   [[nodiscard]] bool ReplacesRows(const StagedTable& staged) const;
@@ -83,7 +87,8 @@ class StagedCatalog final : public Catalog {
   // What was committed when the transaction first changed a definition, or relied on it.
   std::map<std::string, Record, std::less<>> replaced_;
   std::map<TableId, StagedTable> tables_;
-  storage::WriteBatch ranges_;  // deletes of the rows of tables
+  std::map<std::string, std::set<std::string>> index_names_;  // by namespace
+  storage::WriteBatch ranges_;                                // deletes of the rows of tables
   size_t bytes_ = 0;
 };
 

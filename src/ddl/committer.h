@@ -52,7 +52,9 @@ class Committer {
   }
   // COMMIT fails if somebody else changes the record of the catalog with this key.
   virtual Status RelyOn(const std::string& /*key*/) { return {}; }
-  // The same for the rows of this table.
+  // The same if somebody else gives this name to an index in the namespace.
+  virtual void RelyOnIndexName(const std::string& /*ns*/, const std::string& /*name*/) {}
+  // The same if somebody else changes the rows of this table.
   virtual void RelyOnRows(TableId) {}
   // Fails if others than `user` have rows in the transaction's snapshot of the table, which new
   // rules are tried on. COMMIT fails if they have rows by then (binder/own_rows.h).

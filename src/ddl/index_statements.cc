@@ -64,26 +64,26 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
 }
 
 // Checks what was given and finds a name for what was not. `others`: indexes made along with it.
-Result<std::string> NameFor(catalog::Catalog& catalog, sql::Dialect dialect, const std::string& ns,
+Result<std::string> NameFor(const Deps& deps, sql::Dialect dialect, const std::string& ns,
                             const std::string& table, const sql::IndexSpec& spec,
                             const std::vector<catalog::IndexInfo>& others) {
   std::set<std::string, std::less<>> names;
   for (const catalog::IndexInfo& other : others) names.insert(other.name);
-  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& info) {
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& info) {
     if (spec.of_reference && info.name != table) return true;
     for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
     return true;
   }));
   const auto is_taken = [&](const std::string& name) { return names.contains(name); };
-  if (spec.name.empty()) return FreeName(DefaultName(table, spec), is_taken);
-  if (!spec.of_reference) {
+  if (!spec.name.empty() && !spec.of_reference) {
     if (std::string reason = sql::BadTableNameReason(spec.name, dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
   }
-  if (is_taken(spec.name))
-    return AlreadyExists(fmt::format("Index '{}' already exists", spec.name));
-  return spec.name;
+  std::string name = spec.name.empty() ? FreeName(DefaultName(table, spec), is_taken) : spec.name;
+  if (is_taken(name)) return AlreadyExists(fmt::format("Index '{}' already exists", name));
+  if (!spec.of_reference) deps.committer->RelyOnIndexName(ns, name);
+  return name;
 }
 
 Status CheckColumn(const std::string& name, const DataType& type) {
@@ -250,8 +250,7 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
       only_key = only_key && column->primary_key;
     }
     if (only_key) continue;  // it is unique as it is
-    KDB_ASSIGN_OR_RETURN(
-        index.name, NameFor(*deps.sources.catalog, scope.dialect, ns, s.name.table, spec, indexes));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, s.name.table, spec, indexes));
     index.number = static_cast<uint32_t>(indexes.size()) + 1;
     indexes.push_back(std::move(index));
     // At once, because each name costs a walk through the namespace.
@@ -324,7 +323,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
-    KDB_ASSIGN_OR_RETURN(index.name, NameFor(catalog, scope.dialect, ns, table->name, s.index, {}));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, {}));
     index.unique = s.index.unique;
     index.standalone = s.index.standalone;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});

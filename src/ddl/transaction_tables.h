@@ -39,6 +39,9 @@ class TransactionTables final : public Committer {
   [[nodiscard]] bool HasMade(TableId table) const override;
   [[nodiscard]] bool HasMadeIndex(TableId table, const catalog::IndexInfo& index) const override;
   Status RelyOn(const std::string& key) override { return catalog_.RelyOn(key); }
+  void RelyOnIndexName(const std::string& ns, const std::string& name) override {
+    catalog_.RelyOnIndexName(ns, name);
+  }
   void RelyOnRows(TableId table) override { relied_on_.insert(table); }
   Status RelyOnOwnRows(const catalog::TableInfo& table, const std::string& user) override;
   void KeepCounter(int64_t counter) override { new_counters_.push_back(counter); }

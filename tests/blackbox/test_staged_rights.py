@@ -30,6 +30,17 @@ class TestStagedRights(unittest.TestCase):
     def messages(self):
         self.shared("messages", "id INT PRIMARY KEY, room TEXT", "room IN (SELECT room FROM members WHERE who = CURRENT_USER)")
 
+    def test_two_transactions_cannot_give_two_indexes_one_name(self):
+        self.root.sql("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY, n INT)")
+        for name, second in (("one", "CREATE INDEX one ON b (n)"), ("two", "CREATE TABLE c (n INT, CONSTRAINT two UNIQUE (n))")):
+            early, late = Transaction(self.root), Transaction(self.root)
+            self.assertIsInstance(early.run("CREATE INDEX %s ON a (n)" % name), list)
+            self.assertIsInstance(late.run(second), list)
+            self.assertIsInstance(early.run("COMMIT"), list)
+            self.assertIn("index %s was changed by somebody else" % name, late.run("COMMIT"))
+        moved = Transaction(self.root)
+        self.assertIsInstance(moved.run("DROP INDEX one", "CREATE INDEX one ON b (n)", "COMMIT"), list)
+
     def test_a_row_without_its_parent_passes_no_policy(self):
         self.shared("payments", "room TEXT PRIMARY KEY", "false")
         self.shared("tickets", "room TEXT UNIQUE REFERENCES payments", "true")
