@@ -129,11 +129,8 @@ HubCounters Hub::counters() const {
 
 bool Hub::CountIn(const std::string& user) {
   std::lock_guard lock(counts_mutex_);
-  uint32_t& count = per_user_[user];
-  if (count >= deps_.config->rate_limit.max_subscriptions_per_user) {
-    if (count == 0) per_user_.erase(user);
-    return false;
-  }
+  uint32_t& count = per_user_.at(user).subscriptions;
+  if (count >= deps_.config->rate_limit.max_subscriptions_per_user) return false;
   ++count;
   const size_t total = ++subscriptions_;
   if (total > subscriptions_peak_) subscriptions_peak_ = total;
@@ -142,10 +139,27 @@ bool Hub::CountIn(const std::string& user) {
 
 void Hub::CountOut(const std::string& user) {
   std::lock_guard lock(counts_mutex_);
-  const auto it = per_user_.find(user);
-  if (it == per_user_.end()) return;
+  --per_user_.at(user).subscriptions;
   --subscriptions_;
-  if (--it->second == 0) per_user_.erase(it);
+}
+
+bool Hub::CountSessionIn(const auth::Identity& who) {
+  // One for each subscription, and as many again for clients that reconnect before the server has
+  // noticed the loss of their connections.
+  constexpr uint64_t kLeastLimit = 200;
+  const uint64_t most =
+      std::max(kLeastLimit, uint64_t{2} * deps_.config->rate_limit.max_subscriptions_per_user);
+  std::lock_guard lock(counts_mutex_);
+  uint32_t& count = per_user_[who.user].sessions;
+  if (count >= most && !IsTrusted(who.role)) return false;
+  ++count;
+  return true;
+}
+
+void Hub::CountSessionOut(const std::string& user) {
+  std::lock_guard lock(counts_mutex_);
+  const auto counts = per_user_.find(user);
+  if (--counts->second.sessions == 0) per_user_.erase(counts);
 }
 
 }  // namespace kalamdb::live

@@ -102,6 +102,9 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   // Counts subscriptions of a user over all loops; false at the limit.
   bool CountIn(const std::string& user);
   void CountOut(const std::string& user);
+  // The same for the user's sessions. Trusted roles have no limit.
+  bool CountSessionIn(const auth::Identity& who);
+  void CountSessionOut(const std::string& user);
 
   const HubDeps deps_;
   InterestIndex interest_;
@@ -109,7 +112,10 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   mutable std::mutex loops_mutex_;
   std::vector<std::unique_ptr<LoopHub>> loops_;  // by index; null until the loop's first session
   mutable std::mutex counts_mutex_;
-  std::unordered_map<std::string, uint32_t> per_user_;
+  struct UserCounts {
+    uint32_t sessions = 0, subscriptions = 0;
+  };
+  std::unordered_map<std::string, UserCounts> per_user_;  // of users that have a session
   std::atomic<size_t> sessions_{0};
   std::atomic<size_t> subscriptions_{0};
   std::atomic<size_t> subscriptions_peak_{0};

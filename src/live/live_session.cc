@@ -90,6 +90,7 @@ void LiveSession::OnAuthTimeout() {
 void LiveSession::OnClosed() {
   std::lock_guard lock(hub_->mutex);
   DropAll();
+  if (!identity_.user.empty()) hub_->CountSessionOut(identity_.user);
   hub_->Remove(this);
   phase_ = Phase::kClosing;
 }
@@ -283,7 +284,9 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Encoding e
     frames_.Text(AuthError("Invalid credentials"));
     return EndForRights();
   }
-  identity_ = check.identity;
+  auth::Identity identity = check.identity;  // a copy may throw, so it comes before the count
+  if (!hub_->CountSessionIn(identity)) return End(1013, "Too many connections of this account");
+  identity_ = std::move(identity);
   ends_seconds_ = check.expires_seconds;
   phase_ = Phase::kAuthenticated;
   frames_.Negotiate(encoding);

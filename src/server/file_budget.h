@@ -17,6 +17,8 @@ struct FileBudget {
 
 // Sockets that WebSockets may not take, so that there is always room for a request.
 inline constexpr size_t kSocketsForRequests = 64;
+// Of those, what administrators may take for sessions of PostgreSQL's wire.
+inline constexpr size_t kSocketsForAdmins = 3;
 // Sockets beyond the budget that are open for the moment of a refusal.
 inline constexpr size_t kSocketsForRefusals = 64;
 

@@ -1,5 +1,6 @@
 // A connection of PostgreSQL's wire until its client is known: encryption, start-up, password.
 #include "auth/login_reporter.h"
+#include "server/file_budget.h"
 #include "server/postgres_connection.h"
 #include "server/server_context.h"
 
@@ -184,8 +185,9 @@ void PostgresConnection::OpenSession(Login* login) {
                   "A database is a namespace here; \"kalam\" is always there.");
   }
   postgres::Account account{user.id, user.role};
-  const size_t most =
-      context.max_websockets - std::min(context.max_websockets, context.websockets.load());
+  const size_t most = context.max_websockets -
+                      std::min(context.max_websockets, context.websockets.load()) +
+                      (IsAdmin(user.role) ? kSocketsForAdmins : 0);
   const std::optional<CancelKey> key = context.postgres_sessions.Add(loop_, this, most, &account);
   if (!key)
     return Refuse(postgres::kTooManyConnections, "too many sessions (performance.max_connections)");

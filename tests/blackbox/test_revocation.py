@@ -116,7 +116,8 @@ class Revocation(unittest.TestCase):
         for session in sessions:
             self.addCleanup(session.close)
             self.assertIn(b"57P01", session.read()[1])
-        self.assertEqual(self.server.psql("-Atc", "SELECT 1"), "1\n")
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        self.addCleanup(Wire(self.server, "ann").close)
 
     def test_a_session_that_logs_its_account_out_gets_its_answer_first(self):
         self.start("dba", PgServer())
