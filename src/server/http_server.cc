@@ -135,8 +135,7 @@ class Acceptor final : private net::Pollable, private Deadline {
         return own_loop()->Arm(this, DeadlineClass::kAcceptPause);
       }
       const size_t open = Open();
-      const bool crowded = open >= context_->max_sockets;
-      if (crowded) Warn("every connection is taken");
+      if (open >= context_->max_sockets) Warn("every connection is taken");
       if (open >= context_->max_sockets + kSocketsForRefusals) {
         ::close(fd);
         continue;
@@ -145,12 +144,12 @@ class Acceptor final : private net::Pollable, private Deadline {
       const IpAddress address = IpAddress::FromSockaddr(peer);
       IoLoop* loop = (*loops_)[next_++ % loops_->size()].get();
       if (loop->InThread()) {
-        loop->Adopt(fd, address, wire_, crowded);
+        loop->Adopt(fd, address, wire_, open);
       } else {
         ++handed_over_;
-        loop->Post([this, loop, fd, address, crowded] {
+        loop->Post([this, loop, fd, address, open] {
           --handed_over_;  // first, because Adopt may run out of memory
-          loop->Adopt(fd, address, wire_, crowded);
+          loop->Adopt(fd, address, wire_, open);
         });
       }
     }

@@ -9,6 +9,7 @@
 #include <ctime>
 
 #include "base/process_memory.h"
+#include "server/file_budget.h"
 #include "server/http_connection.h"
 #include "server/postgres_connection.h"
 #include "server/protection.h"
@@ -303,18 +304,21 @@ void IoLoop::CountRequest() {
   if (context_->deps.activity) context_->deps.activity->Touch();
 }
 
-void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, bool crowded) {
+void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   net::Socket socket(fd);
   if (context_->shutting_down && (wire == Wire::kPostgres || !context_->has_successor)) return;
-  if (wire == Wire::kPostgres) {
-    const bool refused = crowded && !CloseOldestIdle();
-    return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, refused);
-  }
+  const bool crowded = open >= context_->max_sockets && !context_->has_successor &&
+                       !CloseOldest({DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive});
+  // Clients that hold on to their refusals must not keep another node of the cluster out.
+  if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
+    CloseOldest({DeadlineClass::kLinger, DeadlineClass::kNodeProof});
+  if (wire == Wire::kPostgres)
+    return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, crowded);
   std::unique_ptr<net::TlsSession> tls;
   if (context_->tls && !(tls = context_->tls->Accept(fd))) return;
   net::Transport transport(std::move(socket), std::move(tls));
   if (context_->has_successor) return Park({std::move(transport), peer});
-  if (crowded && !CloseOldestIdle()) {
+  if (crowded) {
     if (context_->deps.cluster != nullptr)
       return HttpConnection::BeginIfNode(this, std::move(transport), peer);
     return HttpConnection::TurnAway(this, std::move(transport), peer, NoFreeConnection());
@@ -327,12 +331,12 @@ void IoLoop::Park(ParkedConnection connection) {
   parked_.push_back(std::move(connection));
 }
 
-bool IoLoop::CloseOldestIdle() {
+bool IoLoop::CloseOldest(std::initializer_list<DeadlineClass> classes) {
   SendHeld();  // these streams still look as idle as they were before their requests
-  for (const DeadlineClass idle : {DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive}) {
-    if (Deadline* d = deadlines_.First(idle)) {
+  for (const DeadlineClass which : classes) {
+    if (Deadline* d = deadlines_.First(which)) {
       deadlines_.Disarm(d);
-      d->OnDeadline(DeadlineClass::kKeepAlive);
+      d->OnDeadline(DeadlineClass::kLinger);  // which closes a stream without a word
       return true;
     }
   }

@@ -78,9 +78,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // The delays from a commit to the return of the write() that sent its changes. The loop's thread
   // records them.
   LatencyHistogram& live_delays() { return live_delays_; }
-  // Takes over a connection that was accepted for `wire`. `crowded`: the server is at its limit of
-  // connections, so another one has to be closed for this one.
-  void Adopt(int fd, const IpAddress& peer, Wire wire, bool crowded);
+  // Takes over a connection that was accepted for `wire`. `open`: how many others the server has.
+  void Adopt(int fd, const IpAddress& peer, Wire wire, size_t open);
   void Park(ParkedConnection connection);
   void Add(Stream* stream);
   // Its reference ends with the turn: events of this turn may still name it.
@@ -125,9 +124,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void ReleaseMemory();
 
  private:
-  // Closes a connection that has never sent a request, or else the one that has been idle longest.
-  // False when there is none.
-  bool CloseOldestIdle();
+  // Closes the oldest connection of the first of these classes that has one. False: none has.
+  bool CloseOldest(std::initializer_list<DeadlineClass> classes);
   void Run();
   void Turn();
   // Runs a posted call and catches its exceptions.

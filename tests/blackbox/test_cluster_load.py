@@ -76,18 +76,28 @@ class TestLoad(ClusterTest):
         root.sql("INSERT INTO large VALUES " + ", ".join("(%d, repeat('x', 1000000))" % key for key in range(6)))
         self.assertEqual(root.rows(leader), before)
 
+    def take_all_connections(self, node):
+        for _ in range(200):
+            held = self.enterContext(socket.create_connection((node.host, node.port)))
+            held.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
+                         b"Expect: 100-continue\r\n\r\n")
+            if b" 503 " in held.recv(100):
+                return
+        self.fail("no connection was refused")
+
+    def test_silent_clients_leave_a_newcomer_the_chance_to_show_that_it_is_a_node(self):
+        node = self.serve(performance="max_connections = 20\nclient_request_timeout = 60")[0]
+        self.take_all_connections(node)
+        for _ in range(100):
+            self.enterContext(socket.create_connection((node.host, node.port)))
+        self.assertEqual(node.request("GET", "/health")[0], 503)  # it was heard, and not just closed
+
     def test_clients_that_take_all_connections_neither_end_the_lead_nor_prevent_an_election(self):
         leader, *others = self.serve(performance="max_connections = 20\nclient_request_timeout = 60")
         self.cluster.hand_to(leader)
         term = health(leader)["current_term"]
         for node in others:
-            for sent in range(200):
-                held = self.enterContext(socket.create_connection((node.host, node.port)))
-                held.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
-                             b"Expect: 100-continue\r\n\r\n")
-                if b" 503 " in held.recv(100):
-                    break
-            self.assertLess(sent, 199)
+            self.take_all_connections(node)
         self.at(leader).sql("UPDATE t SET n = 1 WHERE id = 1")
         self.assertEqual(health(leader)["current_term"], term)
         before = sum(log_of(node).count(LEADS) for node in others)
