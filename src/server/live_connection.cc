@@ -23,17 +23,14 @@ LiveConnection::~LiveConnection() = default;
 
 void LiveConnection::Start(live::SessionRequest request, std::string_view head,
                            const std::function<void()>& go_on) {
-  if (!Open(true)) return ReleaseLiveSlot(loop_->context(), client_);
-  bool counted = false;  // by the session from now on
+  if (!Open(true)) return;
   Guard([&] {
     queue_.Append(head);
     loop_->FlushSoon(this);
     session_ = loop_->context()->deps.sessions->NewSession(loop_, this, std::move(request));
-    counted = true;
     session_->OnOpen();
     go_on();
   });
-  if (!counted) ReleaseLiveSlot(loop_->context(), client_);
 }
 
 void LiveConnection::QueueBytes(live::ServerMessage&& message) {
@@ -67,7 +64,6 @@ void LiveConnection::EndSession() {
   if (!session_) return;
   const std::unique_ptr<live::Session> session = std::move(session_);
   session->OnClosed();
-  ReleaseLiveSlot(loop_->context(), client_);
 }
 
 void LiveConnection::FlushTurn() {
@@ -128,7 +124,10 @@ void LiveConnection::GiveUp() {
   Close(1013, "Slow consumer");
 }
 
-void LiveConnection::OnClose() { EndSession(); }
+void LiveConnection::OnClose() {
+  ReleaseLiveSlot(loop_->context(), client_);
+  EndSession();
+}
 
 void LiveConnection::OnShutdown() {
   Close(1001, "Server shutting down");

@@ -32,7 +32,7 @@ class LiveConnection : public Stream, public live::Outbox {
                  const IpAddress& client);
   ~LiveConnection() override;
   // Queues `head` and opens the session; `go_on` is called when both are there. The admission of
-  // the connection was counted (websocket_upgrade.h) and is given back with its end.
+  // the connection was counted (websocket_upgrade.h) and is given back when the socket closes.
   void Start(live::SessionRequest request, std::string_view head,
              const std::function<void()>& go_on);
 

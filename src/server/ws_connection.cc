@@ -103,6 +103,7 @@ void WsConnection::WaitForInput() {
   const ServerContext& context = *loop_->context();
   uint64_t most = context.config.websocket.max_queued_bytes;
   if (context.deps.send_memory != nullptr) most = context.deps.send_memory->Allowance(most);
+  if (session_ && session_->user().empty()) most = 0;
   if (blocked() && queue_.bytes() > most) return;
   WaitReadable();
 }

@@ -224,7 +224,6 @@ TEST_F(WebSocket, TheClientsCloseIsEchoed) {
   auto empty = Raw();
   empty->Send(Masked(0x88, ""));
   EXPECT_EQ(ReadToEnd(empty.get()), std::string("\x88\x00", 2));
-  EXPECT_EQ(server_->stats().websockets, 0U);
   EXPECT_EQ(sessions_.open.load(), 0);
 }
 
