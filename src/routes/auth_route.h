@@ -36,6 +36,7 @@ class AuthRoute : public Route {
   explicit AuthRoute(std::string_view what = "authentication") : what_(what) {}
 
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return kMaxBody; }
+  [[nodiscard]] bool HasShortAnswer(const Exchange&) const override { return true; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     if (fault == BodyFault::kNoMemory) return Busy();
     return fault == BodyFault::kTooLarge ? Response::Text(413, "JSON payload is too large")

@@ -131,6 +131,7 @@ class ForwardRoute final : public Route {
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
     return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
   }
+  [[nodiscard]] bool HasShortAnswer(const Exchange& x) const override { return IsForAuth(x.head); }
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
     return fault == BodyFault::kNoMemory ? Route::RefuseBody(x, fault) : BareRefusal(fault);
   }

@@ -15,7 +15,8 @@ AnsweredStream::AddressSlot AnsweredStream::TakeAddressSlot(IoLoop* loop, const 
   return slot;
 }
 
-void AnsweredStream::ReleaseAddressSlot() {
+void AnsweredStream::ReleaseCounts() {
+  unread_charge_.reset();
   if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
 }
 
@@ -25,7 +26,14 @@ void AnsweredStream::DropChannel() {
   channel_.reset();
 }
 
+void AnsweredStream::ChargeUnread(const std::string& user) {
+  if (!blocked() || channel_ != nullptr || unread_charge_ != nullptr || user.empty()) return;
+  unread_charge_ = std::make_unique<UnreadAnswers::Charge>(&loop_->context()->unread_answers, user,
+                                                           queue_.bytes());
+}
+
 void AnsweredStream::OnProgress() {
+  if (!blocked()) unread_charge_.reset();
   if (channel_ != nullptr) channel_->SetUnsent(queue_.bytes());
 }
 

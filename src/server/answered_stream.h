@@ -9,6 +9,7 @@
 #include "server/reply_channel.h"
 #include "server/response.h"
 #include "server/stream.h"
+#include "server/unread_answers.h"
 
 namespace kalamdb::server {
 
@@ -33,15 +34,21 @@ class AnsweredStream : public Stream {
   };
   // Counts a new connection of `peer`. The connection then keeps `counted` in `counted_`.
   static AddressSlot TakeAddressSlot(IoLoop* loop, const IpAddress& peer);
-  void ReleaseAddressSlot();
+  // The socket closes or changes hands: releases its slot and the charge of its unread answer.
+  void ReleaseCounts();
   // Nothing more arrives through the channel, if there is one.
   void DropChannel();
+  // Counts what the client has not read of a complete answer, until it has read all. ChooseWait
+  // calls it. An empty `user` counts nothing.
+  void ChargeUnread(const std::string& user);
 
   std::shared_ptr<ReplyChannel> channel_;  // of the answer that is being computed
   bool counted_ = false;
 
  private:
   void OnProgress() override;
+
+  std::unique_ptr<UnreadAnswers::Charge> unread_charge_;
 };
 
 }  // namespace kalamdb::server

@@ -281,7 +281,7 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
 
 net::Transport HttpConnection::HandOver() {
   moved_ = true;
-  ReleaseAddressSlot();
+  ReleaseCounts();
   return Release();
 }
 
@@ -440,6 +440,7 @@ void HttpConnection::GiveUp(Response response) {
 
 void HttpConnection::ChooseWait() {
   if (closed() || moved_ || lingering()) return;
+  ChargeUnread(account_);
   if (answered_ && loop_->context()->has_successor && (!ending_ || blocked())) return Park();
   if (ending_) {
     pending_.reset();
@@ -481,7 +482,7 @@ void HttpConnection::OnReadDeadline(DeadlineClass which) {
 void HttpConnection::OnClose() {
   EndRequest();
   DropChannel();
-  ReleaseAddressSlot();
+  ReleaseCounts();
 }
 
 void HttpConnection::OnShutdown() {

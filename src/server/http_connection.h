@@ -122,6 +122,7 @@ class HttpConnection final : public AnsweredStream {
   std::unique_ptr<Pending> pending_;
   // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
+  std::string account_;        // of the last request that was handled; empty: none
   AnswerContext answer_;       // of the request at hand, while it is not deferred
   bool answered_ = true;       // no request is at hand
   bool asks_issuer_ = false;   // the request at hand will be begun anew

@@ -100,6 +100,15 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
 
 void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   const Route* const route = exchange->route;
+  account_ = exchange->identity.user;
+  // An upload is not refused here, because it has been stored already.
+  if (exchange->context->unread_answers.HoldsTooMuch(account_, exchange->identity.role) &&
+      exchange->stream == nullptr && !route->HasShortAnswer(*exchange)) {
+    Response refusal = EnvelopeError(*exchange, 429, "RATE_LIMIT_EXCEEDED",
+                                     "This account has too many unread answers; read them first");
+    refusal.headers = kRetrySoon;
+    return OnAnswer(std::move(refusal));
+  }
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;
     if (decoded.size() > std::max(kSmallBody, exchange->memory.bytes())) {

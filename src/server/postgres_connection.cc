@@ -213,7 +213,8 @@ void PostgresConnection::Run(engine::SqlRequest request,
     return Refuse(postgres::kAdminShutdown, why);
   ServerContext& context = *loop_->context();
   // Drivers do not retry after a rate-limit error, so their statements wait instead.
-  if (!context.AllowStatement(request.user)) {
+  if (context.unread_answers.HoldsTooMuch(request.user, request.role) ||
+      !context.AllowStatement(request.user)) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
     return context.postgres_sessions.ResumeLater(process_);
   }
@@ -302,6 +303,7 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
 
 void PostgresConnection::ChooseWait() {
   if (closed() || lingering()) return;
+  if (session_ != nullptr) ChargeUnread(session_->account().user);
   if (phase_ == Phase::kEnding) {
     channels_ = nullptr;
     if (!blocked()) Linger();
@@ -363,7 +365,7 @@ void PostgresConnection::LeavePlace() {
 void PostgresConnection::OnClose() {
   DropChannel();
   LeavePlace();
-  ReleaseAddressSlot();
+  ReleaseCounts();
   channels_ = nullptr;
 }
 

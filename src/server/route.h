@@ -114,6 +114,9 @@ class Route {
   [[nodiscard]] virtual size_t body_limit(const net::RequestHead&) const { return 4096; }
   // By default the body is the envelope of SQL.
   [[nodiscard]] virtual Response RefuseBody(const Exchange& exchange, BodyFault fault) const;
+  // Whether it is served even to an account with too many unread answers, who may need it to
+  // revoke a stolen token.
+  [[nodiscard]] virtual bool HasShortAnswer(const Exchange&) const { return false; }
   virtual void Handle(Exchange* exchange) const = 0;
   // No worker takes the request. `status` is 429 if the client itself has too much waiting, else
   // 503. By default the body is the envelope of SQL.

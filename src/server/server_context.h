@@ -16,6 +16,7 @@
 #include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
+#include "server/unread_answers.h"
 #include "storage/data_directory.h"
 
 namespace kalamdb::server {
@@ -51,6 +52,7 @@ struct ServerContext {
   LiveTickets live_tickets;
   PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
   RequestMemory request_memory;
+  UnreadAnswers unread_answers{config.performance.max_request_memory_bytes};
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server

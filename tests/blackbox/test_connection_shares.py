@@ -1,10 +1,12 @@
 """One account cannot take the connections that the others need."""
+import json
+import select
 import socket
 import unittest
 
 from clusters import until
 from kalamdb import GENEROUS, PASSWORD, Server
-from pgwire import PgServer, Wire
+from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
 from wsloop import Loop, Socket
 
 
@@ -69,6 +71,46 @@ class ConnectionShares(unittest.TestCase):
         self.assertEqual(upgrade()[1], b"503")
         ended.close()
         until(lambda: upgrade()[1] == b"101", "a closed socket frees its place")
+
+    def start_with_accounts(self):
+        server = self.enterContext(PgServer(performance="max_request_memory_bytes = 16777216"))
+        for name in ("eve", "ann"):
+            server.login().sql("CREATE USER %s WITH PASSWORD '%s' ROLE user" % (name, PASSWORD))
+        return server
+
+    def test_an_account_that_reads_no_answers_gets_no_more(self):
+        server = self.start_with_accounts()
+        eve, unread = server.login("eve"), []
+        body = json.dumps({"sql": "SELECT repeat('x', 120000)"}).encode()
+        while len(unread) < 200:
+            unread.append(s := self.enterContext(small_socket(server.port)))
+            s.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
+                      b"Content-Length: %d\r\n\r\n%s" % (eve.token.encode(), len(body), body))
+            if s.recv(12) != b"HTTP/1.1 200":
+                break
+        self.assertLess(len(unread), 200)
+        self.assertEqual(eve.post({"sql": "SELECT 1"})[0], 429)
+        self.assertEqual(server.login("ann").post({"sql": "SELECT 1"})[0], 200)
+        self.assertEqual(eve.get("/v1/api/auth/me")[0], 200)
+        for s in unread:
+            s.close()
+        until(lambda: eve.post({"sql": "SELECT 1"})[0] == 200, "the account is served again")
+
+    def test_unread_rows_of_sessions_that_were_logged_out_still_count(self):
+        server, ended = self.start_with_accounts(), []
+        for _ in range(8):
+            ended.append(session := Wire(server, "eve"))
+            self.addCleanup(session.close)
+            session.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            session.send(parse("SELECT a, a, a, a, a, a, a, a FROM (SELECT repeat('x', 1000000) a) t"), bind(), execute(most=1), SYNC)
+            until(lambda: b"xxxx" in session.socket.recv(100, socket.MSG_PEEK), "the row is being sent")
+            server.login().sql("ALTER USER eve LOGOUT")
+        waiting = Wire(server, "eve")
+        self.addCleanup(waiting.close)
+        waiting.send(message("Q", "SELECT count(*) FROM generate_series(1, 3)"))
+        self.assertEqual(select.select([waiting.socket], [], [], 0.5)[0], [])
+        ended[0].close()
+        self.assertEqual(waiting.read()[0], "T")
 
     def test_an_administrator_gets_a_session_when_all_are_taken(self):
         server = self.enterContext(PgServer(performance="max_connections = 4"))
