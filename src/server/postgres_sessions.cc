@@ -3,6 +3,7 @@
 #include "base/id_source.h"
 #include "server/io_loop.h"
 #include "server/postgres_connection.h"
+#include "server/server_context.h"
 
 namespace kalamdb::server {
 
@@ -96,13 +97,18 @@ size_t PostgresSessions::Listeners(uint32_t process) {
 }
 
 void PostgresSessions::Publish(uint32_t process, const postgres::Notify& notification) {
-  const auto message = std::make_shared<std::string>();
-  postgres::MessageWriter(message.get(), 'A')
+  std::string bytes;
+  postgres::MessageWriter(&bytes, 'A')
       .Int32(process)
       .Text(notification.channel)
       .Text(notification.payload);
   const std::lock_guard lock(mutex_);
-  for (const uint32_t listener : places_.at(process).account->second.listeners) {
+  const Place& sender = places_.at(process);
+  SendMemory* const memory = sender.loop->context()->deps.send_memory;
+  const std::shared_ptr<const std::string> message =
+      memory != nullptr ? memory->Share(std::move(bytes))
+                        : std::make_shared<const std::string>(std::move(bytes));
+  for (const uint32_t listener : sender.account->second.listeners) {
     Visit(listener, [message, channel = notification.channel](PostgresConnection* connection) {
       connection->OnNotification(channel, message);
     });
