@@ -29,11 +29,11 @@ bool IsDownload(const net::RequestHead& head) {
 
 // Names the account whose share of the memory and the threads a request takes, if its token is
 // good. The leader judges the token again.
-void Identify(Exchange* x) {
+// Returns a refusal only to have the token's issuer asked first (Exchange::foreign_token).
+std::optional<Response> Identify(Exchange* x) {
   const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
-  if (!token) return;
-  auth::TokenCheck check = x->context->deps.authenticator->CheckAccessToken(*token);
-  if (check.ok()) x->identity = std::move(check.identity);
+  if (!token || x->Authenticate(*token) != auth::AuthFailure::kForeign) return std::nullopt;
+  return Response::Empty(401);
 }
 
 workers::WorkerPool* PoolOf(const Exchange& x) {
@@ -120,8 +120,7 @@ class ForwardRoute final : public Route {
   std::optional<Response> Admit(Exchange* x) const override {
     const net::RequestHead& head = x->head;
     if (IsForAuth(head) || (!head.chunked && head.content_length <= AuthRoute::kMaxBody)) {
-      Identify(x);
-      return std::nullopt;
+      return Identify(x);
     }
     if (auto refusal = RequireBearer(x)) return refusal;
     const bool fits = !head.chunked && head.content_length <= LimitBody(*x, kMaxFormBytes);

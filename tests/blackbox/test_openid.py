@@ -15,6 +15,7 @@ import npm
 from clusters import Cluster, until
 from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock
 from openid import Provider
+from test_connection_shares import small_socket
 
 
 class OpenId(unittest.TestCase):
@@ -82,6 +83,21 @@ class OpenId(unittest.TestCase):
             root = leader.login()
             until(lambda: root.rows("SELECT target FROM system.audit_log WHERE action = 'SIGN_UP' ORDER BY 1") == [["user:ann"], ["user:bob"]],
                   "both accounts are in the audit log")
+
+    def test_a_follower_forwards_in_the_name_of_the_account(self):
+        """Requests without an account share the threads that forward logins. A follower knows the account only with the issuer's keys."""
+        with Provider() as provider, Cluster(2, GENEROUS + provider.config(auto_provision=True)) as cluster:
+            cluster.settle()
+            follower = next(node for node in cluster.nodes if node is not cluster.leader())
+            eve = Client(follower, "eve", provider.token("eve"))
+            body = json.dumps({"sql": "SELECT repeat('x', 120000) FROM generate_series(1, 8)"}).encode()
+            eve.sql("SELECT 1")
+            for _ in range(16):  # the places of an account; an address without one has fewer
+                unread = self.enterContext(small_socket(follower.port))
+                unread.settimeout(5)
+                unread.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
+                               b"Content-Length: %d\r\n\r\n%s" % (eve.token.encode(), len(body), body))
+                self.assertEqual(unread.recv(12), b"HTTP/1.1 200")
 
     def test_no_account_is_made_for_a_token_whose_audience_is_not_checked(self):
         with Provider() as provider, Provider() as other:
