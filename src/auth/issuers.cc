@@ -52,10 +52,12 @@ Result<json::object> AskForObject(const WebRequest& request) {
   return std::move(value.get_object());
 }
 
-// Empty unless the member is an HTTP(S) address, because browsers are sent there.
+// Empty unless the member is an HTTP(S) address, because browsers are sent there. An issuer with
+// TLS needs it there too: keys and secrets travel to and from these addresses.
 std::string WebAddress(const json::object& about, std::string_view name) {
   const std::string_view address = TextMember(about, name);
-  const bool web = address.starts_with("https://") || address.starts_with("http://");
+  const bool plain = TextMember(about, "issuer").starts_with("http://");
+  const bool web = address.starts_with("https://") || (plain && address.starts_with("http://"));
   return std::string(web ? address : std::string_view());
 }
 
@@ -70,7 +72,7 @@ struct Issuers::Published {
 struct Issuers::Issuer {
   const TrustedIssuer trusted;
   std::mutex mutex = {};
-  std::condition_variable answered = {};
+  std::condition_variable answer_came = {};
   PublishedPtr published = {};
   bool asked = false;  // somebody waits for an answer now
   int64_t next_question_micros = 0;
@@ -105,7 +107,8 @@ Result<Issuers::Published> Issuers::Fetch(const std::string& issuer, int seconds
   if (TextMember(about, "issuer") != issuer) {
     return Unavailable(request.url + " speaks of another issuer");
   }
-  request.url = TextMember(about, "jwks_uri");
+  request.url = WebAddress(about, "jwks_uri");
+  if (request.url.empty()) return Unavailable("its jwks_uri is missing, or lacks https://");
   KDB_ASSIGN_OR_RETURN(const WebAnswer answer, Ask(request));
   Result<KeySet> keys = KeySet::Parse(answer.body);
   if (answer.status / 100 != 2 || !keys.ok()) {
@@ -157,9 +160,9 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
                    issuer->failure.message());
       }
       answered = true;
-      issuer->answered.notify_all();
+      issuer->answer_came.notify_all();
     } else if (issuer->asked) {
-      issuer->answered.wait(lock, [issuer] { return !issuer->asked; });
+      issuer->answer_came.wait(lock, [issuer] { return !issuer->asked; });
       answered = true;
     } else if (!issuer->failure.ok()) {
       return Unavailable(std::string(issuer->failure.message()));
@@ -200,6 +203,8 @@ Result<std::string> Issuers::TradeCode(std::string_view issuer, const std::strin
                                        const LoginCode& code) {
   Issuer* const asked = Find(issuer);
   KDB_ASSIGN_OR_RETURN(const PublishedPtr published, Get(asked, {}, Patience::kSome));
+  if (published->token_endpoint.empty())
+    return Unavailable("its token_endpoint is missing, or lacks https://");
   WebRequest request;
   request.url = published->token_endpoint;
   request.stopping = stopping_;
