@@ -58,11 +58,13 @@ bool OptionalCount(const json::object& object, json::string_view name, int64_t* 
 
 bool Seconds(const json::object& object, json::string_view name, int64_t* out) {
   const json::value* value = object.if_contains(name);
-  if (value == nullptr || !value->is_int64()) return false;
-  *out = value->get_int64();
+  if (value == nullptr || !(value->is_int64() || value->is_double())) return false;
+  const auto seconds = value->to_number<double>();  // RFC 7519 allows a fraction
   // Later arithmetic stays far from overflow.
-  constexpr int64_t kMost = int64_t{1} << 40;
-  return *out > -kMost && *out < kMost;
+  constexpr double kMost = int64_t{1} << 40;
+  if (!(seconds > -kMost && seconds < kMost)) return false;
+  *out = static_cast<int64_t>(seconds);
+  return true;
 }
 
 std::optional<Claims> ReadClaims(const json::object& object) {

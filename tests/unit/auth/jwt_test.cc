@@ -151,7 +151,8 @@ TEST(Jwt, ClaimsOfTheWrongKindAreNone) {
        {R"({"sub":"s","exp":2,"iat":1})", R"({"iss":"i","exp":2,"iat":1})",
         R"({"iss":"i","sub":"s","iat":1})", R"({"iss":"i","sub":"s","exp":2})",
         R"({"iss":"i","sub":7,"exp":2,"iat":1})", R"({"iss":"i","sub":"s","exp":"2","iat":1})",
-        R"({"iss":"i","sub":"s","exp":2.5,"iat":1})", R"({"iss":["i"],"sub":"s","exp":2,"iat":1})",
+        R"({"iss":"i","sub":"s","exp":1e300,"iat":1})",
+        R"({"iss":["i"],"sub":"s","exp":2,"iat":1})",
         R"({"iss":"i","sub":"s","exp":9223372036854775807,"iat":1})",
         R"({"iss":"i","sub":"s","exp":18446744073709551615,"iat":1})",
         R"({"iss":"i","sub":"s","exp":2,"iat":1,"nbf":"x"})",
@@ -161,6 +162,7 @@ TEST(Jwt, ClaimsOfTheWrongKindAreNone) {
         R"({"iss":"i","sub":"s","exp":2,"iat":1,"sid":1})"}) {
     EXPECT_FALSE(claims(payload).has_value()) << payload;
   }
+  EXPECT_EQ(claims(R"({"iss":"i","sub":"s","exp":2.5,"iat":1})")->expires, 2);
 }
 
 }  // namespace
