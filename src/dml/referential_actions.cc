@@ -101,7 +101,8 @@ class Cascade {
                         const catalog::ReferrerInfo& referrer) {
     KDB_ASSIGN_OR_RETURN(
         const TablePtr other,
-        sources_.catalog->FindTableById(referrer.table == 0 ? table.id : referrer.table));
+        sources_.catalog->FindTableOrNull(referrer.table == 0 ? table.id : referrer.table));
+    if (other == nullptr) return {ErrorCode::kRetry, "a referring table was emptied or dropped"};
     KDB_RETURN_IF_ERROR(other->charge.CheckShare(context_.role));
     const auto reference =
         std::find_if(other->references.begin(), other->references.end(),

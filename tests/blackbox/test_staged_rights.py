@@ -41,6 +41,14 @@ class TestStagedRights(unittest.TestCase):
         moved = Transaction(self.root)
         self.assertIsInstance(moved.run("DROP INDEX one", "CREATE INDEX one ON b (n)", "COMMIT"), list)
 
+    def test_a_cascade_into_a_table_that_was_emptied_meanwhile_asks_for_a_retry(self):
+        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p ON DELETE CASCADE);"
+                      "INSERT INTO p VALUES (1)")
+        migration = Transaction(self.root)
+        self.assertIsInstance(migration.run("ALTER TABLE p ADD z INT"), list)
+        self.root.sql("TRUNCATE c")
+        self.assertRegex(migration.run("DELETE FROM p WHERE id = 1"), "(?i)retry|try again")
+
     def test_a_row_without_its_parent_passes_no_policy(self):
         self.shared("payments", "room TEXT PRIMARY KEY", "false")
         self.shared("tickets", "room TEXT UNIQUE REFERENCES payments", "true")
