@@ -151,6 +151,13 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
   // Once the writer answers, everything that it accepted before WatchAndCount() is in the store.
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(shard::Command()).status);
   const storage::ReadView newest = work_.NewestView();
+  // Another session may have altered the table too. Its new version has the same number as ours,
+  // so we would read its rows with the wrong columns.
+  KDB_ASSIGN_OR_RETURN(const bool alone, catalog_.ChangesAlone(catalog::TableKey(id)));
+  if (!alone) {
+    return {ErrorCode::kConflict, fmt::format("table {} was changed by somebody else since; retry",
+                                              table.committed->qualified())};
+  }
   if (relies) {
     const storage::ReadView first = work_.FirstView();
     KDB_RETURN_IF_ERROR(CheckSameNames(*deps_.sources.catalog, first, *table.committed));

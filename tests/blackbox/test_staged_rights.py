@@ -49,6 +49,13 @@ class TestStagedRights(unittest.TestCase):
         self.root.sql("TRUNCATE c")
         self.assertRegex(migration.run("DELETE FROM p WHERE id = 1"), "(?i)retry|try again")
 
+    def test_commit_does_not_read_rows_of_a_rival_version_as_its_own(self):
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, a INT)")
+        migration = Transaction(self.root)
+        self.assertIsInstance(migration.run("ALTER TABLE t ADD x INT NOT NULL DEFAULT 1", "ALTER TABLE t ADD CHECK (x > 0)"), list)
+        self.root.sql("ALTER TABLE t ADD y INT; INSERT INTO t VALUES (2, 2, NULL)")
+        self.assertIn("changed by somebody else", migration.run("COMMIT"))
+
     def test_a_row_without_its_parent_passes_no_policy(self):
         self.shared("payments", "room TEXT PRIMARY KEY", "false")
         self.shared("tickets", "room TEXT UNIQUE REFERENCES payments", "true")
