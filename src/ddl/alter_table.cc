@@ -139,6 +139,7 @@ class Alteration {
     fresh.policies.clear();
     AddChecks(checks, &fresh);
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps_.sources, fresh, nullptr));
+    KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*fresh.schema));
     query::RunContext context;
     context.now_micros = deps_.clock->WallMillis() * 1000;
     Arena arena;

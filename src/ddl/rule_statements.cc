@@ -344,7 +344,8 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
     const catalog::TableInfo wanted = with_check(*table);
     // These come before the long scan, which would take a faulty new check for a broken old one.
     KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));
-    KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, wanted, nullptr).status());
+    KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, wanted, nullptr));
+    KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*wanted.schema, name));
     KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
   }
   catalog::TablePtr changed;

@@ -154,7 +154,8 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
   KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, nullptr, *created));
-  KDB_RETURN_IF_ERROR(query::RowRules::Compile(deps.sources, *created, nullptr).status());
+  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, *created, nullptr));
+  KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*created->schema));
   sequences.AddTo(&change);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TABLE", ns + "." + name,
                                     fmt::format("Type: {}", TableKindName(kind))));

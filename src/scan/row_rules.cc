@@ -159,6 +159,17 @@ std::vector<std::string> RowRules::ChecksThatRead(size_t ordinal) const {
   return names;
 }
 
+Status RowRules::RefuseSystemColumns(const Schema& schema, std::string_view only) const {
+  for (size_t i = 0; i < schema.size(); ++i) {
+    if (!schema.column(i).is_system()) continue;
+    for (const std::string& name : ChecksThatRead(i)) {
+      if (only.empty() || name == only)
+        return InvalidSql(fmt::format("CHECK {} is over a system column", name));
+    }
+  }
+  return {};
+}
+
 bool RowRules::stale() const {
   return std::any_of(looked_up_.begin(), looked_up_.end(), [](const LookedUpTable& other) {
     return other.table->stale.load(std::memory_order_acquire);

@@ -44,6 +44,9 @@ class RowRules final : public catalog::TableExtension {
   [[nodiscard]] std::vector<uint32_t> PolicyColumns(const Schema& schema) const;
   // Names of the checks that read a column.
   [[nodiscard]] std::vector<std::string> ChecksThatRead(size_t ordinal) const;
+  // Fails if a check reads a system column, which gets its value only after checks have run.
+  // `only`: the name of a new check; empty: all. Older definitions may have such checks.
+  [[nodiscard]] Status RefuseSystemColumns(const Schema& schema, std::string_view only = {}) const;
   // kConstraintViolation for a row that fails a check. `is_stored`: nobody writes the row now, so
   // checks that ask who does are left out.
   Status Check(const catalog::TableInfo& table, expr::EvalFrame& frame,

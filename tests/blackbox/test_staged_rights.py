@@ -56,6 +56,11 @@ class TestStagedRights(unittest.TestCase):
         self.root.sql("ALTER TABLE t ADD y INT; INSERT INTO t VALUES (2, 2, NULL)")
         self.assertIn("changed by somebody else", migration.run("COMMIT"))
 
+    def test_a_check_reads_no_system_column(self):
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY); CREATE DOMAIN early AS BIGINT CHECK (VALUE < _seq)")
+        for sql in ("ALTER TABLE t ADD e early", "ALTER TABLE t ADD CHECK (_seq > 0)", "ALTER TABLE t ADD n INT CHECK (n < _seq)", "CREATE TABLE u (id INT, CHECK (NOT _deleted))"):
+            self.assertIn("is over a system column", self.root.error(sql).message)
+
     def test_a_row_without_its_parent_passes_no_policy(self):
         self.shared("payments", "room TEXT PRIMARY KEY", "false")
         self.shared("tickets", "room TEXT UNIQUE REFERENCES payments", "true")
