@@ -31,9 +31,7 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
   if (change.not_null) return CheckNoNulls(rows, table, *change.not_null, stop);
   deps.committer->RelyOnRows(table.id);
   return query::ScanAllOwners(
-      rows, table, stop, [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
-        // A row that was written after the change has its own value.
-        if (row.view().schema_version() > table.schema->version()) return true;
+      rows, table, stop, [&](std::string_view, const query::StoredRow&) -> Result<bool> {
         return Status(
             ErrorCode::kInvalidSchemaEvolution,
             fmt::format("a column that {} can be added to an empty table only", change.why_empty));
