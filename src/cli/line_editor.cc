@@ -32,10 +32,8 @@
 namespace kalamdb::cli {
 namespace {
 
-// What the prompt takes; the rest of a longer paste is dropped.
+// What the prompt takes. A longer paste is refused whole, because a part may mean something else.
 constexpr size_t kMaxText = 4u << 20;
-// A paste that breaks off ends after this.
-constexpr int kPasteSilenceMs = 5000;
 // An escape that nothing follows for this long is the key.
 constexpr int kEscapeMs = 50;
 constexpr std::string_view kPasteEnd = "\x1b[201~";
@@ -48,8 +46,8 @@ bool InputIsWaiting() {
   return ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
 }
 
-// Line ends as \n, no control characters but those and tabs.
-std::string CleanPaste(std::string_view bytes) {
+// Line ends as \n, no control characters but those and tabs. `dropped`: there were others.
+std::string CleanPaste(std::string_view bytes, bool* dropped) {
   std::string text;
   text.reserve(bytes.size());
   for (size_t i = 0; i < bytes.size(); ++i) {
@@ -58,6 +56,8 @@ std::string CleanPaste(std::string_view bytes) {
       if (i + 1 >= bytes.size() || bytes[i + 1] != '\n') text += '\n';
     } else if (c == '\n' || c == '\t' || (c >= 0x20 && c != 0x7f)) {
       text += static_cast<char>(c);
+    } else {
+      *dropped = true;
     }
   }
   while (!text.empty() && text.back() == '\n') text.pop_back();
@@ -448,7 +448,8 @@ int LineEditor::Editing::Paste() {
   while (!ended) {
     int waiting = 0;
     if (ioctl(STDIN_FILENO, FIONREAD, &waiting) != 0 || waiting <= 0) {
-      const Event event = Wait(kPasteSilenceMs);
+      // No pause ends a paste: the rest would be taken for keys, and its line ends for Enter.
+      const Event event = Wait(-1);
       if (event == Event::kRedraw || (event == Event::kInput && InputIsWaiting())) continue;
       break;
     }
@@ -459,13 +460,19 @@ int LineEditor::Editing::Paste() {
       bytes += byte;
       ended = bytes.size() >= kPasteEnd.size() &&
               std::string_view(bytes).substr(bytes.size() - kPasteEnd.size()) == kPasteEnd;
-      if (bytes.size() > 2 * kMaxText) bytes.erase(kMaxText, kMaxText - kPasteEnd.size());
+      if (bytes.size() > 2 * kMaxText)
+        bytes.erase(kMaxText, kMaxText - kPasteEnd.size());  // still too long
     }
   }
   if (ended) bytes.resize(bytes.size() - kPasteEnd.size());
-  std::string text = CleanPaste(bytes);
-  text.resize(std::min(text.size(), kMaxText - std::min(kMaxText, Text().size())));
-  rl_insert_text(text.c_str());
+  bool dropped = false;
+  const std::string text = CleanPaste(bytes, &dropped);
+  if (bytes.size() + Text().size() > kMaxText) {
+    listing_ = {"The paste is too long for the prompt; run it with kalam -f"};
+  } else {
+    rl_insert_text(text.c_str());
+    if (dropped) listing_ = {"Control characters of the paste were left out"};
+  }
   dirty_ = true;
   return 0;
 }

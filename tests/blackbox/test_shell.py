@@ -229,6 +229,11 @@ class TestShellEditing(ShellCase):
         t.wait_for("Took:")
         self.assertEqual(t.text().count("(1 row)"), 2)
 
+    def test_a_paste_tells_of_what_it_leaves_out(self):
+        t = self.shell()
+        t.send("\x1b[200~SELECT 'a\x1fb';\x1b[201~")
+        t.wait_for("Control characters of the paste were left out")
+
     def test_a_long_paste_takes_no_time_worth_mentioning(self):
         t = self.shell()
         lines = "".join("  'line %d of a long text',\n" % i for i in range(4000))
