@@ -64,6 +64,15 @@ std::string CleanPaste(std::string_view bytes, bool* dropped) {
   return text;
 }
 
+// Whether Enter runs the text.
+bool IsComplete(std::string_view text, size_t cursor) {
+  if (!MetaCommandIn(text).empty() || EndsWithQuit(text)) return true;
+  const client::TextEnd end = client::EndOf(text);
+  if (end.terminated || end.blank) return true;
+  // An empty line behind the text.
+  return !end.open && cursor == text.size() && Trim(text.substr(text.rfind('\n') + 1)).empty();
+}
+
 }  // namespace
 
 class LineEditor::Editing {
@@ -117,7 +126,6 @@ class LineEditor::Editing {
   [[nodiscard]] std::string Hint() const;
   // Takes the hint if there is one.
   bool TakeHint();
-  [[nodiscard]] bool IsComplete() const;
 
   // Draws now; `last`: the text as it stays on the screen.
   void Draw(bool last);
@@ -236,6 +244,8 @@ void LineEditor::Editing::Finish(char* line) {
   } else {
     line_ = line;
     std::free(line);
+    // Readline has more keys that accept a line, such as Ctrl+O. The next prompt goes on with it.
+    if (!IsComplete(line_, line_.size())) editor_->beginning_ = std::exchange(line_, {}) + '\n';
   }
   rl_callback_handler_remove();
 }
@@ -324,18 +334,8 @@ void LineEditor::Editing::Replace(size_t begin, size_t end, const std::string& w
   rl_end_undo_group();
 }
 
-bool LineEditor::Editing::IsComplete() const {
-  const std::string_view text = Text();
-  if (!MetaCommandIn(text).empty() || EndsWithQuit(text)) return true;
-  const client::TextEnd end = client::EndOf(text);
-  if (end.terminated || end.blank) return true;
-  // An empty line behind the text.
-  return !end.open && Cursor() == text.size() &&
-         Trim(text.substr(LineBeginAt(text.size()))).empty();
-}
-
 int LineEditor::Editing::Enter() {
-  if (IsComplete()) {
+  if (IsComplete(Text(), Cursor())) {
     LeaveScreen();
     rl_done = 1;
   } else {

@@ -234,6 +234,13 @@ class TestShellEditing(ShellCase):
         t.send("\x1b[200~SELECT 'a\x1fb';\x1b[201~")
         t.wait_for("Control characters of the paste were left out")
 
+    def test_no_key_runs_an_unfinished_statement(self):
+        t = self.shell()
+        t.send("SELECT 1 AS one\x0f")  # Ctrl+O accepts a line in readline
+        t.send(", 2 AS two;" + ENTER)
+        t.wait_for("(1 row)")
+        self.assertRegex(t.text(), "one +. two")
+
     def test_a_long_paste_takes_no_time_worth_mentioning(self):
         t = self.shell()
         lines = "".join("  'line %d of a long text',\n" % i for i in range(4000))
