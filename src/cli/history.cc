@@ -170,12 +170,7 @@ std::string HistoryRecord(std::string_view text) {
   return fmt::format("{}\n{}\n", Base64Encode(text), kSeparator);
 }
 
-History::History(std::string path, size_t limit) : path_(std::move(path)), limit_(limit) {
-  // A link is followed, so that rewriting does not replace it.
-  std::error_code error;
-  if (const auto target = std::filesystem::canonical(path_, error); !error) path_ = target;
-  // A link to /dev/null asks for no file. Rewriting would replace the device.
-  if (std::filesystem::is_other(path_, error)) path_.clear();
+History::History(const std::string& path, size_t limit) : path_(FileBehind(path)), limit_(limit) {
   if (limit_ == 0 || !FileExists(path_)) return;
   const LockedFile file(path_);
   if (!file.is_open()) return;

@@ -27,7 +27,7 @@ std::string HistoryRecord(std::string_view text);
 class History {
  public:
   // Reads `path`; a missing or unreadable file is an empty history. `limit` 0 keeps nothing.
-  History(std::string path, size_t limit);
+  History(const std::string& path, size_t limit);
 
   // Oldest first.
   [[nodiscard]] const std::vector<std::string>& entries() const { return entries_; }

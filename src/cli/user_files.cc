@@ -65,7 +65,20 @@ Result<std::string> ReadFile(const std::string& path, size_t most_bytes) {
   return text;
 }
 
-Status WriteFilePrivately(const std::string& path, std::string_view text) {
+std::string FileBehind(const std::string& path) {
+  std::error_code error;
+  if (std::filesystem::is_other(path, error)) return {};
+  // The last link may lead to a file that does not exist yet.
+  constexpr int kMostLinks = 40;
+  std::filesystem::path file = path;
+  for (int i = 0; i < kMostLinks && std::filesystem::is_symlink(file, error); ++i)
+    file = file.parent_path() / std::filesystem::read_symlink(file, error);
+  return file;
+}
+
+Status WriteFilePrivately(const std::string& name, std::string_view text) {
+  const std::string path = FileBehind(name);
+  if (path.empty()) return {};
   const auto failed = [&path] {
     return Status(ErrorCode::kInvalidInput,
                   fmt::format("File error: Failed to write {}: {}", path, std::strerror(errno)));
@@ -78,7 +91,7 @@ Status WriteFilePrivately(const std::string& path, std::string_view text) {
   const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
   if (fd < 0) return failed();
   fchmod(fd, 0600);
-  bool good = WriteAll(fd, text);
+  bool good = WriteAll(fd, text) && fsync(fd) == 0;
   good = close(fd) == 0 && good;
   if (good && rename(draft.c_str(), path.c_str()) == 0) return Status::Ok();
   const Status status = failed();
@@ -95,7 +108,8 @@ bool LockExclusively(int fd) {
 
 DirectoryLock::DirectoryLock(const std::string& path) {
   std::error_code error;
-  const std::filesystem::path directory = std::filesystem::absolute(path, error).parent_path();
+  const std::filesystem::path directory =
+      std::filesystem::absolute(FileBehind(path), error).parent_path();
   std::filesystem::create_directories(directory, error);
   fd_ = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd_ >= 0) LockExclusively(fd_);

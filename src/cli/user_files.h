@@ -20,8 +20,11 @@ std::string ExpandHome(const std::string& path);
 bool FileExists(const std::string& path);
 // "File error: Failed to read <path>: ...". A pipe or a device may never end, so there is a bound.
 Result<std::string> ReadFile(const std::string& path, size_t most_bytes = 256 << 20);
-// Replaces the file as a whole, mode 0600; makes missing directories.
-Status WriteFilePrivately(const std::string& path, std::string_view text);
+// The file to replace for `path`: links are followed. Empty for a device such as /dev/null, which
+// asks for no file.
+std::string FileBehind(const std::string& path);
+// Replaces the file behind `name` as a whole, mode 0600; makes missing directories.
+Status WriteFilePrivately(const std::string& name, std::string_view text);
 // Waits for an exclusive lock on an open file. False: its file system has no locks.
 bool LockExclusively(int fd);
 // Keeps other shells from changing the file `path` meanwhile. It locks the directory, because the
