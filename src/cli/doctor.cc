@@ -217,7 +217,7 @@ void LookAtData(const ServerConfig& config, Report* report) {
                                 "The server makes it when it starts for the first time.");
   }
   if (access(data.c_str(), R_OK | W_OK | X_OK) != 0) {
-    report->Note(fmt::format("{} is not mine to write: {}", data, std::strerror(errno)),
+    report->Note(fmt::format("This user may not write to {}: {}", data, std::strerror(errno)),
                  "Right if the server runs as another user; else give it the directory (chown).");
   } else {
     report->Good(fmt::format("{} has the permissions that it needs", data));
@@ -236,18 +236,27 @@ void LookAtData(const ServerConfig& config, Report* report) {
 
 // ---- the server
 
-// What it answers to a query, as one table; nothing when it refuses.
 class Server {
  public:
   explicit Server(Context* context) : session_(*context->session) {}
+  // The answer to a query, as one table. Nothing: it has failed, and failure() says why.
   std::optional<client::SqlResult> Ask(std::string_view sql) {
     Result<client::SqlReply> reply = session_.Execute(sql);
-    if (!reply.ok() || !reply->ok() || reply->results.empty()) return std::nullopt;
+    failure_ = reply.ok() ? reply->ToStatus() : reply.status();
+    http_status_ = reply.ok() ? reply->http_status : 0;
+    if (!failure_.ok() || reply->results.empty()) return std::nullopt;
     return std::move(reply->results.front());
+  }
+  [[nodiscard]] const Status& failure() const { return failure_; }
+  // Whether the last query has failed because of the token.
+  [[nodiscard]] bool refused_token() const {
+    return http_status_ == 401 || failure_.code() == ErrorCode::kUnauthorized;
   }
 
  private:
   client::Session& session_;
+  Status failure_;
+  int http_status_ = 0;
 };
 
 double NumberOf(const std::map<std::string, std::string>& stats, const std::string& name) {
@@ -377,7 +386,12 @@ void LookAtStorages(Server* server, Report* report) {
     constexpr size_t kStatus = 1, kError = 9;
     const std::string id = storages->Text(i, 0);
     const auto check = server->Ask("STORAGE CHECK " + id);
-    if (!check || check->Text(0, kStatus) == "healthy") continue;
+    if (!check) {
+      report->Note(
+          fmt::format("The storage '{}' was not checked: {}", id, server->failure().message()));
+      continue;
+    }
+    if (check->Text(0, kStatus) == "healthy") continue;
     report->Bad(fmt::format("The storage '{}' is {}: {}", id, check->Text(0, kStatus),
                             check->Text(0, kError)),
                 "Until it is back, flushes to it fail, and its rows may be unreadable.");
@@ -446,9 +460,13 @@ bool SpeaksTls(const Context& context) {
   return shown;
 }
 
+bool NamesServer(const Options& options) {
+  return options.url || options.host || options.instance != kDefaultInstance;
+}
+
 // Where a server with this configuration answers, unless somebody has said where.
 void ChooseAddress(const ServerConfig& config, Context* context) {
-  if (context->options.url || context->options.host) return;
+  if (NamesServer(context->options)) return;
   const std::string scheme = config.server.tls_cert.empty() ? "http" : "https";
   const std::string& host = config.server.host;
   const bool any = host == "0.0.0.0" || host == "::";
@@ -467,7 +485,7 @@ void LookAtServer(Context* context, Report* report) {
         std::make_unique<client::Session>(context->endpoint, context->options.timeouts);
     return context->session->Get("/health");
   };
-  const bool address_given = context->options.url || context->options.host;
+  const bool address_given = NamesServer(context->options);
   Result<client::HttpResponse> health = ask();
   if (health.ok() && health->status == 400 && !context->endpoint.tls && SpeaksTls(*context)) {
     if (address_given) {
@@ -528,6 +546,12 @@ void LookAtServer(Context* context, Report* report) {
     return report->Note(login.message(), "Without a login there is no more to see.");
   }
   Server server(context);
+  if (!server.Ask("SELECT 1")) {
+    const std::string_view why = server.failure().message();
+    if (server.refused_token())
+      return report->Note(why, "Without a login there is no more to see.");
+    return report->Bad(fmt::format("It answers no SQL: {}", why), "The server's log says more.");
+  }
   LookAtStats(&server, report);
   LookAtNodes(&server, report);
   LookAtStorages(&server, report);

@@ -90,6 +90,31 @@ class Doctor(KalamCase):
         self.assertIn("answers with status 502", r.stdout)
         self.assertEqual(r.returncode, 1)
 
+    def test_a_server_that_is_healthy_but_answers_no_sql(self):
+        class Broken(http.server.BaseHTTPRequestHandler):
+            def answer(self, status, body):
+                self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                self.send_response(status)
+                self.send_header("Content-Length", len(body))
+                self.end_headers()
+                self.wfile.write(body)
+
+            def do_GET(self):
+                self.answer(200, b'{"status":"healthy"}')
+
+            def do_POST(self):
+                self.answer(500, b'{"status":"error","error":{"code":"INTERNAL_ERROR","message":"broken"},"results":[]}')
+
+            def log_message(self, *_):
+                pass
+
+        with http.server.HTTPServer(("127.0.0.1", 0), Broken) as broken:
+            threading.Thread(target=broken.serve_forever, daemon=True).start()
+            r = self.kalam("doctor", "--token", "a.b.c", url="127.0.0.1:%d" % broken.server_port, login=False)
+            broken.shutdown()
+        self.assertEqual(r.returncode, 1, r.stdout)
+        self.assertIn("It answers no SQL", r.stdout)
+
     def test_a_refusal_is_not_taken_for_tls(self):
         class Refusing(http.server.BaseHTTPRequestHandler):
             timeout = 1  # a handshake need not hold the end of a line
