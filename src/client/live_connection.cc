@@ -113,7 +113,8 @@ Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token,
   }
   const std::string* accept = response.Header("sec-websocket-accept");
   if (accept == nullptr || *accept != ws::AcceptOf(key)) {
-    return {ErrorCode::kUnavailable, "the server's answer to the WebSocket upgrade is not its own"};
+    return {ErrorCode::kUnavailable,
+            "the answer to the WebSocket upgrade has a wrong Sec-WebSocket-Accept"};
   }
   return Status::Ok();
 }
@@ -143,7 +144,8 @@ Status LiveConnection::AwaitAuthentication(Deadline deadline) {
     }
     KDB_ASSIGN_OR_RETURN(const Socket::Arrival arrival,
                          socket_.Read(buffer, sizeof buffer, deadline));
-    if (arrival.kind == Socket::Arrival::Kind::kTimeout) {
+    // Read does not time out while bytes keep coming.
+    if (arrival.kind == Socket::Arrival::Kind::kTimeout || Clock::now() > deadline) {
       return {ErrorCode::kTimeout, "the server did not accept the token in time"};
     }
     if (arrival.kind == Socket::Arrival::Kind::kEnd) {
@@ -301,6 +303,9 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
     next.rows = TakeArray(&root, "rows");
   } else if (type == "change") {
     const std::string_view change = StringMember(root, "change_type");
+    if (change != "insert" && change != "update" && change != "delete")
+      return ExecutionError(
+          fmt::format("the server sent a change of the unknown type '{}'", change));
     next.kind = change == "insert"   ? LiveEvent::Kind::kInsert
                 : change == "update" ? LiveEvent::Kind::kUpdate
                                      : LiveEvent::Kind::kDelete;

@@ -27,7 +27,7 @@ bool SleepUntil(Deadline deadline, int stop) {
   return true;
 }
 
-bool MayPass(ErrorCode code) {
+bool IsTemporary(ErrorCode code) {
   return code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout ||
          code == ErrorCode::kTooMany;
 }
@@ -95,7 +95,8 @@ Status LiveQuery::Recover(const Status& why) {
   pause_ = std::min(std::max(2 * pause_, options_.first_pause), options_.longest_pause);
   connect_at_ = In(pause_);
   ++failures_;
-  if (!MayPass(why.code()) || failures_ > options_.most_attempts.value_or(failures_)) return why;
+  if (!IsTemporary(why.code()) || failures_ > options_.most_attempts.value_or(failures_))
+    return why;
   if (options_.on_break) options_.on_break(why, failures_);
   return {};
 }
@@ -157,6 +158,9 @@ Status LiveQuery::OnError(const LiveEvent& event) {
   }
   server_code_ = event.code;
   if (event.code != "RESUME_TOO_OLD") return ExecutionError(event.message);
+  // The same request would get the same answer, so it is repeated only after a pause.
+  if (!attempt_->resumes && attempt_->phase == Phase::kAsked)
+    return {ErrorCode::kUnavailable, event.message};
   position_.reset();
   reload_ = true;
   return {ErrorCode::kRetry, event.message};
