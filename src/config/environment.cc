@@ -11,11 +11,12 @@ namespace kalamdb::config {
 
 namespace {
 
-bool SwitchOf(std::string_view text, OptionTraits::Form form) {
+// Nothing: it is no word for a switch.
+std::optional<bool> SwitchOf(std::string_view text) {
   const std::string word = AsciiLower(text);
-  if (form == OptionTraits::Form::kOnUnlessNo)
-    return word != "false" && word != "0" && word != "no" && word != "off";
-  return word == "true" || word == "1" || word == "yes" || word == "on";
+  if (word == "true" || word == "1" || word == "yes" || word == "on") return true;
+  if (word == "false" || word == "0" || word == "no" || word == "off") return false;
+  return std::nullopt;
 }
 
 template <typename T>
@@ -33,7 +34,12 @@ void Override(const Option& option, const std::string& variable, const std::stri
     if constexpr (std::is_same_v<T, Ignored>) {
       NoteIgnored(option, variable, text, &raw->server);
     } else if constexpr (std::is_same_v<T, bool*>) {
-      *value = SwitchOf(text, option.traits.form);
+      const std::optional<bool> said = SwitchOf(text);
+      *value = said.value_or(option.traits.form == OptionTraits::Form::kOnUnlessNo);
+      if (!said && !text.empty()) {
+        raw->server.warnings.push_back(
+            fmt::format("{} is neither true nor false, and counts as {}", variable, *value));
+      }
     } else if constexpr (std::is_same_v<T, std::string*>) {
       *value = text;
     } else if constexpr (std::is_same_v<T, std::vector<std::string>*>) {
