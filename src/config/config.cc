@@ -62,7 +62,8 @@ std::string Absolute(const std::string& path) {
   return text;
 }
 
-// The host of "https://host:port/path"; brackets of an IPv6 literal stay.
+}  // namespace
+
 std::string_view HostOf(std::string_view origin) {
   const size_t scheme = origin.find("://");
   if (scheme != std::string_view::npos) origin.remove_prefix(scheme + 3);
@@ -73,7 +74,6 @@ std::string_view HostOf(std::string_view origin) {
   return origin.substr(0, origin.find(':'));
 }
 
-}  // namespace
 }  // namespace config
 
 unsigned ServerConfig::io_threads() const {

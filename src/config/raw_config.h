@@ -30,4 +30,7 @@ Result<uint64_t> ParseSize(std::string_view text);
 // A comma-separated list, items trimmed, empty ones dropped.
 std::vector<std::string> SplitList(std::string_view text);
 
+// The host of "https://host:port/path"; brackets of an IPv6 literal stay.
+std::string_view HostOf(std::string_view origin);
+
 }  // namespace kalamdb::config

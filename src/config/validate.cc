@@ -205,15 +205,13 @@ Status CheckAuth(ServerConfig* config) {
 // https://host:port, or http:// when the host is this machine or the network is known to be safe.
 Status CheckNodeAddress(std::string_view whose, std::string_view address, bool allow_http) {
   const bool tls = address.starts_with("https://");
-  std::string_view host = address;
   if (!tls && !address.starts_with("http://")) {
     return Refuse(
         fmt::format("Invalid cluster configuration: {} has to be a URL, with http:// or "
                     "https://, not '{}'",
                     whose, address));
   }
-  host.remove_prefix(tls ? 8 : 7);
-  const std::string_view name = host.substr(0, host.rfind(':'));
+  const std::string_view name = HostOf(address);
   if (name.empty() || name == "0.0.0.0" || name == "[::]") {
     return Refuse(fmt::format(
         "Invalid cluster configuration: {} has to be an address that other nodes can reach",
