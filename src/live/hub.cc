@@ -127,11 +127,26 @@ HubCounters Hub::counters() const {
   return c;
 }
 
+bool Hub::Raise(const std::string& user, uint32_t UserCounts::*count, uint64_t most) {
+  if (most == 0) return false;
+  UserCounts& counts = per_user_[user];
+  if (counts.*count >= most) return false;
+  ++(counts.*count);
+  return true;
+}
+
+void Hub::Lower(const std::string& user, uint32_t UserCounts::*count) {
+  const auto found = per_user_.find(user);
+  if (found == per_user_.end()) return;
+  UserCounts& counts = found->second;
+  --(counts.*count);
+  if (counts.sessions == 0 && counts.subscriptions == 0) per_user_.erase(found);
+}
+
 bool Hub::CountIn(const std::string& user) {
   std::lock_guard lock(counts_mutex_);
-  uint32_t& count = per_user_.at(user).subscriptions;
-  if (count >= deps_.config->rate_limit.max_subscriptions_per_user) return false;
-  ++count;
+  if (!Raise(user, &UserCounts::subscriptions, deps_.config->rate_limit.max_subscriptions_per_user))
+    return false;
   const size_t total = ++subscriptions_;
   if (total > subscriptions_peak_) subscriptions_peak_ = total;
   return true;
@@ -139,27 +154,23 @@ bool Hub::CountIn(const std::string& user) {
 
 void Hub::CountOut(const std::string& user) {
   std::lock_guard lock(counts_mutex_);
-  --per_user_.at(user).subscriptions;
+  Lower(user, &UserCounts::subscriptions);
   --subscriptions_;
 }
 
-bool Hub::CountSessionIn(const auth::Identity& who) {
+bool Hub::CountSessionIn(const std::string& user) {
   // One for each subscription, and as many again for clients that reconnect before the server has
   // noticed the loss of their connections.
   constexpr uint64_t kLeastLimit = 200;
   const uint64_t most =
       std::max(kLeastLimit, uint64_t{2} * deps_.config->rate_limit.max_subscriptions_per_user);
   std::lock_guard lock(counts_mutex_);
-  uint32_t& count = per_user_[who.user].sessions;
-  if (count >= most && !IsTrusted(who.role)) return false;
-  ++count;
-  return true;
+  return Raise(user, &UserCounts::sessions, most);
 }
 
 void Hub::CountSessionOut(const std::string& user) {
   std::lock_guard lock(counts_mutex_);
-  const auto counts = per_user_.find(user);
-  if (--counts->second.sessions == 0) per_user_.erase(counts);
+  Lower(user, &UserCounts::sessions);
 }
 
 }  // namespace kalamdb::live

@@ -102,9 +102,15 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   // Counts subscriptions of a user over all loops; false at the limit.
   bool CountIn(const std::string& user);
   void CountOut(const std::string& user);
-  // The same for the user's sessions. Trusted roles have no limit.
-  bool CountSessionIn(const auth::Identity& who);
+  // The same for the user's sessions.
+  bool CountSessionIn(const std::string& user);
   void CountSessionOut(const std::string& user);
+  struct UserCounts {
+    uint32_t sessions = 0, subscriptions = 0;
+  };
+  // Both need counts_mutex_.
+  bool Raise(const std::string& user, uint32_t UserCounts::*count, uint64_t most);
+  void Lower(const std::string& user, uint32_t UserCounts::*count);
 
   const HubDeps deps_;
   InterestIndex interest_;
@@ -112,10 +118,7 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
   mutable std::mutex loops_mutex_;
   std::vector<std::unique_ptr<LoopHub>> loops_;  // by index; null until the loop's first session
   mutable std::mutex counts_mutex_;
-  struct UserCounts {
-    uint32_t sessions = 0, subscriptions = 0;
-  };
-  std::unordered_map<std::string, UserCounts> per_user_;  // of users that have a session
+  std::unordered_map<std::string, UserCounts> per_user_;  // only users that have something
   std::atomic<size_t> sessions_{0};
   std::atomic<size_t> subscriptions_{0};
   std::atomic<size_t> subscriptions_peak_{0};

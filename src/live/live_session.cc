@@ -90,7 +90,7 @@ void LiveSession::OnAuthTimeout() {
 void LiveSession::OnClosed() {
   std::lock_guard lock(hub_->mutex);
   DropAll();
-  if (!identity_.user.empty()) hub_->CountSessionOut(identity_.user);
+  if (std::exchange(counted_, false)) hub_->CountSessionOut(identity_.user);
   hub_->Remove(this);
   phase_ = Phase::kClosing;
 }
@@ -284,9 +284,11 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Encoding e
     frames_.Text(AuthError("Invalid credentials"));
     return EndForRights();
   }
-  auth::Identity identity = check.identity;  // a copy may throw, so it comes before the count
-  if (!hub_->CountSessionIn(identity)) return End(1013, "Too many connections of this account");
-  identity_ = std::move(identity);
+  identity_ = check.identity;
+  if (request_->is_limited && !IsTrusted(identity_.role)) {
+    counted_ = hub_->CountSessionIn(identity_.user);
+    if (!counted_) return End(1013, "Too many connections of this account");
+  }
   ends_seconds_ = check.expires_seconds;
   phase_ = Phase::kAuthenticated;
   frames_.Negotiate(encoding);

@@ -175,6 +175,7 @@ class LiveSession final : public Session {
   SessionPlace place_;
   [[no_unique_address]] MessageRate rate_;  // phase_ fits into its padding
   Phase phase_ = Phase::kAnonymous;
+  bool counted_ = false;                          // among the sessions of its account
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
   int64_t ends_seconds_ = INT64_MAX;              // with the token, Unix time
   SubscriptionList subscriptions_;

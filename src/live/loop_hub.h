@@ -73,8 +73,8 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   // Counts a subscription of the user, over all loops. False: the user is at the limit.
   bool CountIn(const std::string& user) { return hub_->CountIn(user); }
   void CountOut(const std::string& user) { hub_->CountOut(user); }
-  // The same for an authenticated session. Its subscriptions are counted out before it.
-  bool CountSessionIn(const auth::Identity& who) { return hub_->CountSessionIn(who); }
+  // The same for a session.
+  bool CountSessionIn(const std::string& user) { return hub_->CountSessionIn(user); }
   void CountSessionOut(const std::string& user) { hub_->CountSessionOut(user); }
 
   [[nodiscard]] const HubDeps& deps() const;

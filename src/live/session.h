@@ -60,7 +60,8 @@ struct SessionRequest {
   auth::Identity identity;   // set if the connection has authenticated its client already
   int64_t expires_seconds = INT64_MAX;  // of `identity`, Unix time
   Encoding encoding;                    // applies if `bearer_token` or `identity` is set
-  bool may_compress = true;             // false: never, even if the client asks for it
+  bool is_limited = true;  // false: its wire has a limit of its own for the sessions of an account
+  bool may_compress = true;  // false: never, even if the client asks for it
 };
 
 // Implemented by the hub. The server is given none when it is built without live queries.

@@ -60,10 +60,13 @@ LiveConnection::Phase EventStream::QueueEnd(int code, std::string_view reason) {
   std::string message = fmt::format(R"({{"type":"close","code":{},"reason":)", code);
   AppendJsonString(&message, reason);
   message += '}';
-  if (const std::unique_ptr<Heads> heads = std::move(heads_)) {
+  const std::unique_ptr<Heads> heads = std::move(heads_);
+  // A browser connects again after a stream has ended, but never after a refusal.
+  const bool is_temporary = code == 1001 || code == 1013;
+  if (heads != nullptr && !is_temporary) {
     queue_.Append(heads->refusal + message);
   } else {
-    queue_.Append(fmt::format("data: {}\n\n", message));
+    queue_.Append(fmt::format("{}data: {}\n\n", heads != nullptr ? heads->events : "", message));
   }
   return Phase::kEnded;
 }

@@ -43,7 +43,8 @@ void PostgresChannels::Follow(const std::string& query, MemoryShare memory) {
   }
   if (live_ == nullptr) {
     live_ = sessions->NewSession(
-        loop_, this, {.client_ip = client_ip_, .identity = {account_.user, account_.role}});
+        loop_, this,
+        {.client_ip = client_ip_, .identity = {account_.user, account_.role}, .is_limited = false});
     live_->OnOpen();
   }
   outcome_.reset();

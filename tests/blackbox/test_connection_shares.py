@@ -49,6 +49,8 @@ class ConnectionShares(unittest.TestCase):
 
         held = visit(eve, 210)
         self.assertEqual(len(held), 200)
+        status, _, events = server.request("GET", "/v1/api/live?sql=SELECT%201", headers={"Authorization": "Bearer " + eve.token})
+        self.assertEqual((status, events[:34]), (200, b'data: {"type":"close","code":1013,'))  # a browser tries again
         self.assertEqual(len(visit(server.login("ann"), 1)), 1)
         self.assertEqual(len(visit(root, 210)), 210)
         held[0].socket.close()
