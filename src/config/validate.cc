@@ -256,6 +256,23 @@ Status CheckCluster(ServerConfig* config) {
   return {};
 }
 
+// Other limits take 0 for "no limit".
+void WarnOfZeroLimits(ServerConfig* config) {
+  const auto& rate = config->rate_limit;
+  const std::pair<const char*, bool> limits[] = {
+      {"rate_limit.max_queries_per_sec", rate.max_queries_per_sec == 0},
+      {"rate_limit.max_messages_per_sec", rate.max_messages_per_sec == 0},
+      {"rate_limit.max_auth_requests_per_ip_per_sec", rate.max_auth_requests_per_ip_per_sec == 0},
+      {"rate_limit.max_requests_per_ip_per_sec", rate.max_requests_per_ip_per_sec == 0},
+      {"rate_limit.request_body_limit_bytes", rate.request_body_limit_bytes == 0},
+      {"performance.client_request_timeout", config->performance.client_request_timeout == 0}};
+  for (const auto& [key, is_zero] : limits) {
+    if (!is_zero) continue;
+    config->warnings.push_back(fmt::format(
+        "{} is 0, which allows nothing where it applies; it does not mean 'no limit'", key));
+  }
+}
+
 }  // namespace
 
 Status Validate(RawConfig* raw) {
@@ -267,6 +284,7 @@ Status Validate(RawConfig* raw) {
   KDB_RETURN_IF_ERROR(CheckStorage(&config->storage));
   KDB_RETURN_IF_ERROR(CheckProxyRanges(&config->security.trusted_proxy_ranges));
   KDB_RETURN_IF_ERROR(CheckExposure(config));
+  WarnOfZeroLimits(config);
   if (config->topics.visibility_timeout_secs == 0 || config->topics.retention_check_seconds == 0) {
     return Refuse(
         "topics.visibility_timeout_secs and topics.retention_check_seconds must be at least 1");
