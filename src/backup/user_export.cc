@@ -133,6 +133,10 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
     // Its rows may have moved to a table that the snapshot lacks. The job is tried again.
     if (rows.table == nullptr)
       return Status(ErrorCode::kRetry, name + " was dropped or emptied during the export");
+    const Status fits = source.catalog->CheckNamesMeantTheSame(*rows.table, *rows.snapshot);
+    if (fits.code() == ErrorCode::kConflict)
+      return Status(ErrorCode::kRetry, name + " was altered during the export");
+    KDB_RETURN_IF_ERROR(fits);
     const Result<bool> added = AddTable(source, rows, scratch, &archive, stop);
     if (!added.ok()) return added.status().Prefixed(rows.table->qualified() + ": ");
     files += *added ? 1 : 0;

@@ -85,6 +85,10 @@ class Catalog : public MetaListener {
                                           const storage::Snapshot& snapshot) const;
   // The committed definition at that moment, without compiled expressions. Not cached.
   [[nodiscard]] Result<TablePtr> TableAt(TableId id, const storage::Snapshot& snapshot) const;
+  // kConflict: at that moment the table's name, or the name of one of its columns, meant other
+  // data. A reader of that snapshot would miss rows or values that were there all the time.
+  [[nodiscard]] virtual Status CheckNamesMeantTheSame(const TableInfo& table,
+                                                      const storage::Snapshot& snapshot) const;
   // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
   [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
   // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called

@@ -57,6 +57,15 @@ Result<TablePtr> StagedCatalog::FindTableById(TableId id) {
   return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
 }
 
+Status StagedCatalog::CheckNamesMeantTheSame(const TableInfo& table,
+                                             const storage::Snapshot& snapshot) const {
+  // The transaction knows what it has replaced itself.
+  const auto staged = tables_.find(table.id);
+  const TableInfo* const committed =
+      staged == tables_.end() ? &table : staged->second.committed.get();
+  return committed == nullptr ? Status() : below_->CheckNamesMeantTheSame(*committed, snapshot);
+}
+
 Status StagedCatalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
   bool wanted = true;
   return WalkRecords(TableNamePrefix(ns), [&](std::string_view, std::string_view value) -> Status {

@@ -191,6 +191,15 @@ class StaleFlag : public std::atomic<bool> {
   using std::atomic<bool>::operator=;
 };
 
+// The sequence number of a snapshot that has this version of a table. Newer ones have it too, until
+// the table is stale. A copy of a table is another version.
+class KnownSince : public std::atomic<uint64_t> {
+ public:
+  KnownSince() : std::atomic<uint64_t>(UINT64_MAX) {}
+  KnownSince(const KnownSince&) : KnownSince() {}
+  KnownSince& operator=(const KnownSince&) { return *this; }
+};
+
 // Counts the commands that write to one version of a table, from the moment that somebody asks.
 // Until then it costs the writer one load. A copy of a table starts anew.
 class WriteWatch {
@@ -247,6 +256,7 @@ struct TableInfo {
   // statements and commands that hold it prepare themselves again. There is at most one unflagged
   // TableInfo of a table.
   mutable StaleFlag stale;
+  mutable KnownSince known_since;
   mutable WriteWatch watch;
   // Only USER and STREAM tables have one: ordinary accounts can make no others.
   mutable DefinitionCharge charge;

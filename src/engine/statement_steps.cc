@@ -45,6 +45,17 @@ Status CheckReadAsPlanned(const Plan& plan, const query::RunContext& context,
   return plan.stale() ? Status(ErrorCode::kRetry, "the table was changed") : Status();
 }
 
+// A transaction reads the rows of its snapshot with the newest definitions, which must fit them.
+Status CheckTablesFit(const query::SelectPlan* plan, const query::RunContext& context) {
+  Status status;
+  if (plan == nullptr || !context.view.of_transaction()) return status;
+  plan->ForEachTable([&](const catalog::TableInfo& table) {
+    if (status.ok())
+      status = context.catalog->CheckNamesMeantTheSame(table, *context.view.snapshot());
+  });
+  return status;
+}
+
 // The error for a RETURNING that fails after the commit. Every other error means "not written".
 Status WrittenWithoutAnswer(const Status& why) {
   return {ErrorCode::kOutcomeUnknown,
@@ -129,6 +140,7 @@ query::RunContext StatementSteps::Context() const {
 
 Status StatementSteps::Read(const CachedStatement& plan, query::RunContext context,
                             StatementRows& rows) const {
+  KDB_RETURN_IF_ERROR(CheckTablesFit(plan.select.get(), context));
   FixView(plan.select->needs_snapshot(), &context);
   rows.set_encoded_columns(plan.encoded_columns.get());
   Status status = plan.select->Run(context, rows, rows.truncated());
@@ -142,7 +154,12 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   KDB_RETURN_IF_ERROR(CheckWriteTarget(scope(), *plan.table(), in_transaction));
   // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_before_submit |= in_transaction;
-  if (in_transaction) session_.transaction->work->NoteWritingStatement();
+  if (in_transaction) {
+    KDB_RETURN_IF_ERROR(
+        context.catalog->CheckNamesMeantTheSame(*plan.table(), *context.view.snapshot()));
+    KDB_RETURN_IF_ERROR(CheckTablesFit(plan.source(), context));
+    session_.transaction->work->NoteWritingStatement();
+  }
   FixView(plan.needs_snapshot(), &context);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   // The writer checks the table of rows that are submitted.

@@ -1,0 +1,45 @@
+"""A change of a definition beside another session gives the outcome of some serial order, or a conflict."""
+import unittest
+
+from kalamdb import Server
+from test_staged_rights import Transaction
+
+SWAP_TABLE = "CREATE TABLE w2 (id INT PRIMARY KEY, a INT); INSERT INTO w2 SELECT id, a FROM w; DROP TABLE w; ALTER TABLE w2 RENAME TO w"
+SWAP_COLUMN = "ALTER TABLE w ADD b INT; UPDATE w SET b = a WHERE id > 0; ALTER TABLE w DROP a; ALTER TABLE w RENAME b TO a"
+RELOAD = "TRUNCATE w; INSERT INTO w VALUES (1, 10)"
+
+
+class DdlRaces(unittest.TestCase):
+    def setUp(self):
+        self.root = self.enterContext(Server()).login()
+
+    def test_a_transaction_does_not_take_replaced_data_for_missing(self):
+        self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT); CREATE TABLE child (id INT PRIMARY KEY, a INT);"
+                      "INSERT INTO w VALUES (1, 10); INSERT INTO child VALUES (1, 10)")
+        for change in (SWAP_TABLE, SWAP_COLUMN, RELOAD):
+            for use in (["SELECT a FROM w WHERE id = 1"], ["SELECT count(*) FROM w JOIN child USING (a)"], ["DELETE FROM w WHERE id = 1"],
+                        ["DELETE FROM child WHERE NOT EXISTS (SELECT 1 FROM w WHERE w.a = child.a)"], ["INSERT INTO child SELECT 2, sum(a) FROM w"],
+                        ["ALTER TABLE w ADD c INT", "UPDATE w SET c = a WHERE id > 0"]):
+                with self.subTest(change=change, use=use):
+                    old = Transaction(self.root)
+                    self.root.sql(change)
+                    self.assertEqual(Transaction(self.root).run("SELECT a FROM w", "SELECT a FROM w"), [[10]])
+                    self.assertIn("emptied or replaced since", old.run(*use))
+                    old.run("ROLLBACK")
+
+    def test_a_transaction_goes_on_across_changes_that_replace_nothing(self):
+        self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w VALUES (1, 10, 20)")
+        old = Transaction(self.root)
+        self.root.sql("ALTER TABLE w ADD c INT; ALTER TABLE w DROP b; ALTER TABLE w RENAME a TO b; ALTER TABLE w RENAME TO v; CREATE TABLE n (id INT)")
+        self.assertEqual(old.run("SELECT id, b, c FROM v"), [[1, 10, None]])
+        self.assertEqual(old.run("INSERT INTO n VALUES (1)", "SELECT id FROM n"), [[1]])
+        old.run("ROLLBACK")
+        self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT); INSERT INTO w VALUES (1, 10)")
+        for change in (SWAP_TABLE, SWAP_COLUMN, RELOAD):
+            own = Transaction(self.root)
+            self.assertEqual(own.run(*change.split("; "), "SELECT a FROM w"), [[10]])
+            self.assertIsInstance(own.run("COMMIT"), list)
+
+
+if __name__ == "__main__":
+    unittest.main()
