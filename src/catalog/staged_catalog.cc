@@ -44,7 +44,7 @@ Result<TablePtr> StagedCatalog::FindTable(std::string_view ns, std::string_view 
   const auto named = records_.find(TableNameKey(ns, name));
   if (named == records_.end()) {
     KDB_ASSIGN_OR_RETURN(const TablePtr table, below_->FindTable(ns, name));
-    return FindTableById(table->id);
+    return IsStaged(table->id) ? FindTableById(table->id) : table;
   }
   if (!named->second) return Status(ErrorCode::kTableNotFound, fmt::format("{}.{}", ns, name));
   return FindTableById(LoadBigEndian32(named->second->data()));
