@@ -149,6 +149,8 @@ std::string SequenceCounterKey(int64_t counter) {
   return key;
 }
 
+bool IsTypeKey(std::string_view key) { return key.starts_with('Y'); }
+
 bool IsDependencyKey(std::string_view key) {
   return key.starts_with('N') || key.starts_with('Y') || key.starts_with('Q');
 }

@@ -65,6 +65,7 @@ std::string TableNamePrefix(std::string_view ns);  // empty: of all namespaces
 std::string ViewKey(std::string_view ns, std::string_view view);
 bool IsViewKey(std::string_view key);
 std::string TypeKey(std::string_view ns, std::string_view type);
+bool IsTypeKey(std::string_view key);
 std::string SequenceKey(std::string_view ns, std::string_view sequence);
 std::string SequenceCounterKey(int64_t counter);
 // Whether `key` is that of a namespace, a type or a sequence: tables depend on these.

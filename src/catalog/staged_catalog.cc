@@ -126,7 +126,20 @@ Status StagedCatalog::Stage(const MetaChange& change, Role caller) {
   change.batch.ForEach([&](const BatchedWrite& w) {
     if (status.ok()) status = StageWrite(w, caller);
   });
+  change.batch.ForEach([&](const BatchedWrite& w) {
+    if (status.ok() && IsTypeKey(w.key)) status = NoteChangedType(std::string(w.key));
+  });
   return status;
+}
+
+Status StagedCatalog::NoteChangedType(const std::string& key) {
+  const auto before = replaced_.find(key);
+  if (before == replaced_.end() || !before->second) return {};
+  KDB_ASSIGN_OR_RETURN(const TypeInfo former, DecodeType(*before->second));
+  KDB_ASSIGN_OR_RETURN(const auto now, FindType(former.ns, former.name));
+  if (!now || now->definition != former.definition)
+    changed_types_.insert(former.ns + "." + former.name);
+  return {};
 }
 
 Status StagedCatalog::StageWrite(const BatchedWrite& w, Role caller) {
@@ -162,6 +175,11 @@ Status StagedCatalog::StageTable(const BatchedWrite& w, Role caller) {
   if (replaced_.find(w.key)->second) {
     KDB_ASSIGN_OR_RETURN(staged.committed, below_->FindTableById(id));
     KDB_RETURN_IF_ERROR(staged.committed->charge.CheckShare(caller));
+    // The change of a type has staged all tables that had it then.
+    for (const CheckInfo& check : staged.committed->checks) {
+      if (changed_types_.contains(check.type))
+        return ChangedByOthers("a table with type " + check.type);
+    }
   } else if (staged.now != nullptr) {
     const auto former = tables_.find(staged.now->emptied_id);
     const bool was_staged = former != tables_.end() && former->second.committed == nullptr;

@@ -67,6 +67,7 @@ class StagedCatalog final : public Catalog {
   Result<TableId> TakeTableId() override { return take_id_(); }
   Status StageWrite(const storage::BatchedWrite& write, Role caller);
   Status StageTable(const storage::BatchedWrite& write, Role caller);
+  Status NoteChangedType(const std::string& key);
   Status CheckConflicts();
   Status CheckIndexNames();
   // Whether the name of the table meant other rows until the commit.
@@ -90,7 +91,8 @@ class StagedCatalog final : public Catalog {
   std::map<std::string, Record, std::less<>> replaced_;
   std::map<TableId, StagedTable> tables_;
   std::map<std::string, std::set<std::string>> index_names_;  // by namespace
-  storage::WriteBatch ranges_;                                // deletes of the rows of tables
+  std::set<std::string> changed_types_;  // redefined or dropped by earlier statements
+  storage::WriteBatch ranges_;           // deletes of the rows of tables
   size_t bytes_ = 0;
 };
 

@@ -27,6 +27,16 @@ class DdlRaces(unittest.TestCase):
                     self.assertIn("emptied or replaced since", old.run(*use))
                     old.run("ROLLBACK")
 
+    def test_a_column_does_not_miss_a_label_of_its_enum(self):
+        self.root.sql("CREATE TYPE mood AS ENUM ('a'); CREATE TABLE t (id INT PRIMARY KEY)")
+        migration = Transaction(self.root)
+        self.assertIsInstance(migration.run("ALTER TYPE mood ADD VALUE 'b'"), list)
+        self.root.sql("ALTER TABLE t ADD m mood")
+        self.assertIn("changed by somebody else", migration.run("ALTER TABLE t ADD y INT", "COMMIT"))
+        again = Transaction(self.root)
+        self.assertIsInstance(again.run("ALTER TYPE mood ADD VALUE 'b'", "ALTER TYPE mood ADD VALUE 'c'", "ALTER TABLE t ADD y INT", "COMMIT"), list)
+        self.root.sql("INSERT INTO t (id, m) VALUES (1, 'c')")
+
     def test_a_transaction_goes_on_across_changes_that_replace_nothing(self):
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w VALUES (1, 10, 20)")
         old = Transaction(self.root)
