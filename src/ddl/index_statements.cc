@@ -190,7 +190,7 @@ Status EndBuilding(const Deps& deps, TableId id, uint32_t number, bool built) {
   return ReplaceTable(deps, table, std::move(wanted));
 }
 
-Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context) {
+Result<jobs::JobOutcome> BuildIndex(const Deps& deps, jobs::JobContext* context) {
   KDB_ASSIGN_OR_RETURN(const uint64_t number, jobs::NumberParameter(context->parameters, "id"));
   KDB_ASSIGN_OR_RETURN(const std::string name, jobs::TextParameter(context->parameters, "index"));
   const auto id = static_cast<TableId>(number);
@@ -210,13 +210,10 @@ Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context
   const Result<size_t> rows = PresentInSteps(deps, *table, index->number,
                                              /*proves_references=*/false, context->stop, renew);
   if (!rows.ok()) {
-    if (rows.code() == ErrorCode::kTableNotFound) {
-      return jobs::JobOutcome::Skipped("The table was emptied or dropped");
-    }
     // A job that was stopped begins again. If the rows are at fault, the index goes, because it
     // would refuse further rows.
     if (context->stop.Check().ok() && rows.code() != ErrorCode::kNotFound &&
-        IsFaultOfRows(rows.code())) {
+        rows.code() != ErrorCode::kTableNotFound && IsFaultOfRows(rows.code())) {
       KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
     }
     return rows.status();
@@ -224,6 +221,12 @@ Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context
   KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/true));
   return jobs::JobOutcome::Completed(
       fmt::format("Index {} of {}: {} rows", name, (*table)->qualified(), *rows));
+}
+
+Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context) {
+  Result<jobs::JobOutcome> outcome = BuildIndex(deps, context);
+  if (outcome.code() != ErrorCode::kTableNotFound) return outcome;
+  return jobs::JobOutcome::Skipped("The table was emptied or dropped");
 }
 
 }  // namespace
