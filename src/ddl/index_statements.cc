@@ -289,6 +289,22 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
+// The id of the job that builds the index. The caller holds the catalog's lock.
+Result<std::string> JobThatBuilds(const Deps& deps, const catalog::TableInfo& table,
+                                  const catalog::IndexInfo& index) {
+  std::string id;
+  KDB_RETURN_IF_ERROR(deps.jobs->ForEach([&](const jobs::JobRecord& job) {
+    if (job.type != kIndexJob || jobs::IsFinished(job.status)) return true;
+    const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
+    const Result<std::string> name = jobs::TextParameter(job.parameters, "index");
+    if (of_table.ok() && *of_table == table.id && name.ok() && *name == index.name) id = job.id;
+    return id.empty();
+  }));
+  if (!id.empty()) return id;
+  return InvalidOperation(
+      fmt::format("Index {0}.{1} was left unfinished; DROP INDEX {0}.{1}", table.ns, index.name));
+}
+
 Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                          const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
@@ -307,6 +323,15 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
     if (s.if_not_exists) {
+      // Another statement is building it and may yet meet a duplicate. The caller relies on it.
+      const catalog::IndexInfo* const rival = table->FindIndex(s.index.name);
+      if (rival != nullptr && rival->unique && rival->building && !deps.committer->stages()) {
+        KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, *table, *rival));
+        lock.unlock();
+        KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
+        KDB_RETURN_IF_ERROR(stop.Check());
+        return MakeIndex(deps, scope, s, stop);
+      }
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
       if (table->FindIndex(s.index.name) != nullptr ||

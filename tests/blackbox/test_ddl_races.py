@@ -1,4 +1,5 @@
 """A change of a definition beside another session gives the outcome of some serial order, or a conflict."""
+import concurrent.futures
 import unittest
 
 from kalamdb import Server
@@ -36,6 +37,13 @@ class DdlRaces(unittest.TestCase):
         again = Transaction(self.root)
         self.assertIsInstance(again.run("ALTER TYPE mood ADD VALUE 'b'", "ALTER TYPE mood ADD VALUE 'c'", "ALTER TABLE t ADD y INT", "COMMIT"), list)
         self.root.sql("INSERT INTO t (id, m) VALUES (1, 'c')")
+
+    def test_if_not_exists_does_not_vouch_for_a_unique_index_that_will_fail(self):
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, a INT); INSERT INTO t SELECT i, least(i, 99999) FROM generate_series(1, 100000) g(i)")
+        create = "CREATE UNIQUE INDEX IF NOT EXISTS u ON t (a)"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for refusal in pool.map(lambda client: client.error(create), [self.root.clone() for _ in range(2)]):
+                self.assertIn("unique", refusal.message.lower())
 
     def test_a_transaction_goes_on_across_changes_that_replace_nothing(self):
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w VALUES (1, 10, 20)")
