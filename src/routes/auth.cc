@@ -71,6 +71,11 @@ class RefreshRoute final : public AuthRoute {
       deps.log->Warn("auth", "a refresh token of '{}' was used again from {}: its login is ended",
                      fresh.user->id, ip);
       deps.logins().Record("REFRESH_TOKEN_REUSED", auth::kNobody, fresh.user->id, ip);
+      // A refused client never shows its token again, so the end of the login is stored first.
+      return x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, user = fresh.user] {
+        return deps.authenticator->SaveLogins(*user).ok() ? AuthError(AuthFailure::kStolen)
+                                                          : NotStored("end of the login");
+      });
     }
     if (fresh.failure != AuthFailure::kNone) return x->Answer(AuthError(fresh.failure));
     x->Answer(TokensAnswer(*fresh.user, fresh.tokens, SecureCookies(*x)));
