@@ -227,6 +227,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
     // The job has finished, but the last attempt to record that failed.
     if (IsFinished(entry->record.status)) return entry->record;
     entry->record.status = JobStatus::kRunning;
+    entry->record.node_id = deps.node_id;  // another leader may have queued it
     if (entry->record.started_millis == 0) entry->record.started_millis = deps.clock->WallMillis();
     job = entry->record;
   }
