@@ -184,6 +184,13 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   return fmt::format("Exported {} Parquet files ({} bytes) to {}.zip", *files, bytes, exported.id);
 }
 
+// The age that an archive's name gives; 0: it has no such name. A copy on another node is younger.
+std::chrono::milliseconds AgeByName(const fs::path& file, int64_t now_millis) {
+  std::tm made{};
+  if (strptime(file.filename().c_str(), "%Y%m%d-%H%M%S.zip", &made) == nullptr) return {};
+  return std::chrono::milliseconds(now_millis - int64_t{1000} * timegm(&made));
+}
+
 // Deletes the expired archives. Returns when the next one expires, in Unix milliseconds.
 Result<int64_t> DeleteOldExports(const ExportSource& source) {
   int64_t next = jobs::kNever;
@@ -191,7 +198,8 @@ Result<int64_t> DeleteOldExports(const ExportSource& source) {
   KDB_ASSIGN_OR_RETURN(const auto files, ListFilesBelow(source.data.Path(storage::part::kExports)));
   for (const fs::path& file : files) {
     std::error_code error;
-    const auto age = fs::file_time_type::clock::now() - fs::last_write_time(file, error);
+    const auto age = std::max<fs::file_time_type::duration>(
+        fs::file_time_type::clock::now() - fs::last_write_time(file, error), AgeByName(file, now));
     if (error == std::errc::no_such_file_or_directory) continue;  // somebody else deleted it
     if (error) return FileError("read", file, error);
     if (age >= kKept) {
