@@ -160,6 +160,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Whether the entry that this node proposed as `index` in `term` is committed. Another leader may
   // have put its own entry there.
   [[nodiscard]] bool IsCommitted(uint64_t index, uint64_t term) const;
+  // Waits until the newest list of members is committed.
+  Status AwaitMembers(std::unique_lock<std::mutex>* lock);
   Status CheckPosition(uint64_t position);
   // For Open. A node that was elected with a full disk tries again until YieldIfHung has given the
   // lead away. It gives up when nobody takes the lead.

@@ -145,9 +145,13 @@ Status Node::Remove(uint64_t id) {
         Contacts::kGoneMillis / 1000));
   }
   KDB_RETURN_IF_ERROR(ChangeMembers(members, Now()));
-  const uint64_t index = replica_->last(), term = replica_->term();
   links_.Close(id);
-  changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
+  return AwaitMembers(&lock);
+}
+
+Status Node::AwaitMembers(std::unique_lock<std::mutex>* lock) {
+  const uint64_t index = replica_->last(), term = replica_->term();
+  changed_.wait_for(*lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return committed_ >= index || duties_.duty() != Duty::kLead; });
   return IsCommitted(index, term)
              ? Status()
@@ -166,7 +170,7 @@ Status Node::Drain(uint64_t id) {
   changed_.wait_for(lock, std::chrono::milliseconds(Contacts::kGoneMillis),
                     [&] { return !votes() || duties_.duty() != Duty::kLead; });
   return votes() ? Status(ErrorCode::kOutcomeUnknown, "no standby has taken its place yet")
-                 : Status();
+                 : AwaitMembers(&lock);
 }
 
 }  // namespace kalamdb::cluster
