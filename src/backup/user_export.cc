@@ -133,7 +133,8 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
     // Its rows may have moved to a table that the snapshot lacks. The job is tried again.
     if (rows.table == nullptr)
       return Status(ErrorCode::kRetry, name + " was dropped or emptied during the export");
-    const Status fits = source.catalog->CheckNamesMeantTheSame(*rows.table, *rows.snapshot);
+    WorkMeter work(&stop);
+    const Status fits = source.catalog->CheckNamesMeantTheSame(*rows.table, *rows.snapshot, &work);
     if (fits.code() == ErrorCode::kConflict)
       return Status(ErrorCode::kRetry, name + " was altered during the export");
     KDB_RETURN_IF_ERROR(fits);

@@ -105,31 +105,6 @@ Result<TablePtr> Catalog::TableAt(TableId id, const storage::Snapshot& snapshot)
   return table;
 }
 
-Status Catalog::CheckNamesMeantTheSame(const TableInfo& table,
-                                       const storage::Snapshot& snapshot) const {
-  const uint64_t moment = snapshot.moment().sequence;
-  if (moment >= table.known_since.load(std::memory_order_relaxed)) return {};
-  const auto replaced = [&](std::string_view what) {
-    return Status(ErrorCode::kConflict,
-                  fmt::format("{}{} was emptied or replaced since the transaction began; retry",
-                              what, table.qualified()));
-  };
-  KDB_ASSIGN_OR_RETURN(const TableId named, TableIdAt(table.ns, table.name, snapshot));
-  if (named != 0 && named != table.id) return replaced("table ");
-  const Result<TablePtr> then = TableAt(table.id, snapshot);
-  if (then.code() == ErrorCode::kTableNotFound) return {};  // it is new, and has no rows there
-  KDB_RETURN_IF_ERROR(then.status());
-  const Schema& former = *(*then)->schema;
-  for (const Column& column : table.schema->columns()) {
-    if (former.FindById(column.id)) continue;
-    if (former.Find(column.name)) return replaced("a column of ");
-  }
-  if (former.version() == table.schema->version() &&
-      (*then)->replaced_millis == table.replaced_millis)
-    table.known_since.store(moment, std::memory_order_relaxed);
-  return {};
-}
-
 Result<TablePtr> Catalog::FindTableById(TableId id) {
   if (TablePtr table = impl_->cache.Find(id)) return table;
   return impl_->Load([&](const storage::Snapshot& snapshot) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/status.h"
+#include "base/work_meter.h"
 #include "catalog/meta_listener.h"
 #include "catalog/table.h"
 #include "catalog/topic.h"
@@ -88,7 +89,8 @@ class Catalog : public MetaListener {
   // kConflict: at that moment the table's name, or the name of one of its columns, meant other
   // data. A reader of that snapshot would miss rows or values that were there all the time.
   [[nodiscard]] virtual Status CheckNamesMeantTheSame(const TableInfo& table,
-                                                      const storage::Snapshot& snapshot) const;
+                                                      const storage::Snapshot& snapshot,
+                                                      WorkMeter* work) const;
   // Whether a transaction has made, changed or dropped the table, and nobody else sees that yet.
   [[nodiscard]] virtual bool IsStaged(TableId) const { return false; }
   // From now on every snapshot has all entries of the index (IndexInfo::ready_moment). Called

@@ -63,6 +63,7 @@ std::string TableNameKey(std::string_view ns, std::string_view table);
 bool IsTableNameKey(std::string_view key);
 std::string TableNamePrefix(std::string_view ns);  // empty: of all namespaces
 std::string ViewKey(std::string_view ns, std::string_view view);
+inline constexpr std::string_view kViewPrefix = "V";
 bool IsViewKey(std::string_view key);
 std::string TypeKey(std::string_view ns, std::string_view type);
 bool IsTypeKey(std::string_view key);

@@ -58,12 +58,14 @@ Result<TablePtr> StagedCatalog::FindTableById(TableId id) {
 }
 
 Status StagedCatalog::CheckNamesMeantTheSame(const TableInfo& table,
-                                             const storage::Snapshot& snapshot) const {
+                                             const storage::Snapshot& snapshot,
+                                             WorkMeter* work) const {
   // The transaction knows what it has replaced itself.
   const auto staged = tables_.find(table.id);
   const TableInfo* const committed =
       staged == tables_.end() ? &table : staged->second.committed.get();
-  return committed == nullptr ? Status() : below_->CheckNamesMeantTheSame(*committed, snapshot);
+  return committed == nullptr ? Status()
+                              : below_->CheckNamesMeantTheSame(*committed, snapshot, work);
 }
 
 Status StagedCatalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {

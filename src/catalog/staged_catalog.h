@@ -22,7 +22,8 @@ class StagedCatalog final : public Catalog {
   Result<TablePtr> FindTable(std::string_view ns, std::string_view name) override;
   Result<TablePtr> FindTableById(TableId id) override;
   [[nodiscard]] Status CheckNamesMeantTheSame(const TableInfo& table,
-                                              const storage::Snapshot& snapshot) const override;
+                                              const storage::Snapshot& snapshot,
+                                              WorkMeter* work) const override;
   [[nodiscard]] bool IsStaged(TableId id) const override { return tables_.contains(id); }
   Status ForEachTable(std::string_view ns, const TableVisitor& visit) override;
   Result<Record> ReadRecord(std::string_view key) const override;

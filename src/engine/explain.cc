@@ -31,6 +31,7 @@ Result<PlanParts> ExplainPlan(const StatementSteps& steps, const sql::Statement&
                               bool analyze) {
   const EngineDeps& deps = steps.deps();
   KDB_ASSIGN_OR_RETURN(const CachedStatement plan, steps.Plan(statement, options));
+  if (analyze) KDB_RETURN_IF_ERROR(CheckTablesFit(plan.select.get(), context));
   query::Explanation explanation(deps.sources, context, deps.row_counts, analyze);
   KDB_RETURN_IF_ERROR(plan.select ? plan.select->Explain(&explanation)
                                   : plan.dml->Explain(&explanation));

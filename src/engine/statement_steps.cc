@@ -45,15 +45,9 @@ Status CheckReadAsPlanned(const Plan& plan, const query::RunContext& context,
   return plan.stale() ? Status(ErrorCode::kRetry, "the table was changed") : Status();
 }
 
-// A transaction reads the rows of its snapshot with the newest definitions, which must fit them.
-Status CheckTablesFit(const query::SelectPlan* plan, const query::RunContext& context) {
-  Status status;
-  if (plan == nullptr || !context.view.of_transaction()) return status;
-  plan->ForEachTable([&](const catalog::TableInfo& table) {
-    if (status.ok())
-      status = context.catalog->CheckNamesMeantTheSame(table, *context.view.snapshot());
-  });
-  return status;
+Status CheckTableFits(const catalog::TableInfo& table, const query::RunContext& context) {
+  if (!context.view.of_transaction()) return {};
+  return context.catalog->CheckNamesMeantTheSame(table, *context.view.snapshot(), context.work);
 }
 
 // The error for a RETURNING that fails after the commit. Every other error means "not written".
@@ -63,6 +57,15 @@ Status WrittenWithoutAnswer(const Status& why) {
 }
 
 }  // namespace
+
+Status CheckTablesFit(const query::SelectPlan* plan, const query::RunContext& context) {
+  Status status;
+  if (plan == nullptr || !context.view.of_transaction()) return status;
+  plan->ForEachTable([&](const catalog::TableInfo& table) {
+    if (status.ok()) status = CheckTableFits(table, context);
+  });
+  return status;
+}
 
 StatementSteps::StatementSteps(const EngineDeps& deps, Session* session,
                                std::span<const Value> params, WorkMeter* work)
@@ -154,14 +157,13 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   KDB_RETURN_IF_ERROR(CheckWriteTarget(scope(), *plan.table(), in_transaction));
   // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_before_submit |= in_transaction;
-  if (in_transaction) {
-    KDB_RETURN_IF_ERROR(
-        context.catalog->CheckNamesMeantTheSame(*plan.table(), *context.view.snapshot()));
-    KDB_RETURN_IF_ERROR(CheckTablesFit(plan.source(), context));
-    session_.transaction->work->NoteWritingStatement();
-  }
+  if (in_transaction) session_.transaction->work->NoteWritingStatement();
+  KDB_RETURN_IF_ERROR(CheckTablesFit(plan.source(), context));
   FixView(plan.needs_snapshot(), &context);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
+  // An INSERT reads only keys of its target, and COMMIT checks those again.
+  if (prepared.ok() && prepared->kind != query::DmlKind::kInsert)
+    KDB_RETURN_IF_ERROR(CheckTableFits(*plan.table(), context));
   // The writer checks the table of rows that are submitted.
   if (!prepared.ok() || prepared->rows.empty()) {
     KDB_RETURN_IF_ERROR(CheckReadAsPlanned(plan, context, *committed_.sources.store));

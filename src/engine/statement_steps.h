@@ -87,4 +87,8 @@ class StatementSteps {
 // this; others call it to know ahead.
 Status CheckWriteTarget(const Scope& scope, const catalog::TableInfo& table, bool in_transaction);
 
+// A transaction reads the rows of its snapshot with the newest definitions. kConflict: those of the
+// plan's tables do not fit them. `plan` may be null.
+Status CheckTablesFit(const query::SelectPlan* plan, const query::RunContext& context);
+
 }  // namespace kalamdb::engine

@@ -25,7 +25,7 @@ class DdlRaces(unittest.TestCase):
                     old = Transaction(self.root)
                     self.root.sql(change)
                     self.assertEqual(Transaction(self.root).run("SELECT a FROM w", "SELECT a FROM w"), [[10]])
-                    self.assertIn("emptied or replaced since", old.run(*use))
+                    self.assertIn("replaced since", old.run(*use))
                     old.run("ROLLBACK")
 
     def test_a_column_does_not_miss_a_label_of_its_enum(self):
@@ -45,11 +45,31 @@ class DdlRaces(unittest.TestCase):
             for refusal in pool.map(lambda client: client.error(create), [self.root.clone() for _ in range(2)]):
                 self.assertIn("unique", refusal.message.lower())
 
+    def test_names_that_change_hands_in_other_ways(self):
+        copy = "CREATE TABLE w2 (id INT PRIMARY KEY, a INT); INSERT INTO w2 SELECT id, a FROM w;"
+        for i, (name, change) in enumerate((("w", "UPDATE w SET b = a WHERE id > 0; ALTER TABLE w DROP a; ALTER TABLE w RENAME b TO a"),
+                                            ("v", copy + "CREATE OR REPLACE VIEW v AS SELECT a FROM w2"),
+                                            ("w", copy + "DROP TABLE w; CREATE VIEW w AS SELECT a FROM w2"),
+                                            ("v", copy + "DROP VIEW v; ALTER TABLE w2 RENAME TO v"))):
+            self.root.sql("CREATE NAMESPACE n%d" % i)
+            self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w (id, a) VALUES (1, 10); CREATE VIEW v AS SELECT a FROM w", ns="n%d" % i)
+            old = Transaction(self.root)
+            self.root.sql(change, ns="n%d" % i)
+            self.assertRegex(old.run("SELECT a FROM n%d.%s" % (i, name)), "replaced,? since")
+
+    def test_an_insert_goes_on_after_a_truncate(self):
+        self.root.sql("CREATE TABLE log (id INT PRIMARY KEY)")
+        writer, late = Transaction(self.root), Transaction(self.root)
+        self.root.sql("TRUNCATE log; INSERT INTO log VALUES (1)")
+        self.assertIsInstance(writer.run("INSERT INTO log VALUES (2)", "COMMIT"), list)
+        self.assertIsInstance(late.run("INSERT INTO log VALUES (1) ON CONFLICT DO NOTHING", "COMMIT"), str)
+        self.assertEqual(self.root.rows("SELECT id FROM log"), [[1], [2]])
+
     def test_a_transaction_goes_on_across_changes_that_replace_nothing(self):
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w VALUES (1, 10, 20)")
         old = Transaction(self.root)
-        self.root.sql("ALTER TABLE w ADD c INT; ALTER TABLE w DROP b; ALTER TABLE w RENAME a TO b; ALTER TABLE w RENAME TO v; CREATE TABLE n (id INT)")
-        self.assertEqual(old.run("SELECT id, b, c FROM v"), [[1, 10, None]])
+        self.root.sql("ALTER TABLE w ADD c INT; ALTER TABLE w DROP b; ALTER TABLE w RENAME a TO z; ALTER TABLE w RENAME TO v; CREATE TABLE n (id INT)")
+        self.assertEqual(old.run("SELECT id, z, c FROM v"), [[1, 10, None]])
         self.assertEqual(old.run("INSERT INTO n VALUES (1)", "SELECT id FROM n"), [[1]])
         old.run("ROLLBACK")
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT); INSERT INTO w VALUES (1, 10)")
