@@ -292,14 +292,17 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
 // The id of the job that builds the index. The caller holds the catalog's lock.
 Result<std::string> JobThatBuilds(const Deps& deps, const catalog::TableInfo& table,
                                   const catalog::IndexInfo& index) {
-  std::string id;
-  KDB_RETURN_IF_ERROR(deps.jobs->ForEach([&](const jobs::JobRecord& job) {
-    if (job.type != kIndexJob || jobs::IsFinished(job.status)) return true;
+  // The transaction's copy of the table would never learn the outcome.
+  if (deps.sources.catalog->IsStaged(table.id)) {
+    return Status(ErrorCode::kConflict,
+                  fmt::format("index {} is being built by somebody else; retry", index.name));
+  }
+  std::string id = deps.jobs->FindOpen([&](const jobs::JobRecord& job) {
+    if (job.type != kIndexJob) return false;
     const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
     const Result<std::string> name = jobs::TextParameter(job.parameters, "index");
-    if (of_table.ok() && *of_table == table.id && name.ok() && *name == index.name) id = job.id;
-    return id.empty();
-  }));
+    return of_table.ok() && *of_table == table.id && name.ok() && *name == index.name;
+  });
   if (!id.empty()) return id;
   return InvalidOperation(
       fmt::format("Index {0}.{1} was left unfinished; DROP INDEX {0}.{1}", table.ns, index.name));
@@ -325,7 +328,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     if (s.if_not_exists) {
       // Another statement is building it and may yet meet a duplicate. The caller relies on it.
       const catalog::IndexInfo* const rival = table->FindIndex(s.index.name);
-      if (rival != nullptr && rival->unique && rival->building && !deps.committer->stages()) {
+      if (rival != nullptr && rival->unique && rival->building &&
+          !deps.committer->HasMadeIndex(table->id, *rival)) {
         KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, *table, *rival));
         lock.unlock();
         KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());

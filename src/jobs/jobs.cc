@@ -207,6 +207,15 @@ Status Jobs::ForEach(const std::function<bool(const JobRecord&)>& visit) const {
   return {};
 }
 
+std::string Jobs::FindOpen(const std::function<bool(const JobRecord&)>& matches) const {
+  const std::lock_guard lock(impl_->mutex);
+  for (const auto& [order, entry] : impl_->open) {
+    const JobRecord& job = entry->record;
+    if (!entry->killed && !IsFinished(job.status) && matches(job)) return job.id;
+  }
+  return {};
+}
+
 Result<JobCounts> Jobs::Count() const {
   JobCounts counts;
   KDB_RETURN_IF_ERROR(impl_->book.CountFinished(&counts));

@@ -65,6 +65,14 @@ class DdlRaces(unittest.TestCase):
         self.assertIsInstance(late.run("INSERT INTO log VALUES (1) ON CONFLICT DO NOTHING", "COMMIT"), str)
         self.assertEqual(self.root.rows("SELECT id FROM log"), [[1], [2]])
 
+    def test_instances_that_start_together_all_get_their_unique_index(self):
+        clients = [self.root.clone() for _ in range(6)]
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, a INT); INSERT INTO t VALUES (1, 1)")
+        with concurrent.futures.ThreadPoolExecutor(len(clients)) as pool:
+            for _ in range(30):
+                list(pool.map(lambda client: client.sql("CREATE UNIQUE INDEX IF NOT EXISTS u ON t (a)"), clients))
+                self.root.sql("DROP INDEX u")
+
     def test_a_transaction_goes_on_across_changes_that_replace_nothing(self):
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT, b INT); INSERT INTO w VALUES (1, 10, 20)")
         old = Transaction(self.root)
