@@ -407,21 +407,25 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
 // The columns become NOT NULL before, and nullable again when the key cannot be made.
 Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                              const StopToken& stop) {
-  std::vector<std::string> nullable;
-  {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
-    KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
-    for (const std::string& name : s.index.columns) {
-      const std::optional<size_t> ordinal = table->schema->Find(name);
-      if (ordinal && table->schema->column(*ordinal).nullable) nullable.push_back(name);
-    }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
+  KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
+  std::vector<uint32_t> nullable;
+  for (const std::string& name : s.index.columns) {
+    const std::optional<size_t> ordinal = table->schema->Find(name);
+    if (ordinal && table->schema->column(*ordinal).nullable)
+      nullable.push_back(table->schema->column(*ordinal).id);
   }
+  // Others may rename the table or its columns during the build. TRUNCATE gives it another id.
   const auto alter = [&](const Deps& with, sql::AlterTable::Op op) -> Status {
+    KDB_ASSIGN_OR_RETURN(catalog::TablePtr now, with.sources.catalog->FindTableOrNull(table->id));
+    if (now == nullptr) now = table;
     sql::AlterTable change;
-    change.name = s.table;
+    change.name = {now->ns, now->name};
     change.op = op;
-    for (const std::string& name : nullable) {
-      change.column.name = name;
+    for (const uint32_t id : nullable) {
+      const std::optional<size_t> ordinal = now->schema->FindById(id);
+      if (!ordinal) continue;
+      change.column.name = now->schema->column(*ordinal).name;
       KDB_RETURN_IF_ERROR(AlterTable(with, scope, change, stop).status());
     }
     return {};
