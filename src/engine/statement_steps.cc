@@ -159,11 +159,14 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   context.decide_before_submit |= in_transaction;
   if (in_transaction) session_.transaction->work->NoteWritingStatement();
   KDB_RETURN_IF_ERROR(CheckTablesFit(plan.source(), context));
-  FixView(plan.needs_snapshot(), &context);
+  const bool has_files = plan.table()->schema->has_files();
+  FixView(plan.needs_snapshot() || has_files, &context);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
   // An INSERT reads only keys of its target, and COMMIT checks those again.
   if (prepared.ok() && prepared->kind != query::DmlKind::kInsert)
     KDB_RETURN_IF_ERROR(CheckTableFits(*plan.table(), context));
+  if (has_files && !in_transaction && prepared.ok() && !prepared->rows.empty())
+    prepared->rows.front().computed_from = context.view;
   // The writer checks the table of rows that are submitted.
   if (!prepared.ok() || prepared->rows.empty()) {
     KDB_RETURN_IF_ERROR(CheckReadAsPlanned(plan, context, *committed_.sources.store));

@@ -51,7 +51,8 @@ class StatementSteps {
   [[nodiscard]] query::RunContext Context() const;
   // Runs a SELECT. The caller ends `rows`. Errors: those of SelectPlan::Run.
   Status Read(const CachedStatement& plan, query::RunContext context, StatementRows& rows) const;
-  // Checks the target, and finds the rows to write on a snapshot, which ends with the call. Errors:
+  // Checks the target, and finds the rows to write on a snapshot. That ends with the call, unless
+  // the table has files. Errors:
   // those of DmlPlan::Prepare.
   Result<query::PreparedDml> Prepare(const query::DmlPlan& plan, query::RunContext context) const;
   // Adds the rows to the open transaction, all or none, and answers as the commit thread does. A

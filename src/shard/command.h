@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "catalog/catalog.h"
 #include "catalog/table.h"
+#include "storage/read_view.h"
 
 namespace kalamdb::shard {
 
@@ -96,6 +97,9 @@ struct RowCommand {
   // Policies have allowed the rows by looking into other tables, as those were at this _seq. The
   // command is sent back if a row gets a parent that somebody else has made since (decision 067).
   std::optional<int64_t> judged_at = {};
+  // For a table with files: the state that the rows were computed from. The files of that state are
+  // not deleted while the command waits, because its rows may name them.
+  storage::ReadView computed_from = {};
 };
 
 // What a command does to a topic, beside the messages that its rows become. The command fails with

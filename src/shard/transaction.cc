@@ -343,6 +343,7 @@ Command Transaction::TakeWrites() {
       scope = staged->scope();
       commands.push_back({part.table, part.owner, {}, false, part.arbiters});
       commands.back().judged_at = part.judged_at;
+      if (part.table->schema->has_files()) commands.back().computed_from = FirstView();
       conflict = std::make_shared<FirstCommitterWins>(part.table, /*inserts=*/false);
     }
     RowWrite& w = commands.back().writes.emplace_back();
