@@ -80,6 +80,9 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
     KDB_RETURN_IF_ERROR(context.stop.Check());
   }
   KDB_RETURN_IF_ERROR(first_failure);
+  // Its file may have gone with a directory, and its row is refused only while `eraser` lives.
+  if (deps.uploads != nullptr && deps.uploads->HasHoldIn(scopes))
+    return Status(ErrorCode::kRetry, "an upload for the account is under way");
   return true;
 }
 

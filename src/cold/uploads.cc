@@ -41,6 +41,13 @@ bool Uploads::IsHeld(int64_t id) {
   return held_.contains(id);
 }
 
+bool Uploads::HasHoldIn(std::span<const std::string> scopes) {
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(held_, [&](const auto& held) {
+    return std::ranges::find(scopes, held.second) != scopes.end();
+  });
+}
+
 // Concurrent uploads may get the same number. That only puts a few more files into a folder.
 Result<uint64_t> Uploads::NextNumber(std::string_view scope) const {
   const std::string prefix = catalog::UploadPrefix(scope);
@@ -89,7 +96,7 @@ Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::s
   });
   {
     const std::lock_guard lock(mutex_);
-    held_.insert(ids.begin(), ids.end());
+    for (const int64_t id : ids) held_.emplace(id, scope);
   }
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(change)));
   for (size_t i = 0; i < files.size(); ++i) {

@@ -6,6 +6,7 @@
 // finds and deletes the remains of an upload that was cut off at any point.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <mutex>
 #include <set>
@@ -53,6 +54,8 @@ class Uploads {
   Result<Hold> Add(const catalog::TableInfo& table, const std::string& owner,
                    const std::string& uploader, std::span<StagedFile* const> files,
                    const StopToken& stop);
+  // Whether an upload into one of these parts is under way.
+  [[nodiscard]] bool HasHoldIn(std::span<const std::string> scopes);
   // Schedules the cleanup job. Call it after a note about a file or a dropped column was written
   // (catalog/meta_keys.h). Does not block.
   void CollectSoon();
@@ -98,7 +101,7 @@ class Uploads {
   const UploadDeps deps_;
   jobs::RecurringWork* collection_ = nullptr;
   std::mutex mutex_;
-  std::set<int64_t> held_;  // ids; under mutex_
+  std::map<int64_t, std::string> held_;  // the scope of each held file, by its id; under mutex_
   // Only Collect uses these: a snapshot of the notes that wait for older readers to end, and when
   // the wait began.
   storage::SnapshotPtr notes_;
