@@ -60,6 +60,17 @@ Result<uint64_t> Uploads::NextNumber(std::string_view scope) const {
   return last.number + 1;
 }
 
+// DROP STORAGE holds the catalog's lock from its search for records of uploads until its commit. So
+// it has either seen the committed record, or is complete.
+Status Uploads::CheckNotDropped(const catalog::StorageInfo& storage) const {
+  if (storage.id == catalog::kLocalStorage) return {};
+  const std::lock_guard lock(deps_.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const auto now, deps_.catalog->FindStorage(storage.id));
+  if (now && now->created_millis == storage.created_millis) return {};
+  return {ErrorCode::kConflict,
+          fmt::format("storage '{}' was dropped during the upload; retry", storage.id)};
+}
+
 Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::string& owner,
                                    const std::string& uploader, std::span<StagedFile* const> files,
                                    const StopToken& stop) {
@@ -99,6 +110,7 @@ Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::s
     for (const int64_t id : ids) held_.emplace(id, scope);
   }
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(CheckNotDropped(storage));
   for (size_t i = 0; i < files.size(); ++i) {
     KDB_RETURN_IF_ERROR(deps_.storages->TakeFile(storage, paths[i], files[i]->path, &stop));
   }

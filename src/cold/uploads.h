@@ -87,6 +87,7 @@ class Uploads {
   Status RemoveFiles(std::string_view prefix, jobs::FileLease* lease, const StopToken& stop);
   // Deletes the remaining files and their directories. It needs the lease: segments lie there too.
   Status RemoveRest(std::string_view prefix, const StopToken& stop);
+  Status CheckNotDropped(const catalog::StorageInfo& storage) const;
   Result<uint64_t> NextNumber(std::string_view scope) const;
   [[nodiscard]] bool IsHeld(int64_t id);
   Result<jobs::RecurringOutcome> Collect(const StopToken& stop);
