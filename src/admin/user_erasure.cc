@@ -99,6 +99,8 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   if (progress.empty() || files_left) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
+    // A table that is half erased has index entries without rows.
+    if (!context->refuse_kill()) return jobs::JobOutcome::Skipped("The job was killed");
     // Rows that were written during a wait go too, because the files that follow may hold them.
     shard::OwnerEraser eraser = new_eraser();
     KDB_ASSIGN_OR_RETURN(size_t rows, EraseRows(deps, &eraser, *context));

@@ -172,7 +172,8 @@ Status Jobs::Kill(std::string_view id) {
   if (IsFinished(job.status)) {
     return InvalidOperation(fmt::format("Cannot cancel job in status {}", StatusTitle(job.status)));
   }
-  if (entry->refuses_kill) return InvalidOperation("Cannot cancel job: it has done its work");
+  if (entry->refuses_kill)
+    return InvalidOperation("Cannot cancel job: it has begun a step that must be finished");
   job.status = JobStatus::kCancelled;
   job.message = "Cancelled by user";
   job.updated_millis = job.finished_millis = s.deps.clock->WallMillis();

@@ -57,6 +57,14 @@ Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
   for (const TableId id : tables) {
     KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(id, stop));
     rows += erased;
+    // The writer has left the entries of flushed rows, and those would lead nowhere until EraseTraces.
+    // That still needs to delete them after a run that was interrupted here.
+    catalog::MetaChange entries;
+    KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
+    for (const storage::KeyRange& range : indexes)
+      entries.batch.DeleteRange(range.family, range.begin, range.end);
+    if (erased != 0 && !indexes.empty())
+      KDB_RETURN_IF_ERROR(executor_->Execute(std::move(entries)));
   }
   KDB_RETURN_IF_ERROR(EraseTraces(tables, stop));
   return rows;
