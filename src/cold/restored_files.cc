@@ -17,6 +17,22 @@ namespace fs = std::filesystem;
 constexpr const char* kReturned = "/.returned";
 constexpr const char* kReturnedOfEarlierVersions = "/RETURNED";
 
+// `base` has the files of the storage of its name.
+Status ReturnTo(const RestoredFiles::OpenStorage& open, const fs::path& base,
+                const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(const auto paths, DirectoryStore(base).List("", stop));
+  if (paths.empty()) return {};  // the storage may have been dropped
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
+  for (const std::string& path : paths) {
+    Status put = files->Put(path, base / path, stop);
+    // The cleanup deletes a file here first, and then in the storage, perhaps before it arrived.
+    std::error_code error;
+    if (!fs::exists(base / path, error) && !error) put = files->Remove(path, stop);
+    KDB_RETURN_IF_ERROR(put);
+  }
+  return files->Sync();
+}
+
 }  // namespace
 
 RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(directory)) {
@@ -51,12 +67,13 @@ Status RestoredFiles::Return(const OpenStorage& open, const std::function<Status
                              const StopToken* stop) const {
   if (!pending()) return {};
   KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
+  // One storage that fails does not keep the files from the others.
+  Status first_failure;
   for (const fs::path& base : storages) {
-    KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
-    KDB_ASSIGN_OR_RETURN(const auto paths, DirectoryStore(base).List("", stop));
-    for (const std::string& path : paths) KDB_RETURN_IF_ERROR(files->Put(path, base / path, stop));
-    KDB_RETURN_IF_ERROR(files->Sync());
+    Status returned = ReturnTo(open, base, stop);
+    if (first_failure.ok()) first_failure = std::move(returned);
   }
+  KDB_RETURN_IF_ERROR(first_failure);
   KDB_RETURN_IF_ERROR(last_step());
   const std::ofstream returned(directory_ + kReturned);
   return returned ? Status() : StorageError(fmt::format("cannot write to {}", directory_));
