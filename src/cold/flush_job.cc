@@ -98,7 +98,16 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
   KDB_ASSIGN_OR_RETURN(const uint64_t id, jobs::NumberParameter(context->parameters, "id"));
   const auto table_id = static_cast<TableId>(id);
   if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-  const auto table = catalog->FindTableById(table_id);
+  Result<catalog::TablePtr> table = catalog->FindTableById(table_id);
+  if (table.code() == ErrorCode::kTableNotFound) {
+    // A request for the table that has the name now was answered with this job.
+    KDB_ASSIGN_OR_RETURN(const std::string name,
+                         jobs::TextParameter(context->parameters, "table_id"));
+    const size_t dot = name.find('.');
+    table = catalog->FindTable(name.substr(0, dot), name.substr(dot + 1));
+    if (table.ok() && (*table)->kind == TableKind::kStream)
+      return jobs::JobOutcome::Skipped("The table was dropped");
+  }
   if (table.code() == ErrorCode::kTableNotFound) {
     return jobs::JobOutcome::Skipped("The table was dropped");
   }
