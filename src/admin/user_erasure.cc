@@ -107,11 +107,11 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
     KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
-    // This comes last, because a storage may be unreachable.
+    // This comes last, because a storage may be unreachable. A failure keeps the count.
+    progress = fmt::format("{}{}", kFilesLeft, rows);
     KDB_ASSIGN_OR_RETURN(const bool done, EraseFiles(deps, user, eraser, *context));
-    progress = done ? fmt::format("{} {}", store.LastWrite(), rows)
-                    : fmt::format("{}{}", kFilesLeft, rows);
     if (!done) return jobs::JobOutcome::AwaitFiles();
+    progress = fmt::format("{} {}", store.LastWrite(), rows);
     context->files->Release();
   }
   storage::ReclaimRequest request;
