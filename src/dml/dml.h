@@ -72,6 +72,8 @@ class DmlPlan {
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns() const = 0;
   // Whether Prepare reads rows: context.view must then be a snapshot.
   [[nodiscard]] virtual bool needs_snapshot() const = 0;
+  // Whether the outcome depends on values of its own table's rows, and not only on their keys.
+  [[nodiscard]] virtual bool reads_target() const { return true; }
   [[nodiscard]] virtual bool stale() const = 0;
   [[nodiscard]] virtual size_t memory_bytes() const = 0;
   // As SelectPlan::Explain.

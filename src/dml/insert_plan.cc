@@ -35,6 +35,9 @@ class InsertPlan final : public DmlPlan {
     return source_ != nullptr || table_->row_security ||
            (conflict_ != nullptr && !conflict_->indexes.empty());
   }
+  [[nodiscard]] bool reads_target() const override {
+    return conflict_ != nullptr && !conflict_->do_nothing;
+  }
   [[nodiscard]] const SelectPlan* source() const override { return source_.get(); }
   [[nodiscard]] bool stale() const override {
     return table_->stale.load(std::memory_order_acquire) ||

@@ -158,13 +158,12 @@ Result<query::PreparedDml> StatementSteps::Prepare(const query::DmlPlan& plan,
   // A transaction decides mutations here, so that its next statement sees their result.
   context.decide_before_submit |= in_transaction;
   if (in_transaction) session_.transaction->work->NoteWritingStatement();
+  // COMMIT checks the keys of inserted rows again.
+  if (plan.reads_target()) KDB_RETURN_IF_ERROR(CheckTableFits(*plan.table(), context));
   KDB_RETURN_IF_ERROR(CheckTablesFit(plan.source(), context));
   const bool has_files = plan.table()->schema->has_files();
   FixView(plan.needs_snapshot() || has_files, &context);
   Result<query::PreparedDml> prepared = plan.Prepare(context);
-  // An INSERT reads only keys of its target, and COMMIT checks those again.
-  if (prepared.ok() && prepared->kind != query::DmlKind::kInsert)
-    KDB_RETURN_IF_ERROR(CheckTableFits(*plan.table(), context));
   if (has_files && !in_transaction && prepared.ok() && !prepared->rows.empty())
     prepared->rows.front().computed_from = context.view;
   // The writer checks the table of rows that are submitted.

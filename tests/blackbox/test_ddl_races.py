@@ -20,6 +20,7 @@ class DdlRaces(unittest.TestCase):
         for change in (SWAP_TABLE, SWAP_COLUMN, RELOAD):
             for use in (["SELECT a FROM w WHERE id = 1"], ["SELECT count(*) FROM w JOIN child USING (a)"], ["DELETE FROM w WHERE id = 1"],
                         ["DELETE FROM child WHERE NOT EXISTS (SELECT 1 FROM w WHERE w.a = child.a)"], ["INSERT INTO child SELECT 2, sum(a) FROM w"],
+                        ["INSERT INTO w VALUES (1, 5) ON CONFLICT (id) DO UPDATE SET a = 5 WHERE w.a = 10"],
                         ["ALTER TABLE w ADD c INT", "UPDATE w SET c = a WHERE id > 0"]):
                 with self.subTest(change=change, use=use):
                     old = Transaction(self.root)
