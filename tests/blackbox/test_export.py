@@ -100,6 +100,17 @@ class Export(unittest.TestCase):
         names = self.archive(self.root, self.root.dicts("SHOW EXPORT")[0]["download_url"]).namelist()
         self.assertTrue({"app/notes/notes.parquet", "app/moved/moved.parquet"} & set(names), names)
 
+    def test_a_column_that_is_replaced_meanwhile_keeps_its_values(self):
+        self.root.sql("CREATE USER TABLE app.a_long (id INT PRIMARY KEY, v TEXT); CREATE USER TABLE app.notes (id INT PRIMARY KEY, a TEXT)")
+        self.root.sql("INSERT INTO app.a_long SELECT i, md5(i::text) FROM generate_series(1, 50000) s(i); INSERT INTO app.notes VALUES (1, 'precious')")
+        job = job_of(self.root.sql("EXPORT USER DATA"))
+        wait_for(lambda: glob.glob(self.server.directory + "/**/exports/*/*", recursive=True))
+        self.root.sql("ALTER TABLE app.notes ADD b TEXT; UPDATE app.notes SET b = a WHERE id = 1;"
+                      "ALTER TABLE app.notes RENAME a TO old, RENAME b TO a, DROP old")
+        self.assertEqual(ended(self.root, job)["status"], "completed")
+        archive = self.archive(self.root, self.root.dicts("SHOW EXPORT")[0]["download_url"])
+        self.assertIn(b"precious", archive.read("app/notes/notes.parquet"))
+
     def test_who_has_no_rows_gets_no_archive(self):
         ben = self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
