@@ -34,8 +34,8 @@ struct JobContext {
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
   FileLease* files = nullptr;
-  // For a step that must not be left half done. KILL JOB is refused until this run ends. False: the job
-  // was killed already, and must not take the step.
+  // For a step that must not be left half done. KILL JOB is refused until this run ends. False:
+  // the job was killed already, and must not take the step.
   std::function<bool()> refuse_kill = nullptr;
 };
 

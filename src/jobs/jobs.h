@@ -120,8 +120,8 @@ class Jobs {
 
   // All jobs, finished ones first, each in the order of creation.
   Status ForEach(const std::function<bool(const JobRecord&)>& visit) const;
-  // The id of an unfinished job that `matches`, also of one whose ticket is still held; empty: there
-  // is none. `matches` must not call this object.
+  // The id of an unfinished job that `matches`, also of one whose ticket is still held; empty:
+  // there is none. `matches` must not call this object.
   std::string FindOpen(const std::function<bool(const JobRecord&)>& matches) const;
   [[nodiscard]] Result<JobCounts> Count() const;
 

@@ -57,8 +57,8 @@ Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
   for (const TableId id : tables) {
     KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(id, stop));
     rows += erased;
-    // The writer has left the entries of flushed rows, and those would lead nowhere until EraseTraces.
-    // That still needs to delete them after a run that was interrupted here.
+    // The writer has left the entries of flushed rows, and those would lead nowhere until
+    // EraseTraces. That still needs to delete them after an interrupted run.
     catalog::MetaChange entries;
     KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
     for (const storage::KeyRange& range : indexes)
