@@ -61,7 +61,7 @@ std::string RowCountKey(TableId id) { return Key('R', id); }
 bool IsTableKey(std::string_view key) { return key.size() == 5 && key[0] == 'T'; }
 TableId TableOfKey(std::string_view table_key) { return LoadBigEndian32(table_key.data() + 1); }
 bool IsTableNameKey(std::string_view key) { return key.starts_with('n'); }
-bool IsViewKey(std::string_view key) { return key.starts_with('V'); }
+bool IsViewKey(std::string_view key) { return key.starts_with(kViewPrefix); }
 bool IsTopicKey(std::string_view key) { return key.starts_with('P'); }
 std::string_view TopicOfKey(std::string_view topic_key) { return topic_key.substr(1); }
 bool IsUserKey(std::string_view key) { return key.starts_with('U'); }
@@ -152,7 +152,7 @@ std::string SequenceCounterKey(int64_t counter) {
 bool IsTypeKey(std::string_view key) { return key.starts_with('Y'); }
 
 bool IsDependencyKey(std::string_view key) {
-  return key.starts_with('N') || key.starts_with('Y') || key.starts_with('Q');
+  return key.starts_with('N') || IsTypeKey(key) || key.starts_with('Q');
 }
 
 std::string ReclaimOrderKey(uint64_t position) {

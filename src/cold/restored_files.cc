@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <utility>
 
 #include "base/local_files.h"
 #include "cold/directory_store.h"
@@ -16,22 +17,6 @@ namespace fs = std::filesystem;
 // An empty file: all files are in their storages again. No storage can have this name.
 constexpr const char* kReturned = "/.returned";
 constexpr const char* kReturnedOfEarlierVersions = "/RETURNED";
-
-// `base` has the files of the storage of its name.
-Status ReturnTo(const RestoredFiles::OpenStorage& open, const fs::path& base,
-                const StopToken* stop) {
-  KDB_ASSIGN_OR_RETURN(const auto paths, DirectoryStore(base).List("", stop));
-  if (paths.empty()) return {};  // the storage may have been dropped
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(base.filename()));
-  for (const std::string& path : paths) {
-    Status put = files->Put(path, base / path, stop);
-    // The cleanup deletes a file here first, and then in the storage, perhaps before it arrived.
-    std::error_code error;
-    if (!fs::exists(base / path, error) && !error) put = files->Remove(path, stop);
-    KDB_RETURN_IF_ERROR(put);
-  }
-  return files->Sync();
-}
 
 }  // namespace
 
@@ -60,7 +45,34 @@ std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& stora
 
 Status RestoredFiles::Remove(const std::string& storage_id, const std::string& path) const {
   if (!present_) return {};
-  return DirectoryStore(directory_ + "/" + storage_id).RemoveAll(path, nullptr);
+  const std::string base = directory_ + "/" + storage_id;
+  KDB_RETURN_IF_ERROR(DirectoryStore(base).RemoveAll(path, nullptr));
+  const std::lock_guard lock(mutex_);
+  if ((returning_ + "/").starts_with(fmt::format("{}/{}/", base, path))) returning_.clear();
+  return {};
+}
+
+Status RestoredFiles::ReturnTo(const OpenStorage& open, const std::string& storage_id,
+                               const StopToken* stop) const {
+  const std::string base = directory_ + "/" + storage_id;
+  KDB_ASSIGN_OR_RETURN(const auto paths, DirectoryStore(base).List("", stop));
+  if (paths.empty()) return {};  // the storage may have been dropped
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, open(storage_id));
+  const auto replace_returning = [this](std::string file) {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(returning_, std::move(file));
+  };
+  for (const std::string& path : paths) {
+    const std::string file = base + "/" + path;
+    replace_returning(file);
+    const Status put = files->Put(path, file, stop);
+    // The cleanup may have looked for the file in the storage before it arrived there. A file that
+    // has merely vanished here, perhaps by an operator's hand, must stay in the storage.
+    if (replace_returning({}).empty()) KDB_RETURN_IF_ERROR(files->Remove(path, stop));
+    std::error_code error;
+    if (!put.ok() && (fs::exists(file, error) || error)) return put;
+  }
+  return files->Sync();
 }
 
 Status RestoredFiles::Return(const OpenStorage& open, const std::function<Status()>& last_step,
@@ -70,7 +82,7 @@ Status RestoredFiles::Return(const OpenStorage& open, const std::function<Status
   // One storage that fails does not keep the files from the others.
   Status first_failure;
   for (const fs::path& base : storages) {
-    Status returned = ReturnTo(open, base, stop);
+    Status returned = ReturnTo(open, base.filename(), stop);
     if (first_failure.ok()) first_failure = std::move(returned);
   }
   KDB_RETURN_IF_ERROR(first_failure);

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 
@@ -29,13 +30,18 @@ class RestoredFiles {
 
   using OpenStorage = std::function<Result<std::shared_ptr<FileStore>>(const std::string& id)>;
   // Copies all files to their storages, and then calls `last_step`. A call that was interrupted can
-  // be repeated. Does nothing unless files are pending.
+  // be repeated. Does nothing unless files are pending. One call at a time.
   Status Return(const OpenStorage& open, const std::function<Status()>& last_step,
                 const StopToken* stop) const;
 
  private:
+  Status ReturnTo(const OpenStorage& open, const std::string& storage_id,
+                  const StopToken* stop) const;
+
   const std::string directory_;
   bool present_ = false;  // also if the disk could not tell
+  mutable std::mutex mutex_;
+  mutable std::string returning_;  // the file that is being copied; Remove clears it. Under mutex_
 };
 
 }  // namespace kalamdb::cold

@@ -52,8 +52,7 @@ class StatementSteps {
   // Runs a SELECT. The caller ends `rows`. Errors: those of SelectPlan::Run.
   Status Read(const CachedStatement& plan, query::RunContext context, StatementRows& rows) const;
   // Checks the target, and finds the rows to write on a snapshot. That ends with the call, unless
-  // the table has files. Errors:
-  // those of DmlPlan::Prepare.
+  // the table has files. Errors: those of DmlPlan::Prepare.
   Result<query::PreparedDml> Prepare(const query::DmlPlan& plan, query::RunContext context) const;
   // Adds the rows to the open transaction, all or none, and answers as the commit thread does. A
   // transaction that grows too large is aborted.
