@@ -116,8 +116,12 @@ class Revocation(unittest.TestCase):
         for session in sessions:
             self.addCleanup(session.close)
             self.assertIn(b"57P01", session.read()[1])
+        self.assertEqual(self.server.psql("-Atc", "SELECT 1"), "1\n")
+        # Root has places of its own, so only an ordinary account shows that the others are free.
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
-        self.addCleanup(Wire(self.server, "ann").close)
+        ann = Wire(self.server, "ann")
+        self.addCleanup(ann.close)
+        self.assertEqual(ann.ask(message("Q", "SELECT 1")), "T D C Z")
 
     def test_a_session_that_logs_its_account_out_gets_its_answer_first(self):
         self.start("dba", PgServer())

@@ -225,6 +225,11 @@ TEST_F(WebSocket, TheClientsCloseIsEchoed) {
   empty->Send(Masked(0x88, ""));
   EXPECT_EQ(ReadToEnd(empty.get()), std::string("\x88\x00", 2));
   EXPECT_EQ(sessions_.open.load(), 0);
+  // A socket counts until both ends have closed it.
+  c.reset();
+  empty.reset();
+  while (server_->stats().connections != 0) std::this_thread::yield();
+  EXPECT_EQ(server_->stats().websockets, 0U);
 }
 
 TEST_F(WebSocket, TheServersCloseComesAfterWhatWasSent) {
