@@ -57,14 +57,12 @@ Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
   for (const TableId id : tables) {
     KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(id, stop));
     rows += erased;
+    if (erased == 0) continue;
     // The writer has left the entries of flushed rows, and those would lead nowhere until
     // EraseTraces. That still needs to delete them after an interrupted run.
-    catalog::MetaChange entries;
-    KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
-    for (const storage::KeyRange& range : indexes)
-      entries.batch.DeleteRange(range.family, range.begin, range.end);
-    if (erased != 0 && !indexes.empty())
-      KDB_RETURN_IF_ERROR(executor_->Execute(std::move(entries)));
+    catalog::MetaChange change;
+    KDB_RETURN_IF_ERROR(DeleteEntries(id, &change.batch));
+    if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
   }
   KDB_RETURN_IF_ERROR(EraseTraces(tables, stop));
   return rows;
@@ -149,6 +147,13 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::IndexRanges(TableId id) cons
   return ranges;
 }
 
+Status OwnerEraser::DeleteEntries(TableId id, storage::WriteBatch* batch) const {
+  KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
+  for (const storage::KeyRange& range : indexes)
+    batch->DeleteRange(range.family, range.begin, range.end);
+  return {};
+}
+
 Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
   storage::RowRange all = storage::RowsWithPrefix(storage::OwnerPrefix(id, owner_));
   all.with_tombstones = true;
@@ -204,10 +209,7 @@ Status OwnerEraser::EraseTraces(const std::vector<TableId>& tables, const StopTo
     const std::string scope = storage::OwnerPrefix(id, owner_);
     KDB_ASSIGN_OR_RETURN(const int64_t horizon, Horizon(*store_, nullptr, scope));
     if (horizon != 0) change.batch.Delete(Family::kMeta, catalog::HorizonKey(scope));
-    KDB_ASSIGN_OR_RETURN(const std::vector<storage::KeyRange> indexes, IndexRanges(id));
-    for (const storage::KeyRange& entries : indexes) {
-      change.batch.DeleteRange(entries.family, entries.begin, entries.end);
-    }
+    KDB_RETURN_IF_ERROR(DeleteEntries(id, &change.batch));
   }
   storage::Iterator it =
       store_->NewIterator(Family::kSeqs, PurgeQueueBegin(), PurgeQueueEnd(INT64_MAX), nullptr);

@@ -34,6 +34,7 @@ class OwnerEraser {
   [[nodiscard]] Result<std::vector<TableId>> OwnedTables() const;
   Status AddDroppedTables(std::vector<storage::KeyRange>* ranges) const;
   [[nodiscard]] Result<std::vector<storage::KeyRange>> IndexRanges(TableId id) const;
+  Status DeleteEntries(TableId id, storage::WriteBatch* batch) const;
   Result<size_t> EraseRows(TableId id, const StopToken& stop);
   Status DeleteLeftEntries(storage::WriteBatch* batch) const;
   Status EraseTraces(const std::vector<TableId>& tables, const StopToken& stop);
