@@ -10,13 +10,16 @@ from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
 from wsloop import Loop, Socket
 
 
-def small_socket(port):
-    """The server's answers soon fill it."""
+def ask_without_reading(port, token, sql, timeout=30):
+    """Returns the socket of the request. It is so small that the answer soon fills it."""
     s = socket.socket()
     s.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1024)
     s.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)
-    s.settimeout(30)
+    s.settimeout(timeout)
     s.connect(("127.0.0.1", port))
+    body = json.dumps({"sql": sql}).encode()
+    s.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
+              b"Content-Length: %d\r\n\r\n%s" % (token.encode(), len(body), body))
     return s
 
 
@@ -83,11 +86,8 @@ class ConnectionShares(unittest.TestCase):
     def test_an_account_that_reads_no_answers_gets_no_more(self):
         server = self.start_with_accounts()
         eve, unread = server.login("eve"), []
-        body = json.dumps({"sql": "SELECT repeat('x', 120000)"}).encode()
         while len(unread) < 200:
-            unread.append(s := self.enterContext(small_socket(server.port)))
-            s.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
-                      b"Content-Length: %d\r\n\r\n%s" % (eve.token.encode(), len(body), body))
+            unread.append(s := self.enterContext(ask_without_reading(server.port, eve.token, "SELECT repeat('x', 120000)")))
             if s.recv(12) != b"HTTP/1.1 200":
                 break
         self.assertLess(len(unread), 200)

@@ -25,9 +25,35 @@ class DdlRaces(unittest.TestCase):
                 with self.subTest(change=change, use=use):
                     old = Transaction(self.root)
                     self.root.sql(change)
-                    self.assertEqual(Transaction(self.root).run("SELECT a FROM w", "SELECT a FROM w"), [[10]])
+                    self.assertEqual(Transaction(self.root).run("SELECT a FROM w"), [[10]])
                     self.assertIn("replaced since", old.run(*use))
                     old.run("ROLLBACK")
+
+    def test_two_transactions_cannot_give_two_indexes_one_name(self):
+        self.root.sql("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY, n INT)")
+        for name, second in (("one", "CREATE INDEX one ON b (n)"), ("two", "CREATE TABLE c (n INT, CONSTRAINT two UNIQUE (n))")):
+            early, late = Transaction(self.root), Transaction(self.root)
+            self.assertIsInstance(early.run("CREATE INDEX %s ON a (n)" % name), list)
+            self.assertIsInstance(late.run(second), list)
+            self.assertIsInstance(early.run("COMMIT"), list)
+            self.assertIn("index %s was changed by somebody else" % name, late.run("COMMIT"))
+        moved = Transaction(self.root)
+        self.assertIsInstance(moved.run("DROP INDEX one", "CREATE INDEX one ON b (n)", "COMMIT"), list)
+
+    def test_a_cascade_into_a_table_that_was_emptied_meanwhile_asks_for_a_retry(self):
+        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p ON DELETE CASCADE);"
+                      "INSERT INTO p VALUES (1)")
+        migration = Transaction(self.root)
+        self.assertIsInstance(migration.run("ALTER TABLE p ADD z INT"), list)
+        self.root.sql("TRUNCATE c")
+        self.assertRegex(migration.run("DELETE FROM p WHERE id = 1"), "(?i)retry|try again")
+
+    def test_commit_does_not_read_rows_of_a_rival_version_as_its_own(self):
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, a INT)")
+        migration = Transaction(self.root)
+        self.assertIsInstance(migration.run("ALTER TABLE t ADD x INT NOT NULL DEFAULT 1", "ALTER TABLE t ADD CHECK (x > 0)"), list)
+        self.root.sql("ALTER TABLE t ADD y INT; INSERT INTO t VALUES (2, 2, NULL)")
+        self.assertIn("changed by somebody else", migration.run("COMMIT"))
 
     def test_a_column_does_not_miss_a_label_of_its_enum(self):
         self.root.sql("CREATE TYPE mood AS ENUM ('a'); CREATE TABLE t (id INT PRIMARY KEY)")

@@ -15,7 +15,7 @@ import npm
 from clusters import Cluster, until
 from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock
 from openid import Provider
-from test_connection_shares import small_socket
+from test_connection_shares import ask_without_reading
 
 
 class OpenId(unittest.TestCase):
@@ -90,13 +90,10 @@ class OpenId(unittest.TestCase):
             cluster.settle()
             follower = next(node for node in cluster.nodes if node is not cluster.leader())
             eve = Client(follower, "eve", provider.token("eve"))
-            body = json.dumps({"sql": "SELECT repeat('x', 120000) FROM generate_series(1, 8)"}).encode()
+            long = "SELECT repeat('x', 120000) FROM generate_series(1, 8)"
             eve.sql("SELECT 1")
             for _ in range(16):  # the places of an account; an address without one has fewer
-                unread = self.enterContext(small_socket(follower.port))
-                unread.settimeout(5)
-                unread.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
-                               b"Content-Length: %d\r\n\r\n%s" % (eve.token.encode(), len(body), body))
+                unread = self.enterContext(ask_without_reading(follower.port, eve.token, long, timeout=5))
                 self.assertEqual(unread.recv(12), b"HTTP/1.1 200")
 
     def test_no_account_is_made_for_a_token_whose_audience_is_not_checked(self):

@@ -30,32 +30,6 @@ class TestStagedRights(unittest.TestCase):
     def messages(self):
         self.shared("messages", "id INT PRIMARY KEY, room TEXT", "room IN (SELECT room FROM members WHERE who = CURRENT_USER)")
 
-    def test_two_transactions_cannot_give_two_indexes_one_name(self):
-        self.root.sql("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY, n INT)")
-        for name, second in (("one", "CREATE INDEX one ON b (n)"), ("two", "CREATE TABLE c (n INT, CONSTRAINT two UNIQUE (n))")):
-            early, late = Transaction(self.root), Transaction(self.root)
-            self.assertIsInstance(early.run("CREATE INDEX %s ON a (n)" % name), list)
-            self.assertIsInstance(late.run(second), list)
-            self.assertIsInstance(early.run("COMMIT"), list)
-            self.assertIn("index %s was changed by somebody else" % name, late.run("COMMIT"))
-        moved = Transaction(self.root)
-        self.assertIsInstance(moved.run("DROP INDEX one", "CREATE INDEX one ON b (n)", "COMMIT"), list)
-
-    def test_a_cascade_into_a_table_that_was_emptied_meanwhile_asks_for_a_retry(self):
-        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p ON DELETE CASCADE);"
-                      "INSERT INTO p VALUES (1)")
-        migration = Transaction(self.root)
-        self.assertIsInstance(migration.run("ALTER TABLE p ADD z INT"), list)
-        self.root.sql("TRUNCATE c")
-        self.assertRegex(migration.run("DELETE FROM p WHERE id = 1"), "(?i)retry|try again")
-
-    def test_commit_does_not_read_rows_of_a_rival_version_as_its_own(self):
-        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY, a INT)")
-        migration = Transaction(self.root)
-        self.assertIsInstance(migration.run("ALTER TABLE t ADD x INT NOT NULL DEFAULT 1", "ALTER TABLE t ADD CHECK (x > 0)"), list)
-        self.root.sql("ALTER TABLE t ADD y INT; INSERT INTO t VALUES (2, 2, NULL)")
-        self.assertIn("changed by somebody else", migration.run("COMMIT"))
-
     def test_a_check_reads_no_system_column(self):
         self.root.sql("CREATE TABLE t (id INT PRIMARY KEY); CREATE DOMAIN early AS BIGINT CHECK (VALUE < _seq)")
         for sql in ("ALTER TABLE t ADD e early", "ALTER TABLE t ADD CHECK (_seq > 0)", "ALTER TABLE t ADD n INT CHECK (n < _seq)", "CREATE TABLE u (id INT, CHECK (NOT _deleted))"):
