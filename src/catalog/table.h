@@ -174,40 +174,22 @@ class TableExtension {
   virtual ~TableExtension() = default;
 };
 using TableExtensionPtr = std::shared_ptr<const TableExtension>;
-class ExtensionSlot : public std::atomic<TableExtensionPtr> {
- public:
-  ExtensionSlot() = default;
-  ExtensionSlot(const ExtensionSlot&) : ExtensionSlot() {}
-  ExtensionSlot& operator=(const ExtensionSlot&) { return *this; }
-};
 
-// Raised once, by the commit thread. A copy of a table is another version and starts with its flag
-// down.
-class StaleFlag : public std::atomic<bool> {
+// What is known of one version of a table. A copy of a table is another version, so it starts with
+// `kInitial` again.
+template <typename T, auto kInitial>
+class VersionState : public std::atomic<T> {
  public:
-  StaleFlag() : std::atomic<bool>(false) {}
-  StaleFlag(const StaleFlag&) : StaleFlag() {}
-  StaleFlag& operator=(const StaleFlag&) { return *this; }
-  using std::atomic<bool>::operator=;
-};
-
-// The sequence number of a snapshot that has this version of a table. Newer ones have it too, until
-// the table is stale. A copy of a table is another version.
-class KnownSince : public std::atomic<uint64_t> {
- public:
-  KnownSince() : std::atomic<uint64_t>(UINT64_MAX) {}
-  KnownSince(const KnownSince&) : KnownSince() {}
-  KnownSince& operator=(const KnownSince&) { return *this; }
+  VersionState() : std::atomic<T>(kInitial) {}
+  VersionState(const VersionState&) : VersionState() {}
+  VersionState& operator=(const VersionState&) { return *this; }
+  using std::atomic<T>::operator=;
 };
 
 // Counts the commands that write to one version of a table, from the moment that somebody asks.
 // Until then it costs the writer one load. A copy of a table starts anew.
 class WriteWatch {
  public:
-  WriteWatch() = default;
-  WriteWatch(const WriteWatch&) {}
-  WriteWatch& operator=(const WriteWatch&) { return *this; }
-
   // Two calls give the same number if the writer has taken no command between them.
   uint64_t WatchAndCount() { return state_.fetch_or(kWatched) | kWatched; }
   void NoteWrite() {
@@ -216,7 +198,7 @@ class WriteWatch {
 
  private:
   static constexpr uint64_t kWatched = 1, kOneWrite = 2;
-  std::atomic<uint64_t> state_{0};
+  VersionState<uint64_t, 0U> state_;
 };
 
 struct TableInfo {
@@ -251,12 +233,14 @@ struct TableInfo {
   // When the policies were changed last, or the table may have got new readers. It rises each time.
   int64_t policies_millis = 0;
   std::vector<uint32_t> policy_columns;  // ids of the columns that the policies read
-  mutable ExtensionSlot row_rules;       // scan/row_rules.h
+  mutable VersionState<TableExtensionPtr, nullptr> row_rules;  // scan/row_rules.h
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
   // statements and commands that hold it prepare themselves again. There is at most one unflagged
   // TableInfo of a table.
-  mutable StaleFlag stale;
-  mutable KnownSince known_since;
+  mutable VersionState<bool, false> stale;
+  // The sequence number of a snapshot that has this version. Newer ones have it too, until the
+  // table is stale.
+  mutable VersionState<uint64_t, UINT64_MAX> known_since;
   mutable WriteWatch watch;
   // Only USER and STREAM tables have one: ordinary accounts can make no others.
   mutable DefinitionCharge charge;
