@@ -1,5 +1,6 @@
 // The part of Catalog that tells whether a newer definition fits the rows of an older snapshot.
 #include "catalog/catalog_impl.h"
+#include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 
@@ -9,10 +10,6 @@ namespace {
 
 // Of a WorkMeter.
 constexpr uint64_t kUnitsPerDefinitionByte = 4, kUnitsPerView = 4096;
-
-Status ReplacedSince(std::string_view what) {
-  return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", what)};
-}
 
 // A table that the snapshot lacks has no rows there. That is wrong only if a name of that time
 // leads to the table now. Plans do not list their views, so any view that has replaced something
@@ -25,7 +22,7 @@ Status CheckNoViewLeadsTo(const Catalog& catalog, const storage::HotStore& store
     return store.Get(storage::Family::kMeta, key, &snapshot, &then);
   };
   KDB_ASSIGN_OR_RETURN(const bool was_view, had(ViewKey(table.ns, table.name)));
-  if (was_view) return ReplacedSince(fmt::format("view {} was replaced", table.qualified()));
+  if (was_view) return HappenedSinceBegin(fmt::format("view {} was replaced", table.qualified()));
   const auto check = [&](std::string_view key, std::string_view record) -> Status {
     if (!work->Spend(kUnitsPerView + kUnitsPerDefinitionByte * record.size()))
       return work->status();
@@ -36,7 +33,7 @@ Status CheckNoViewLeadsTo(const Catalog& catalog, const storage::HotStore& store
       KDB_ASSIGN_OR_RETURN(replaces, had(TableNameKey(view.ns, view.name)));
     }
     if (!replaces) return {};
-    return ReplacedSince(
+    return HappenedSinceBegin(
         fmt::format("table {} was made, and a view was replaced,", table.qualified()));
   };
   return catalog.WalkRecords(std::string(kViewPrefix), check);
@@ -51,7 +48,7 @@ Status Catalog::CheckNamesMeantTheSame(const TableInfo& table, const storage::Sn
   if (!work->Spend(kUnitsPerDefinitionByte * table.memory_bytes())) return work->status();
   KDB_ASSIGN_OR_RETURN(const TableId named, TableIdAt(table.ns, table.name, snapshot));
   if (named != 0 && named != table.id)
-    return ReplacedSince(fmt::format("table {} was emptied or replaced", table.qualified()));
+    return HappenedSinceBegin(fmt::format("table {} was emptied or replaced", table.qualified()));
   const Result<TablePtr> then = TableAt(table.id, snapshot);
   if (then.code() == ErrorCode::kTableNotFound)
     return CheckNoViewLeadsTo(*this, *impl_->store, table, snapshot, work);
@@ -60,7 +57,7 @@ Status Catalog::CheckNamesMeantTheSame(const TableInfo& table, const storage::Sn
   for (const Column& column : table.schema->columns()) {
     const std::optional<size_t> ordinal = former.Find(column.name);
     if (ordinal && former.column(*ordinal).id != column.id)
-      return ReplacedSince(
+      return HappenedSinceBegin(
           fmt::format("column {}.{} was replaced", table.qualified(), column.name));
   }
   if (former.version() == table.schema->version() &&

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 #include "catalog/table_record.h"
@@ -17,10 +18,6 @@ using storage::Family;
 using storage::WriteKind;
 
 namespace {
-
-Status ChangedByOthers(std::string_view what) {
-  return {ErrorCode::kConflict, fmt::format("{} was changed by somebody else since; retry", what)};
-}
 
 // Gives the time `millis` to those versions after `committed` in which a column's name goes or
 // changes its meaning. None of them adds a column, whose DEFAULT NOW() would be that time.
@@ -195,8 +192,7 @@ Status StagedCatalog::CheckPlace(const std::string& ns, const std::string& name)
   KDB_ASSIGN_OR_RETURN(const auto found, FindNamespace(ns));
   if (!found) {
     if (records_.contains(NamespaceKey(ns))) return ChangedByOthers("namespace " + ns);
-    return {ErrorCode::kConflict,
-            fmt::format("namespace '{}' was dropped since the transaction began", ns)};
+    return HappenedSinceBegin(fmt::format("namespace '{}' was dropped", ns));
   }
   int holders = 0;
   for (const std::string& key :
@@ -211,9 +207,7 @@ Status StagedCatalog::CheckDependencies(const TableInfo& table) {
   KDB_RETURN_IF_ERROR(CheckPlace(table.ns, table.name));
   KDB_ASSIGN_OR_RETURN(const auto storage, FindStorage(table.options.storage_id));
   if (!storage && table.needs_storage()) {
-    return {ErrorCode::kConflict,
-            fmt::format("storage '{}' was dropped since the transaction began",
-                        table.options.storage_id)};
+    return HappenedSinceBegin(fmt::format("storage '{}' was dropped", table.options.storage_id));
   }
   for (const ColumnSequence& copy : table.sequences) {
     KDB_ASSIGN_OR_RETURN(const auto sequence, FindSequence(copy.sequence.ns, copy.sequence.name));

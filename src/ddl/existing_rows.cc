@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "scan/scan.h"
@@ -63,9 +64,7 @@ Status CheckSameNames(const catalog::Catalog& catalog, const storage::ReadView& 
     KDB_RETURN_IF_ERROR(then.status());
     if (named == table.id && (*then)->schema->version() == table.schema->version()) return {};
   }
-  return {ErrorCode::kConflict,
-          fmt::format("{} was altered or replaced since the transaction began; retry",
-                      table.qualified())};
+  return catalog::HappenedSinceBegin(fmt::format("{} was altered or replaced", table.qualified()));
 }
 
 Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& after,
@@ -85,9 +84,7 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
       same = then.seq() == now.seq();
     }
     if (!same) {
-      return {ErrorCode::kConflict,
-              fmt::format("rows of {} were written since the transaction began; retry",
-                          table.qualified())};
+      return catalog::HappenedSinceBegin(fmt::format("rows of {} were written", table.qualified()));
     }
   }
   return work.status();

@@ -1,5 +1,6 @@
 #include "ddl/transaction_tables.h"
 #include "binder/own_rows.h"
+#include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
 #include "ddl/existing_rows.h"
@@ -154,10 +155,7 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
   // Another session may have altered the table too. Its new version has the same number as ours,
   // so we would read its rows with the wrong columns.
   KDB_ASSIGN_OR_RETURN(const bool alone, catalog_.ChangesAlone(catalog::TableKey(id)));
-  if (!alone) {
-    return {ErrorCode::kConflict, fmt::format("table {} was changed by somebody else since; retry",
-                                              table.committed->qualified())};
-  }
+  if (!alone) return catalog::ChangedByOthers("table " + table.committed->qualified());
   if (relies) {
     const storage::ReadView first = work_.FirstView();
     KDB_RETURN_IF_ERROR(CheckSameNames(*deps_.sources.catalog, first, *table.committed));

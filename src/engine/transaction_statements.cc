@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "dml/write_memory.h"
@@ -104,10 +105,7 @@ Status CheckTransactionWrites(const EngineDeps& deps, const Session& session,
 }
 
 Result<Report> EndCommit(Session* session, std::string_view id, const Status& outcome) {
-  if (outcome.code() == ErrorCode::kRetry) {
-    return Status(ErrorCode::kConflict,
-                  fmt::format("{} since the transaction began; retry", outcome.message()));
-  }
+  if (outcome.code() == ErrorCode::kRetry) return catalog::HappenedSinceBegin(outcome.message());
   if (outcome.code() == ErrorCode::kAlreadyExists) {
     return outcome.Prefixed(fmt::format("failed to commit transaction '{}': Already exists: ", id))
         .As(ErrorCode::kInvalidOperation);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "scan/visibility.h"
 #include "storage/keys.h"
@@ -31,9 +32,7 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
   const catalog::IndexInfo& index = table.indexes[path.index];
   if (!IsComplete(index, context.view)) {
     if (!context.view.of_transaction()) return Status(ErrorCode::kRetry, "the table got an index");
-    return Status(
-        ErrorCode::kConflict,
-        fmt::format("table {} got an index since the transaction began; retry", table.qualified()));
+    return catalog::HappenedSinceBegin(fmt::format("table {} got an index", table.qualified()));
   }
   storage::RowRange range;
   range.by_index = true;

@@ -7,6 +7,7 @@
 
 #include "binder/definition_text.h"
 #include "binder/expr_binder.h"
+#include "catalog/conflicts.h"
 #include "scan/file_rights.h"
 #include "sql/named_type.h"
 #include "sql/parser.h"
@@ -186,7 +187,7 @@ Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo&
     return {};
   const auto too_old = [&](std::string_view why) -> Status {
     if (!context.view.of_transaction()) return {ErrorCode::kRetry, why};
-    return {ErrorCode::kConflict, fmt::format("{} since the transaction began; retry", why)};
+    return catalog::HappenedSinceBegin(why);
   };
   // What a transaction has changed itself is in no snapshot, and it shares such rules with nobody.
   const catalog::Catalog& catalog = *CatalogOf(sources, context);

@@ -6,6 +6,7 @@
 
 #include <string>
 
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
 #include "types/convert.h"
@@ -112,11 +113,9 @@ bool MayWriteHiddenRows(const catalog::TableInfo& table) {
 }
 
 Status ChangedSinceBegin(const catalog::TableInfo& table, std::string_view row) {
-  return {ErrorCode::kConflict,
-          fmt::format("{} of {} changed since the transaction began; retry",
-                      MayWriteHiddenRows(table) ? "a row"
-                                                : fmt::format("row '{}'", KeyOf(table, row).value),
-                      table.qualified())};
+  const std::string which =
+      MayWriteHiddenRows(table) ? "a row" : fmt::format("row '{}'", KeyOf(table, row).value);
+  return catalog::HappenedSinceBegin(fmt::format("{} of {} changed", which, table.qualified()));
 }
 
 Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo& index,

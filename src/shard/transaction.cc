@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/exception_status.h"
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "shard/decision.h"
@@ -44,8 +45,7 @@ class FirstCommitterWins final : public Mutation {
 };
 
 Status TableChangedSinceBegin(const catalog::TableInfo& table) {
-  return {ErrorCode::kConflict,
-          fmt::format("table {} changed since the transaction began; retry", table.qualified())};
+  return catalog::HappenedSinceBegin(fmt::format("table {} changed", table.qualified()));
 }
 
 }  // namespace
