@@ -39,7 +39,7 @@ struct Deps {
   // False while the server takes back a change, which it must do whatever became of the account.
   bool checks_actor = true;
   // Executes the command of a transaction. The account's next statement may begin meanwhile.
-  Status (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
+  shard::CommandOutcome (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
 };
 
 inline Deps ForUndoing(Deps deps) {

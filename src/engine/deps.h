@@ -26,9 +26,10 @@ using ddl::Report;
 using ddl::Scope;
 
 // Executes the command while the job of this thread is paused.
-inline Status CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
+inline shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor,
+                                          shard::Command command) {
   const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
-  return executor->Execute(std::move(command)).status;
+  return executor->Execute(std::move(command));
 }
 
 // The rooms below, as the engine calls them. Not owned; all outlive the engine.
