@@ -56,7 +56,6 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
   view.text = s.query;
   view.default_ns = scope.ns;
   view.columns = s.columns;
-  view.created_by = scope.user;
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, view.ns, view.name, "create"));
   if (std::string reason = sql::BadTableNameReason(view.name, scope.dialect); !reason.empty()) {
     return InvalidOperation(std::move(reason));
@@ -69,6 +68,7 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
   if (existing && !s.replace) {
     return AlreadyExists(fmt::format("View {}.{} already exists", view.ns, view.name));
   }
+  view.created_by = existing ? existing->created_by : scope.user;
   // Live queries resume across a definition that is only repeated.
   const bool replaces = existing && query::VersionOf(*existing) != query::VersionOf(view);
   if (existing && !replaces) {

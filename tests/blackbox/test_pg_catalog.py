@@ -70,6 +70,11 @@ class TestCatalog(PgTest):
         super().setUpClass()
         cls.server.psql(text=";\n".join(SCHEMA))
 
+    def test_a_view_that_is_replaced_keeps_its_owner(self):
+        self.root.sql("CREATE VIEW one AS SELECT 1 AS n; ALTER VIEW one OWNER TO ann; CREATE OR REPLACE VIEW one AS SELECT 2 AS n")
+        self.addCleanup(self.root.sql, "DROP VIEW one")
+        self.assertEqual(self.value("SELECT pg_get_userbyid(relowner) FROM pg_class WHERE relname = 'one'"), "ann")
+
     def test_commands_of_psql(self):
         for command, parts in PSQL.items():
             with self.subTest(command):
