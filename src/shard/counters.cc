@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
+#include <vector>
 
 #include "base/bytes.h"
 #include "base/int128.h"
@@ -26,6 +28,26 @@ void PutCounter(int64_t id, int64_t value, bool given, catalog::MetaChange* chan
 
 }  // namespace
 
+class Counters::Turn {
+ public:
+  Turn(Counters* counters, int64_t id) : counters_(*counters), id_(id) {
+    std::unique_lock lock(counters_.mutex_);
+    counters_.turn_ended_.wait(lock, [this] { return !counters_.turns_.contains(id_); });
+    counters_.turns_.insert(id_);
+  }
+  ~Turn() {
+    const std::lock_guard lock(counters_.mutex_);
+    counters_.turns_.erase(id_);
+    counters_.turn_ended_.notify_all();
+  }
+  Turn(const Turn&) = delete;
+  Turn& operator=(const Turn&) = delete;
+
+ private:
+  Counters& counters_;
+  const int64_t id_;
+};
+
 std::optional<int64_t> Counters::TakeReserved(const catalog::SequenceInfo& sequence) {
   const std::lock_guard lock(mutex_);
   const auto found = counters_.find(sequence.counter);
@@ -40,11 +62,14 @@ std::optional<int64_t> Counters::TakeReserved(const catalog::SequenceInfo& seque
   return counter.value;
 }
 
+std::optional<Counters::Counter> Counters::Extract(int64_t id) {
+  const std::lock_guard lock(mutex_);
+  const auto node = counters_.extract(id);
+  return node ? std::optional(node.mapped()) : std::nullopt;
+}
+
 Result<Counters::Counter> Counters::Withdraw(const catalog::SequenceInfo& sequence) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (const auto node = counters_.extract(sequence.counter)) return node.mapped();
-  }
+  if (const auto counter = Extract(sequence.counter)) return *counter;
   std::string record;
   KDB_ASSIGN_OR_RETURN(const bool found, store_->Get(storage::Family::kMeta,
                                                      catalog::SequenceCounterKey(sequence.counter),
@@ -60,7 +85,7 @@ Result<Counters::Counter> Counters::Withdraw(const catalog::SequenceInfo& sequen
 Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_wait) {
   if (const auto value = TakeReserved(sequence)) return *value;
   if (!may_wait) return Status(ErrorCode::kNeedsPool, "a sequence has to reserve values");
-  const std::lock_guard committing(committing_);
+  const Turn turn(this, sequence.counter);
   if (const auto value = TakeReserved(sequence)) return *value;
   KDB_ASSIGN_OR_RETURN(const Counter before, Withdraw(sequence));
   const Int128 next = Int128{before.value} + (before.given ? sequence.increment : 0);
@@ -97,7 +122,7 @@ Status Counters::Set(const catalog::SequenceInfo& sequence, int64_t value, bool 
         fmt::format("setval: value {} is out of bounds for sequence \"{}\" ({}..{})", value,
                     sequence.name, sequence.min, sequence.max));
   }
-  const std::lock_guard committing(committing_);
+  const Turn turn(this, sequence.counter);
   KDB_RETURN_IF_ERROR(Withdraw(sequence).status());
   catalog::MetaChange change;
   PutCounter(sequence.counter, value, given, &change);
@@ -109,27 +134,29 @@ void Counters::Discard(std::span<const int64_t> counters) {
   command.meta.emplace().durable = false;
   for (const int64_t id : counters) {
     command.meta->batch.Delete(storage::Family::kMeta, catalog::SequenceCounterKey(id));
-    const std::lock_guard lock(mutex_);
-    counters_.erase(id);
+    Extract(id);
   }
   executor_->Submit(std::move(command));
 }
 
 Status Counters::ReturnReserves() {
-  const std::lock_guard committing(committing_);
-  std::map<int64_t, Counter> all;
+  std::vector<int64_t> ids;
   {
     const std::lock_guard lock(mutex_);
-    all.swap(counters_);
+    for (const auto& [id, counter] : counters_) ids.push_back(id);
   }
+  std::deque<Turn> turns;
   catalog::MetaChange change;
   std::string record;
-  for (const auto& [id, counter] : all) {
+  for (const int64_t id : ids) {
+    turns.emplace_back(this, id);
+    const std::optional<Counter> counter = Extract(id);
+    if (!counter) continue;
     // The sequence may have been dropped.
     KDB_ASSIGN_OR_RETURN(
         const bool is_there,
         store_->Get(storage::Family::kMeta, catalog::SequenceCounterKey(id), nullptr, &record));
-    if (is_there) PutCounter(id, counter.value, counter.given, &change);
+    if (is_there) PutCounter(id, counter->value, counter->given, &change);
   }
   return change.batch.empty() ? Status() : executor_->Execute(std::move(change));
 }

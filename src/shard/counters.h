@@ -4,9 +4,11 @@
 //   catalog::SequenceCounterKey -> byte version 1 | 8 bytes value, little-endian | byte given
 #pragma once
 
+#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <span>
 
 #include "catalog/sequence.h"
@@ -39,15 +41,21 @@ class Counters {
     int64_t uses = 0;    // since it was read from the store
   };
 
+  // While it lives, nobody else commits a mark of this counter. Other counters do not wait for it.
+  class Turn;
+
   // Nothing: no value is reserved.
   std::optional<int64_t> TakeReserved(const catalog::SequenceInfo& sequence);
-  // Takes the counter out of memory, or reads it. If a commit fails then, the store decides.
+  // Takes the counter out of memory. Nothing: it is not there.
+  std::optional<Counter> Extract(int64_t id);
+  // The same, or reads it from the store. If a commit fails then, the store decides.
   Result<Counter> Withdraw(const catalog::SequenceInfo& sequence);
 
   const storage::HotStore* const store_;
   CommandExecutor* const executor_;
-  std::mutex committing_;  // held while a mark is committed; taken before mutex_
-  std::mutex mutex_;       // never held while waiting
+  std::mutex mutex_;  // never held during a commit
+  std::condition_variable turn_ended_;
+  std::set<int64_t> turns_;  // ids of the counters that have a Turn
   std::map<int64_t, Counter> counters_;
 };
 
