@@ -7,18 +7,24 @@
 
 namespace kalamdb::server {
 
-namespace {
-constexpr size_t kMost = 10'000;
+void LiveTickets::Trim(size_t keep, int64_t now_millis) {
+  std::erase_if(held_, [&](const auto& entry) { return entry.second.until_millis < now_millis; });
+  for (auto own = by_user_.begin(); own != by_user_.end();) {
+    std::deque<std::string>& tickets = own->second;
+    std::erase_if(tickets, [&](const std::string& t) { return !held_.contains(t); });
+    for (; tickets.size() > keep; tickets.pop_front()) held_.erase(tickets.front());
+    own = tickets.empty() ? by_user_.erase(own) : std::next(own);
+  }
 }
 
 std::string LiveTickets::Issue(const std::string& user, std::string token, int64_t now_millis) {
   std::lock_guard lock(mutex_);
-  if (held_.size() >= kMost) {
-    std::erase_if(held_, [&](const auto& entry) { return entry.second.until_millis < now_millis; });
-    for (auto own = by_user_.begin(); own != by_user_.end();) {
-      std::erase_if(own->second, [&](const std::string& t) { return !held_.contains(t); });
-      own = own->second.empty() ? by_user_.erase(own) : std::next(own);
-    }
+  if (held_.size() >= kMost && now_millis >= next_trim_millis_) {
+    // Trim walks all tickets on an I/O thread, so it makes room for many.
+    constexpr size_t kEnough = kMost - kMost / 10;
+    for (size_t keep = kMostOfAccount; held_.size() > kEnough && keep > 0; keep /= 2)
+      Trim(keep, now_millis);
+    if (held_.size() > kEnough) next_trim_millis_ = now_millis + 1000;
   }
   if (held_.size() >= kMost) return {};
   std::deque<std::string>& own = by_user_[user];

@@ -17,8 +17,10 @@ class LiveTickets {
 
   // The limit for one account; a further ticket replaces the oldest.
   static constexpr size_t kMostOfAccount = 100;
+  // The limit for all. When it is reached, the accounts that have most tickets lose their oldest.
+  static constexpr size_t kMost = 10'000;
 
-  // `now`: monotonic. Empty: too many tickets wait for their use.
+  // `now`: monotonic. Empty: too many accounts have a ticket that waits for its use.
   std::string Issue(const std::string& user, std::string token, int64_t now_millis);
   // The token; empty: there is no such ticket (any more).
   std::string Redeem(const std::string& ticket, int64_t now_millis);
@@ -29,9 +31,15 @@ class LiveTickets {
     std::string token;
     int64_t until_millis = 0;
   };
+
+  // Forgets expired tickets, and all but the newest `keep` of each account. The caller holds the
+  // lock.
+  void Trim(size_t keep, int64_t now_millis);
+
   std::mutex mutex_;
   std::map<std::string, Held> held_;
   std::map<std::string, std::deque<std::string>> by_user_;  // tickets, the oldest first
+  int64_t next_trim_millis_ = 0;
 };
 
 }  // namespace kalamdb::server

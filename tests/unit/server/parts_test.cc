@@ -10,6 +10,7 @@
 #include "routes/json_visit.h"
 #include "server/deadlines.h"
 #include "server/file_budget.h"
+#include "server/live_tickets.h"
 #include "server/rate_limiter.h"
 #include "server/response.h"
 
@@ -135,6 +136,23 @@ TEST(ConnectionCounts, LimitOneAddressAndAWholeIpv6Network) {
   EXPECT_TRUE(counts.Open(at("2001:db8:1:1::2"), &current));
   EXPECT_FALSE(counts.Open(at("2001:db8:1:1::3"), &current));
   EXPECT_TRUE(counts.Open(at("2001:db8:1:2::1"), &current));
+}
+
+TEST(LiveTickets, AccountsThatHoardThemDoNotLockOthersOut) {
+  LiveTickets tickets;
+  const std::string early = tickets.Issue("ann", "of ann", 0);
+  for (size_t i = 0; i < 2 * LiveTickets::kMost; ++i) {
+    ASSERT_NE(tickets.Issue("hoarder" + std::to_string(i % 200), "token", 1), "") << i;
+  }
+  EXPECT_EQ(tickets.Redeem(tickets.Issue("bob", "of bob", 2), 3), "of bob");
+  EXPECT_EQ(tickets.Redeem(early, 3), "of ann");
+}
+
+TEST(LiveTickets, AreBoundedHoweverManyAccountsAsk) {
+  LiveTickets tickets;
+  for (size_t i = 0; i < LiveTickets::kMost; ++i) tickets.Issue(std::to_string(i), "token", 0);
+  EXPECT_EQ(tickets.Issue("ann", "token", 1), "");
+  EXPECT_NE(tickets.Issue("ann", "token", LiveTickets::kLifeMillis + 1), "");
 }
 
 TEST(FileBudget, KeepsFilesForTheStoreHoweverManyClientsAreAllowed) {
