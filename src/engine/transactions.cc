@@ -84,6 +84,7 @@ size_t TransactionBook::ForgetAborted(const std::string* owner) {
 Result<TransactionPtr> TransactionBook::Take(const std::string& id, const std::string& owner,
                                              Role role) {
   const int64_t now = deps_.clock->MonotonicMicros();
+  OpenTransaction::Remains remains;
   const std::lock_guard lock(mutex_);
   const auto found = open_.find(id);
   if (found == open_.end() || !found->second->lasting || found->second->owner != owner) {
@@ -97,6 +98,7 @@ Result<TransactionPtr> TransactionBook::Take(const std::string& id, const std::s
   if (LeftMicros(t, now) < 0) Abort(&t, OpenTransaction::End::kTimedOut);
   // The transaction may have done something that the account's new role does not allow.
   if (t.role != role) Abort(&t, OpenTransaction::End::kKilled);
+  remains = TakeRemains(&t);
   t.taken = true;
   return found->second;
 }
@@ -110,10 +112,11 @@ int64_t TransactionBook::LeftMicros(const OpenTransaction& t, int64_t now) const
 void TransactionBook::Leave(const TransactionPtr& transaction) {
   OpenTransaction& t = *transaction;
   {
+    OpenTransaction::Remains remains;
     const std::lock_guard lock(mutex_);
     t.taken = false;
     t.used_micros = deps_.clock->MonotonicMicros();
-    if (t.end != OpenTransaction::End::kNone) t.GiveUpWork();  // killed meanwhile
+    remains = TakeRemains(&t);  // it may have been killed meanwhile
     t.rows = t.work == nullptr ? 0 : t.work->rows();
     t.bytes = t.work == nullptr ? 0 : t.work->bytes();
     t.tables = t.work == nullptr ? 0 : t.work->tables();
@@ -127,33 +130,45 @@ void TransactionBook::Forget(const TransactionPtr& transaction) {
 }
 
 Status TransactionBook::Kill(const std::string& id, const std::string& owner, bool anybody) {
+  OpenTransaction::Remains remains;
   const std::lock_guard lock(mutex_);
   const auto found = open_.find(id);
   if (found == open_.end() || (!anybody && found->second->owner != owner)) {
     return NotFound(fmt::format("Transaction '{}' not found", id));
   }
   Abort(found->second.get(), OpenTransaction::End::kKilled);
+  remains = TakeRemains(found->second.get());
   return {};
 }
 
 void TransactionBook::AbortAllOf(std::string_view owner) {
-  const std::lock_guard lock(mutex_);
-  for (const auto& [id, t] : open_) {
-    if (t->lasting && t->owner == owner) Abort(t.get(), OpenTransaction::End::kKilled);
+  bool any = false;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, t] : open_) {
+      if (!t->lasting || t->owner != owner) continue;
+      Abort(t.get(), OpenTransaction::End::kKilled);
+      any = true;
+    }
   }
+  if (any && deps_.expire_by) deps_.expire_by(deps_.clock->WallMillis());
 }
 
 void TransactionBook::Abort(OpenTransaction* t, OpenTransaction::End why) {
   OpenTransaction::End none = OpenTransaction::End::kNone;
   t->end.compare_exchange_strong(none, why);
-  if (t->taken) return;
-  t->GiveUpWork();
+}
+
+OpenTransaction::Remains TransactionBook::TakeRemains(OpenTransaction* t) {
+  if (t->taken || t->end == OpenTransaction::End::kNone) return {};
   t->rows = t->bytes = t->tables = 0;
+  return {std::move(t->work), std::move(t->ddl)};
 }
 
 TransactionBook::Expired TransactionBook::ExpireIdle() {
   Expired expired;
   const int64_t now = deps_.clock->MonotonicMicros();
+  std::vector<OpenTransaction::Remains> remains;
   const std::lock_guard lock(mutex_);
   for (auto it = open_.begin(); it != open_.end();) {
     OpenTransaction& t = *it->second;
@@ -164,14 +179,15 @@ TransactionBook::Expired TransactionBook::ExpireIdle() {
     }
     // An aborted transaction is kept for one more timeout, so that its owner learns why.
     const int64_t left = ended ? t.used_micros + 2 * timeout_micros() - now : LeftMicros(t, now);
+    if (left <= 0 && !ended) {
+      Abort(&t, OpenTransaction::End::kTimedOut);
+      ++expired.transactions;
+    }
+    if (OpenTransaction::Remains r = TakeRemains(&t); r.work) remains.push_back(std::move(r));
     if (left <= 0 && ended) {
       it = open_.erase(it);
       --lasting_;
       continue;
-    }
-    if (left <= 0) {
-      Abort(&t, OpenTransaction::End::kTimedOut);
-      ++expired.transactions;
     }
     const int64_t next = left <= 0 ? timeout_micros() : left;
     expired.next_millis =

@@ -53,10 +53,11 @@ struct OpenTransaction {
   bool read_only = false;                    // BEGIN READ ONLY
   bool failed = false;                       // a statement failed: only ROLLBACK is allowed
 
-  void GiveUpWork() {
-    work = nullptr;
-    ddl = nullptr;
-  }
+  // Freeing many rows takes long, so the book does it after it has released its lock.
+  struct Remains {
+    std::unique_ptr<shard::Transaction> work;
+    std::unique_ptr<TransactionDdl> ddl;  // refers to `work`, and so ends first
+  };
 
   // --- guarded by the book
   bool taken = true;  // by a request
@@ -105,8 +106,8 @@ class TransactionBook {
   void Forget(const TransactionPtr& transaction);
   // Only the owner may kill a transaction, unless `anybody` is set. Otherwise kNotFound.
   Status Kill(const std::string& id, const std::string& owner, bool anybody);
-  // Aborts the multi-request transactions of an account that has lost its rights. It frees
-  // their rows, but waits for no running request.
+  // Aborts the multi-request transactions of an account that has lost its rights. The commit thread
+  // calls it, so it leaves it to ExpireIdle to free their rows.
   void AbortAllOf(std::string_view owner);
 
   // Rolls back transactions that were idle for too long. Returns their number, and when to check
@@ -140,8 +141,10 @@ class TransactionBook {
   size_t ForgetAborted(const std::string* owner);
   // The time until `t` has been idle, or open, for too long.
   [[nodiscard]] int64_t LeftMicros(const OpenTransaction& t, int64_t now) const;
-  // Marks `t` as aborted, and frees its memory unless a request holds it.
+  // Marks `t` as aborted, unless it has ended already.
   static void Abort(OpenTransaction* t, OpenTransaction::End why);
+  // Takes the rows out of an aborted transaction that no request holds.
+  static OpenTransaction::Remains TakeRemains(OpenTransaction* t);
 
   const TransactionDeps deps_;
   mutable std::mutex mutex_;

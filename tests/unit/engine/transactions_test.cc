@@ -85,6 +85,20 @@ TEST_F(TransactionBookTest, WhoHasAnotherRoleNowDoesNotGoOn) {
   EXPECT_EQ(book_->Take(id, "ann", Role::kService).Take()->end, OpenTransaction::End::kKilled);
 }
 
+TEST_F(TransactionBookTest, LostRightsAbortAtOnceAndTheRowsAreFreedInTheBackground) {
+  const TransactionPtr idle = book_->Begin("ann", Role::kUser, true).Take();
+  book_->Leave(idle);
+  const std::string asked = Lasting("ann"), bobs = Lasting("bob");
+  book_->AbortAllOf("ann");
+  EXPECT_EQ(idle->end, OpenTransaction::End::kKilled);
+  EXPECT_NE(idle->work, nullptr);
+  EXPECT_EQ(book_->Take(asked, "ann", Role::kUser).Take()->work, nullptr);
+  EXPECT_EQ(expire_by_, clock_.WallMillis());
+  book_->ExpireIdle();
+  EXPECT_EQ(idle->work, nullptr);
+  EXPECT_NE(book_->Take(bobs, "bob", Role::kUser).Take()->work, nullptr);
+}
+
 TEST_F(TransactionBookTest, HoweverOftenItIsUsedItEndsSomeDay) {
   const std::string id = Lasting("ann");
   for (int i = 0; i < 12; ++i) {
