@@ -167,6 +167,7 @@ void ResultWriter::End(const engine::Ending& ending) {
   if (options_.keeper != nullptr && options_.keeper->id.empty())
     options_.keeper->id = ending.transaction;
   options_.keeper = nullptr;
+  if (options_.on_success && !outcome_.failed) std::exchange(options_.on_success, nullptr)();
   streaming_ ? outlet_->End(std::move(body_)) : outlet_->Complete(std::move(body_));
 }
 

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -95,6 +96,8 @@ class ResultWriter final : public engine::Answer {
     Role reader = Role::kAnonymous;             // of errors
     std::shared_ptr<MemoryBudget> keeps_in;     // not null: rows go to Outcome::kept
     std::shared_ptr<TransactionKeeper> keeper;  // null: outside of blocks
+    // Called on any thread when the statement has succeeded, even if its session has ended.
+    std::function<void()> on_success;
   };
   explicit ResultWriter(Options options) : options_(std::move(options)) {}
   ~ResultWriter() override;

@@ -42,7 +42,9 @@ class Host {
   virtual Status Admit(size_t statements) = 0;
   // The same for the price of one notification.
   virtual Status AdmitNotification() = 0;
-  virtual void Publish(const Notify& notification) = 0;
+  // Sends a notification of this session. Any thread may call it, also after the session has ended.
+  using Publisher = std::function<void(const Notify&)>;
+  virtual Publisher publisher() = 0;
   // Ends the connection behind what out() has.
   virtual void End() = 0;
 };
@@ -127,7 +129,8 @@ class Session {
     uint64_t last_portal = 0;     // of those from before it
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
     std::vector<Mark> savepoints;
-    std::vector<std::pair<Notify, MemoryShare>> notifications;
+    using Notifications = std::vector<std::pair<Notify, MemoryShare>>;
+    Notifications notifications;
     std::shared_ptr<TransactionKeeper> keeper;  // null: the engine knows nothing of it yet
   };
   struct Copying {

@@ -30,15 +30,26 @@ void Session::OpenBlock(bool implicit) {
 
 void Session::Commit(std::function<void()> then) {
   const auto committed = [this, then = std::move(then)] {
-    for (const auto& notification : block_->notifications) host_->Publish(notification.first);
     EndBlock(block_->lasting);
     then();
   };
-  if (block_->keeper == nullptr || block_->keeper->id.empty()) return committed();
+  // The client may leave while the commit is written, and its listeners must still hear of it.
+  ResultWriter::Options options;
+  if (!block_->notifications.empty()) {
+    options.on_success =
+        [publish = host_->publisher(),
+         all = std::make_shared<Block::Notifications>(std::move(block_->notifications))] {
+          for (const auto& notification : *all) publish(notification.first);
+        };
+  }
+  if (block_->keeper == nullptr || block_->keeper->id.empty()) {
+    if (options.on_success) options.on_success();
+    return committed();
+  }
   block_->implicit = true;  // so an error ends it too
   engine::SqlRequest request;
   request.sql = "COMMIT";
-  Submit(std::move(request), {}, [this, committed](Outcome&) {
+  Submit(std::move(request), std::move(options), [this, committed](Outcome&) {
     block_->keeper->id.clear();
     committed();
   });
@@ -128,7 +139,7 @@ bool Session::Send(Notify notification) {
     return false;
   }
   if (block_ == nullptr) {
-    host_->Publish(notification);
+    host_->publisher()(notification);
     return true;
   }
   for (const auto& earlier : block_->notifications) {

@@ -270,7 +270,7 @@ void HttpServer::EndSessions() {
 }
 
 void HttpServer::OnRightsChanged(std::string_view user) {
-  impl_->context.postgres_sessions.OnRightsChanged(user);
+  impl_->context.postgres_sessions->OnRightsChanged(user);
 }
 
 uint16_t HttpServer::port() const { return impl_->port; }

@@ -216,7 +216,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
   if (context.unread_answers.HoldsTooMuch(request.user, request.role) ||
       !context.AllowStatement(request.user)) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
-    return context.postgres_sessions.ResumeLater(process_);
+    return context.postgres_sessions->ResumeLater(process_);
   }
   loop_->CountRequest();
   request.arrived_micros = std::exchange(arrived_micros_, 0);
@@ -357,7 +357,7 @@ void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 
 void PostgresConnection::LeavePlace() {
   if (process_ == 0) return;
-  loop_->context()->postgres_sessions.Remove(std::exchange(process_, 0));
+  loop_->context()->postgres_sessions->Remove(std::exchange(process_, 0));
   // So that a quiet step gives its memory back.
   if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
 }
@@ -388,23 +388,23 @@ void PostgresConnection::Listen(const std::string& channel) {
     channels_ = std::make_unique<PostgresChannels>(loop_, this, &queue_, &session_->account(),
                                                    peer_.ToString());
   channels_->Listen(channel);
-  loop_->context()->postgres_sessions.SetListening(process_, channels_->has_names());
+  loop_->context()->postgres_sessions->SetListening(process_, channels_->has_names());
 }
 
 void PostgresConnection::Unlisten(const std::string& channel) {
   if (channels_ == nullptr) return;
   channel.empty() ? channels_.reset() : channels_->Unlisten(channel);
-  loop_->context()->postgres_sessions.SetListening(process_,
-                                                   channels_ != nullptr && channels_->has_names());
+  loop_->context()->postgres_sessions->SetListening(process_,
+                                                    channels_ != nullptr && channels_->has_names());
 }
 
 Status PostgresConnection::AdmitNotification() {
   return Admit(1 +
-               loop_->context()->postgres_sessions.Listeners(process_) / kListenersPerStatement);
+               loop_->context()->postgres_sessions->Listeners(process_) / kListenersPerStatement);
 }
 
-void PostgresConnection::Publish(const postgres::Notify& notification) {
-  loop_->context()->postgres_sessions.Publish(process_, notification);
+postgres::Host::Publisher PostgresConnection::publisher() {
+  return loop_->context()->postgres_sessions->PublisherOf(process_);
 }
 
 void PostgresConnection::OnNotification(const std::string& channel,

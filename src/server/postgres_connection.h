@@ -81,7 +81,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   // Ends the connection if the account has changed.
   Status Admit(size_t statements) override;
   Status AdmitNotification() override;
-  void Publish(const postgres::Notify& notification) override;
+  Publisher publisher() override;
 
   // One pass: handles the messages that are complete, sends the answers, keeps the rest.
   void Drive(std::string_view in);

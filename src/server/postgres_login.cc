@@ -32,7 +32,7 @@ void PostgresConnection::OnGreeting(std::string_view body) {
   switch (start->kind) {
     case Kind::kCancel:
       // No answer, whether there was such a statement or not.
-      context.postgres_sessions.Cancel({start->process, start->secret});
+      context.postgres_sessions->Cancel({start->process, start->secret});
       phase_ = Phase::kEnding;
       return;
     case Kind::kEncryptGss:
@@ -188,7 +188,7 @@ void PostgresConnection::OpenSession(Login* login) {
   const size_t most = context.max_websockets -
                       std::min(context.max_websockets, context.websockets.load()) +
                       (IsAdmin(user.role) ? kSocketsForAdmins : 0);
-  const std::optional<CancelKey> key = context.postgres_sessions.Add(loop_, this, most, &account);
+  const std::optional<CancelKey> key = context.postgres_sessions->Add(loop_, this, most, &account);
   if (!key)
     return Refuse(postgres::kTooManyConnections, "too many sessions (performance.max_connections)");
   process_ = key->process;

@@ -96,19 +96,28 @@ size_t PostgresSessions::Listeners(uint32_t process) {
   return places_.at(process).account->second.listeners.size();
 }
 
-void PostgresSessions::Publish(uint32_t process, const postgres::Notify& notification) {
+postgres::Host::Publisher PostgresSessions::PublisherOf(uint32_t process) {
+  const std::lock_guard lock(mutex_);
+  return std::bind_front(&PostgresSessions::Publish, shared_from_this(),
+                         places_.at(process).account->first, process);
+}
+
+void PostgresSessions::Publish(const std::string& user, uint32_t sender,
+                               const postgres::Notify& notification) {
   std::string bytes;
   postgres::MessageWriter(&bytes, 'A')
-      .Int32(process)
+      .Int32(sender)
       .Text(notification.channel)
       .Text(notification.payload);
   const std::lock_guard lock(mutex_);
-  const Place& sender = places_.at(process);
-  SendMemory* const memory = sender.loop->context()->deps.send_memory;
+  const auto account = accounts_.find(user);
+  if (account == accounts_.end() || account->second.listeners.empty()) return;
+  const std::set<uint32_t>& listeners = account->second.listeners;
+  SendMemory* const memory = places_.at(*listeners.begin()).loop->context()->deps.send_memory;
   const std::shared_ptr<const std::string> message =
       memory != nullptr ? memory->Share(std::move(bytes))
                         : std::make_shared<const std::string>(std::move(bytes));
-  for (const uint32_t listener : sender.account->second.listeners) {
+  for (const uint32_t listener : listeners) {
     Visit(listener, [message, channel = notification.channel](PostgresConnection* connection) {
       connection->OnNotification(channel, message);
     });

@@ -23,7 +23,7 @@ struct CancelKey {
 };
 
 // Thread-safe.
-class PostgresSessions {
+class PostgresSessions : public std::enable_shared_from_this<PostgresSessions> {
  public:
   // `memory_bytes`: that all sessions may keep.
   explicit PostgresSessions(uint64_t memory_bytes)
@@ -44,7 +44,7 @@ class PostgresSessions {
   void SetListening(uint32_t process, bool listens);
   // Of the account of this session.
   size_t Listeners(uint32_t process);
-  void Publish(uint32_t process, const postgres::Notify& notification);
+  postgres::Host::Publisher PublisherOf(uint32_t process);
 
  private:
   struct Shared {
@@ -59,6 +59,7 @@ class PostgresSessions {
     PostgresConnection* connection;
     Accounts::iterator account;
   };
+  void Publish(const std::string& user, uint32_t sender, const postgres::Notify& notification);
   // Calls `visit` on the session's thread, if it is still there then. The caller holds mutex_.
   void Visit(uint32_t process, std::function<void(PostgresConnection*)> visit);
 

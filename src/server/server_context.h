@@ -50,7 +50,9 @@ struct ServerContext {
   AddressGuard guard;
   ConnectionCounts connections_per_address;
   LiveTickets live_tickets;
-  PostgresSessions postgres_sessions{config.postgres.max_session_memory_bytes};
+  // Shared with commits that notify, which may outlive the server.
+  const std::shared_ptr<PostgresSessions> postgres_sessions =
+      std::make_shared<PostgresSessions>(config.postgres.max_session_memory_bytes);
   RequestMemory request_memory;
   UnreadAnswers unread_answers{config.performance.max_request_memory_bytes};
   // For the messages of a cluster, which clients must not crowd out; null without one.

@@ -11,8 +11,10 @@ import threading
 import unittest
 import uuid
 
+from clusters import until
 from kalamdb import GENEROUS, PASSWORD, Server
 from pgwire import SYNC, PgServer, PgTest, Wire, bind, execute, message, parse, psycopg
+from test_file_races import slow_commits
 from test_jobs import wait_for
 from tlsproxy import Authority
 
@@ -714,6 +716,17 @@ class TestNotifications(PgTest):
         ann.execute("BEGIN; NOTIFY news, 'first'; SAVEPOINT a; NOTIFY news, 'taken back'; ROLLBACK TO a; COMMIT")
         ann.execute("SELECT pg_notify('news', %s)", ["second"])
         self.assertEqual(self.heard(listener, 2), [("news", "first"), ("news", "second")])
+
+    def test_a_notification_arrives_although_its_sender_leaves_during_the_commit(self):
+        self.db.execute("CREATE USER TABLE outbox (id INT PRIMARY KEY)")
+        listener, sender = self.session("ann"), Wire(self.server, "ann")
+        listener.execute("LISTEN news")
+        sender.ask(message("Q", "BEGIN; INSERT INTO outbox VALUES (1); NOTIFY news, 'sent'"))
+        with slow_commits(self.server, 1000):
+            sender.send(message("Q", "COMMIT"))
+            until(lambda: not self.root.rows("SELECT 1 FROM system.transactions WHERE write_count > 0"), "the commit has begun")
+            sender.close()
+            self.assertEqual(self.heard(listener, 1), [("news", "sent")])
 
     def test_a_notification_waits_for_the_end_of_a_long_result(self):
         listener = Wire(self.server, "ann")
