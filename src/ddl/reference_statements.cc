@@ -221,6 +221,17 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
   return changed;
 }
 
+// Drops the index that was made for a reference which then could not be added.
+Status DropUnusedIndex(const Deps& deps, TableId id, const std::string& name) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));
+  const IndexInfo* const index = table == nullptr ? nullptr : table->FindIndex(name);
+  if (index == nullptr || index->building || table->IsReferenceIndex(*index)) return {};
+  std::optional<jobs::JobTicket> rebuild;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, *index, &rebuild));
+  return CommitChange(deps, std::move(change));
+}
+
 }  // namespace
 
 Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTable& s,
@@ -270,8 +281,12 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
     KDB_RETURN_IF_ERROR(CreateIndex(deps, scope, create, stop).status());
   }
   PendingValidation validation(deps);
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed,
-                       CommitReference(deps, scope, s, &validation));
+  Result<catalog::TablePtr> committed = CommitReference(deps, scope, s, &validation);
+  if (!committed.ok() && proves_now && planned.entries == 0) {
+    const Status undone = DropUnusedIndex(ForUndoing(deps), table->id, planned.name);
+    if (!undone.ok()) deps.log->Warn("ddl", "index {} is left: {}", planned.name, undone.message());
+  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed, std::move(committed));
   const Status late =
       proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
   KDB_RETURN_IF_ERROR(validation.Finish(scope, late));

@@ -2,6 +2,7 @@
 import concurrent.futures
 import unittest
 
+from clusters import until
 from kalamdb import Server
 from test_staged_rights import Transaction
 
@@ -71,6 +72,17 @@ class DdlRaces(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for refusal in pool.map(lambda client: client.error(create), [self.root.clone() for _ in range(2)]):
                 self.assertIn("unique", refusal.message.lower())
+
+    def test_a_foreign_key_that_fails_late_leaves_no_index(self):
+        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT);"
+                      "INSERT INTO c (id) SELECT i FROM generate_series(1, 200000) g(i)")
+        indexes = "SELECT indexname FROM pg_catalog.pg_indexes WHERE indexname = 'c_p_fkey'"
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            adding = pool.submit(self.root.clone().error, "ALTER TABLE c ADD FOREIGN KEY (p) REFERENCES p")
+            until(lambda: self.root.rows(indexes), "the index is being built")
+            self.root.sql("DROP TABLE p")
+            adding.result()
+        self.assertEqual(self.root.rows(indexes), [])
 
     def test_names_that_change_hands_in_other_ways(self):
         copy = "CREATE TABLE w2 (id INT PRIMARY KEY, a INT); INSERT INTO w2 SELECT id, a FROM w;"
