@@ -118,7 +118,6 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
 }
 
 Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::BackupDatabase& s) {
-  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_ASSIGN_OR_RETURN(
       const std::string job,
       StartAudited(deps, scope, backup::BackupTo(s.directory), "BACKUP_DATABASE", s.directory));
@@ -128,7 +127,6 @@ Result<Report> BackupDatabase(const Deps& deps, const Scope& scope, const sql::B
 
 Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
                                const sql::RestoreDatabase& s) {
-  KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   KDB_RETURN_IF_ERROR(backup::CheckBackup(s.directory));
   if (deps.sources.storages->in_cluster()) {
     return NotImplemented("RESTORE DATABASE is for a server without a cluster");

@@ -131,10 +131,6 @@ Status SqlLayer::OpenAnalytics() {
   auto segment_jobs =
       std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
   segment_jobs->Register(services_.jobs.get(), data_.catalog.get());
-  backup::RegisterBackupJobs(services_.jobs.get(),
-                             {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data},
-                             segment_jobs.get());
   backup::RegisterExportJobs(
       services_.jobs.get(),
       {data_.store.get(), data_.catalog.get(), segment_files.get(), &runtime_.clock, runtime_.data,
@@ -201,6 +197,10 @@ Status SqlLayer::Open() {
   sources.virtual_tables = system_tables.get();
   system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
   KDB_RETURN_IF_ERROR(OpenAnalytics());
+  backup::RegisterBackupJobs(services_.jobs.get(),
+                             {data_.store.get(), data_.catalog.get(), data_.storages.get(),
+                              &runtime_.clock, runtime_.data},
+                             flush_jobs.get());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   data_.catalog->set_definition_share(MakeDefinitionShare());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());

@@ -66,7 +66,9 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::Flus
   return_files.parameters = "{\"storages\":true}";
   return_files.run = [=](jobs::JobContext& context) -> Result<jobs::RecurringOutcome> {
     if (!context.files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
-    const auto renew_manifests = [&] { return flush_jobs->RenewManifests(context.stop); };
+    const auto renew_manifests = [&] {
+      return flush_jobs == nullptr ? Status() : flush_jobs->RenewManifests(context.stop);
+    };
     KDB_RETURN_IF_ERROR(source.storages->ReturnRestored(renew_manifests, &context.stop));
     return jobs::RecurringOutcome();
   };
