@@ -111,6 +111,10 @@ void Feed::Shape::Remove(RowSubscription* s) {
   subscribers.pop_back();
 }
 
+bool Feed::Shape::Has(const RowSubscription* s) const {
+  return s->place < subscribers.size() && subscribers[s->place] == s;
+}
+
 bool Feed::Shape::IsBehind() const {
   return std::all_of(subscribers.begin(), subscribers.end(), [](const RowSubscription* s) {
     return s->state == RowSubscription::State::kLagging;
@@ -148,14 +152,12 @@ size_t Feed::UseProjection(const SubscriptionQuery& query) {
 
 void Feed::Add(RowSubscription* subscription) {
   const SubscriptionQuery& query = *subscription->query;
-  const auto found = shapes_.find(query.fingerprint);
-  if (found != shapes_.end()) {
-    // Equal queries share one copy. Right after a DDL statement the shape may still wait for
-    // Rebind; its older table could not read the rows that the newer one writes.
+  const auto [first, last] = shapes_.equal_range(query.fingerprint);
+  const auto found = std::find_if(
+      first, last, [&](const auto& entry) { return entry.second->query->table == query.table; });
+  if (found != last) {
     Shape* const shape = found->second.get();
-    if (shape->query->table == query.table && query.guard == nullptr) {
-      subscription->query = shape->query;
-    }
+    if (query.guard == nullptr) subscription->query = shape->query;  // equal queries share one copy
     if (*shape->sql == *subscription->sql) subscription->sql = shape->sql;
     shape->Add(subscription);
     return;
@@ -170,8 +172,10 @@ void Feed::Add(RowSubscription* subscription) {
 }
 
 void Feed::Remove(RowSubscription* subscription) {
-  const auto found = shapes_.find(subscription->query->fingerprint);
-  if (found == shapes_.end()) return;
+  const auto [first, last] = shapes_.equal_range(subscription->query->fingerprint);
+  const auto found =
+      std::find_if(first, last, [&](const auto& entry) { return entry.second->Has(subscription); });
+  if (found == last) return;
   Shape* const shape = found->second.get();
   shape->Remove(subscription);
   if (!shape->subscribers.empty()) return;
@@ -191,13 +195,13 @@ void Feed::Remove(RowSubscription* subscription) {
 }
 
 void Feed::Rebind(const catalog::TablePtr& table) {
-  std::unordered_map<std::string_view, std::unique_ptr<Shape>> rebound;
+  Shapes rebound;
   rebound.reserve(shapes_.size());
   for (auto& [fingerprint, shape] : shapes_) {
     // The keys are views of the queries that go: no look-up in shapes_ until the swap.
-    if (shape->query->table->schema->version() > table->schema->version()) {
+    if (!shape->query->Precedes(*table)) {
       const std::string_view key = fingerprint;
-      rebound.emplace(key, std::move(shape));  // of a later statement, which is on its way here
+      rebound.emplace(key, std::move(shape));
       continue;
     }
     const auto with_table = [&](const SubscriptionQuery& query) {
@@ -207,14 +211,9 @@ void Feed::Rebind(const catalog::TablePtr& table) {
     };
     auto moved = with_table(*shape->query);
     for (RowSubscription* s : shape->subscribers) {
-      // A subscription that began after a later DDL statement keeps that newer table.
-      const catalog::TableInfo& bound = *s->query->table;
-      if (bound.stale.load(std::memory_order_acquire) &&
-          bound.schema->version() <= table->schema->version()) {
-        // A subscription keeps its own guard, because the SightIndex lists it under the tables of
-        // that guard. The guard of the shape may name others.
-        s->query = s->query->guard == moved->guard ? moved : with_table(*s->query);
-      }
+      // A subscription keeps its own guard, because the SightIndex lists it under the tables of
+      // that guard. The guard of the shape may name others.
+      s->query = s->query->guard == moved->guard ? moved : with_table(*s->query);
     }
     shape->query = std::move(moved);
     const std::string_view key = shape->query->fingerprint;

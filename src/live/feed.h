@@ -3,6 +3,9 @@
 //   Feed -> Shape (one distinct filter and projection: evaluated once a change, encoded once)
 //              -> RowSubscription, RowSubscription, ...
 //
+// All subscribers of a shape are bound to one version of the table. The thread may lag behind DDL,
+// so a new subscriber can be ahead of the others, and equal ordinals then mean other columns.
+//
 // A shape whose filter demands `column = constant` is found through an index by that value, so that
 // a change costs as much as the shapes that it concerns, however many there are.
 #pragma once
@@ -69,6 +72,7 @@ class Feed {
 
     void Add(RowSubscription* s);
     void Remove(RowSubscription* s);
+    [[nodiscard]] bool Has(const RowSubscription* s) const;
     // Whether all of them read from storage at the moment.
     [[nodiscard]] bool IsBehind() const;
   };
@@ -88,8 +92,9 @@ class Feed {
   std::vector<Shape*>* IndexSlot(const SubscriptionQuery& query, bool create);
   size_t UseProjection(const SubscriptionQuery& query);
 
-  // By fingerprint; the view is of the shape's own query.
-  std::unordered_map<std::string_view, std::unique_ptr<Shape>> shapes_;
+  // By fingerprint; the view is of the shape's own query. Only DDL makes several of one.
+  using Shapes = std::unordered_multimap<std::string_view, std::unique_ptr<Shape>>;
+  Shapes shapes_;
   std::vector<Projection> projections_;
   std::vector<Shape*> unindexed_;
   std::vector<EqualityIndex> indexes_;

@@ -116,11 +116,7 @@ void Rebinder::Apply(RowSubscription* s) {
   if (table() == nullptr) {
     return s->session->RemoveWithError(*s, Refusal::NoTable(old.ns + "." + old.name));
   }
-  // A subscription that began after the statement is already bound to this version or a newer one.
-  if (!old.stale.load(std::memory_order_acquire) ||
-      old.schema->version() > table()->schema->version()) {
-    return;
-  }
+  if (!s->query->Precedes(*table())) return;
   if (MayContinue(s) && NeedsRebinding(*s->query, *table())) Rebind(s);
 }
 

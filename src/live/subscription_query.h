@@ -48,6 +48,12 @@ struct SubscriptionQuery {
   [[nodiscard]] bool Masks(std::string_view column) const {
     return masks_secrets && IsSecretColumn(column);
   }
+  // Whether the DDL statement that made `version` of the table concerns this query. One that began
+  // after the statement is bound to that version already, or to a newer one.
+  [[nodiscard]] bool Precedes(const catalog::TableInfo& version) const {
+    return table.get() != &version && table->stale.load(std::memory_order_acquire) &&
+           table->schema->version() <= version.schema->version();
+  }
   // The projection as the subscriber is told it.
   [[nodiscard]] std::vector<ShownColumn> ShownColumns() const;
   // Whether old values are hidden from the subscriber. If the policies read other tables, it is no

@@ -28,6 +28,32 @@ class TestLiveShapes(unittest.TestCase):
             pass
         return message
 
+    def delay_the_loop(self, live):
+        """Returns a function that gives the I/O thread of `live` a backlog of changes."""
+        self.root.sql("CREATE TABLE a.busy (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')")
+        for i in range(80):
+            live.subscribe("SELECT id FROM a.busy WHERE upper(v) LIKE '%%q%d%%'" % i)
+        return lambda: self.root.sql("INSERT INTO a.busy SELECT i, 'some text here' FROM generate_series(1, 40000) g(i)")
+
+    def test_a_subscriber_that_is_ahead_of_the_loop_gets_its_own_columns(self):
+        live = self.connect()
+        delay, early = self.delay_the_loop(live), live.subscribe("SELECT * FROM a.t")
+        delay()
+        self.root.sql("ALTER TABLE a.t DROP body; INSERT INTO a.t VALUES (1, 'x'); ALTER TABLE a.t ADD note TEXT")
+        late = live.subscribe("SELECT * FROM a.t")
+        self.root.sql("INSERT INTO a.t VALUES (2, 'y', 'n')")
+        self.assertEqual([self.next_change(early)["rows"][0].get("note") for _ in range(2)], [None, "n"])
+        self.assertEqual(self.next_change(late)["rows"][0]["note"], "n")
+
+    def test_a_subscriber_that_is_ahead_of_the_loop_costs_the_others_no_changes(self):
+        live = self.connect()
+        delay, early = self.delay_the_loop(live), live.subscribe("SELECT * FROM a.t")
+        delay()
+        self.root.sql("ALTER TABLE a.t ADD n INT; INSERT INTO a.t (id, n) VALUES (1, 1); ALTER TABLE a.t ALTER n SET NOT NULL")
+        live.subscribe("SELECT * FROM a.t")
+        self.root.sql("INSERT INTO a.t (id, n) VALUES (2, 2)")
+        self.assertEqual(self.next_change(early)["rows"][0]["id"], 1)
+
     def test_a_subscriber_watches_the_emptied_table_of_a_policy_after_further_ddl(self):
         self.root.sql("CREATE POLICY p ON a.t USING (%s)" % MEMBERS)
         live = self.connect()
