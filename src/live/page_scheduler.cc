@@ -123,6 +123,8 @@ void PageScheduler::StartLater(const RowSubscriptionPtr& s, PageRequest request)
 // Reads with a new snapshot. Rows may have left the filter since the former one; see
 // Delivery::FinishPage.
 void PageScheduler::StartAnew(const RowSubscriptionPtr& s, PageRequest request) {
+  // Its boundary has to be that of its snapshot.
+  if (request.catches_up()) return session_.delivery().CatchUp(s);
   if (request.purpose == PagePurpose::kFirst && s->options->from) {
     session_.delivery().FallBehind(*s, s->boundary);
   }
@@ -156,9 +158,7 @@ void PageScheduler::StartFirstOf(std::list<WaitingPage>* list) {
   list->pop_front();
   ReleaseIdleReads();
   page.s->reading = false;
-  if (!page.s->attached()) return;
-  page.request.catches_up() ? session_.delivery().CatchUp(page.s)
-                            : StartAnew(page.s, std::move(page.request));
+  if (page.s->attached()) StartAnew(page.s, std::move(page.request));
 }
 
 void PageScheduler::OnMemory() {

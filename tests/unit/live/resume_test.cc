@@ -193,6 +193,23 @@ TEST_F(ResumeTest, ARowThatLeftTheFilterAndGoesWhileTheFirstPageWaitsIsDeleted) 
   EXPECT_EQ(messages[2], "delete 3");
 }
 
+TEST_F(ResumeTest, ARowThatLeftTheFilterAndChangesWhileDdlRestartsACatchUpIsDeleted) {
+  Change("INSERT INTO t (id, n) VALUES (-1, 5)");
+  Subscribe("s", "SELECT id FROM app.t WHERE n = 5", "{}");
+  outbox_.queued = config_.websocket.max_queued_bytes + 1;
+  Change("UPDATE t SET n = 6 WHERE id = -1");
+  InsertManyRows();
+  EXPECT_EQ(Changes(), Texts());
+  Drained();
+  ASSERT_EQ(jobs_.size(), 1u);
+  Change("UPDATE t SET v = 'x' WHERE id = -1");
+  ChangeAccess(AccessLevel::kPublic);
+  EXPECT_EQ(Changes(), Texts());
+  RunJobs();  // its page is outdated
+  RunJobs();
+  EXPECT_EQ(Changes(), Texts({"delete -1"}));
+}
+
 TEST_F(ResumeTest, ASmallChangeBehindALostOneDoesNotHideIt) {
   Subscribe("s", "SELECT id FROM app.t");
   // The loop does not run. The seventeenth is beyond the bound of the inbox, the last would fit.
