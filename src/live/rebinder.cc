@@ -49,6 +49,20 @@ bool LooksIntoOtherTables(const SubscriptionQuery& before, const SubscriptionQue
          !std::ranges::equal(before.guard->looked_up, now.guard->looked_up, {}, id, id);
 }
 
+bool ChangesMeaning(const SubscriptionQuery& before, const SubscriptionQuery& now) {
+  return now.meaning_version > before.table->schema->version();
+}
+
+// The rows that went with a TRUNCATE are reported by their key of that time. A client cannot find
+// them once it knows the key under another name or type.
+bool CannotReportEmptied(const RowSubscription& s) {
+  if (s.emptied == nullptr) return false;
+  const Schema &then = *s.emptied->query->table->schema, &now = *s.query->table->schema;
+  if (!then.primary_key() || !now.primary_key()) return false;
+  const Column &a = then.column(*then.primary_key()), &b = now.column(*now.primary_key());
+  return a.name != b.name || a.type != b.type;
+}
+
 }  // namespace
 
 void Rebinder::Begin(Inbox::TableChange change, bool late) {
@@ -148,6 +162,8 @@ void Rebinder::Follow(RowSubscription* s) {
   feeds_.Replace(s, std::move(query));
   if (before->ShownColumns() != s->query->ShownColumns()) s->session->delivery().SendColumns(*s);
   s->session->delivery().Empty(*s, before, change_->rows, offered);
+  if (ChangesMeaning(*before, *s->query) || CannotReportEmptied(*s))
+    s->session->delivery().RequestReload(*s);
 }
 
 void Rebinder::Rebind(RowSubscription* s) {
@@ -157,13 +173,12 @@ void Rebinder::Rebind(RowSubscription* s) {
   const bool guarded = s->query->guard != nullptr || query->guard != nullptr;
   const bool sees_others =
       (guarded && s->query->table->policies_millis != table()->policies_millis) ||
-      LooksIntoOtherTables(*s->query, *query) ||
-      query->meaning_version > s->query->table->schema->version();
+      LooksIntoOtherTables(*s->query, *query) || ChangesMeaning(*s->query, *query);
   feeds_.Replace(s, std::move(query));
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
   if (told) s->session->delivery().SendColumns(*s);
-  if (sees_others) s->session->delivery().RequestReload(*s);
+  if (sees_others || CannotReportEmptied(*s)) s->session->delivery().RequestReload(*s);
 }
 
 bool Rebinder::MayContinue(RowSubscription* s) {

@@ -42,9 +42,21 @@ Binding OfBindError(const Status& status) {
   }
 }
 
-// A name changes its meaning when another column takes it. In a filter it also does so with another
-// kind of type ('10' < '5'), and with more decimal places, which change its text. Rows also carry
-// a key that the query does not name, and no message tells a client of its new name or type.
+// Whether a client that knew the columns of `former` could take those of `now` for renamed ones:
+// a column is gone, and a name is new. `names_kept`: how many names both have.
+bool LooksLikeRename(const Schema& former, const Schema& now, size_t names_kept) {
+  if (names_kept == now.size()) return false;
+  // Columns that were added since have higher ids.
+  uint32_t highest = 0;
+  for (const Column& c : former.columns()) highest = std::max(highest, c.is_system() ? 0 : c.id);
+  const auto is_former = [&](const Column& c) { return c.is_system() || c.id <= highest; };
+  return std::ranges::count_if(now.columns(), is_former) < std::ssize(former.columns());
+}
+
+// A name changes its meaning when another column takes it. In a filter or a policy it also does so
+// with another kind of type ('10' < '5'), and with more decimal places, which change its text. Rows
+// also carry a key that the query does not name, and no message tells a client of its new name or
+// type.
 uint32_t MeaningVersion(const SubscriptionQuery& query) {
   const catalog::TableInfo& table = *query.table;
   if (table.versions.size() < 2) return 0;
@@ -64,20 +76,30 @@ uint32_t MeaningVersion(const SubscriptionQuery& query) {
       return false;
     });
   }
+  if (query.guard != nullptr) {
+    for (const uint32_t id : table.policy_columns) {
+      if (const auto ordinal = table.schema->FindById(id)) use(*ordinal, true);
+    }
+  }
   const std::optional<size_t> key = table.schema->primary_key();
   const Column* const unnamed_key =
       key && std::ranges::count(query.columns, *key) == 0 ? &table.schema->column(*key) : nullptr;
   for (uint32_t version = table.schema->version(); version > 1; --version) {
-    for (const Column& former : table.version(version - 1)->columns()) {
+    const Schema& before = *table.version(version - 1);
+    size_t names_kept = 0;
+    for (const Column& former : before.columns()) {
       if (unnamed_key != nullptr && former.id == unnamed_key->id &&
           (former.name != unnamed_key->name || former.type != unnamed_key->type)) {
         return version;
       }
       const auto found = uses.find(former.name);
-      if (found == uses.end() || former.is_system()) continue;
+      if (found == uses.end()) continue;
+      ++names_kept;
+      if (former.is_system()) continue;
       const auto& [now, filters] = found->second;
       if (now->id != former.id || (filters && !ReadsAlike(former.type, now->type))) return version;
     }
+    if (query.all_columns && LooksLikeRename(before, *table.schema, names_kept)) return version;
   }
   return 0;
 }
@@ -177,7 +199,6 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
         "The filters of all live queries take too much memory (memory.budget); use a shorter one"};
   }
   query->equality = expr::FindEquality(query->filter);
-  query->meaning_version = MeaningVersion(*query);
 
   if (!IsAdmin(who.role)) {
     for (uint16_t c : query->columns) {
@@ -199,6 +220,7 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
     AppendLengthPrefixed(&query->fingerprint, who.user);
   }
   AppendLengthPrefixed(&query->fingerprint, who.default_ns);
+  query->meaning_version = MeaningVersion(*query);
   // Both decide which resumes are too old.
   AppendVarint(&query->fingerprint, query->meaning_version);
   AppendVarint(&query->fingerprint, static_cast<uint64_t>(query->views.defined_millis));

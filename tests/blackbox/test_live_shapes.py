@@ -17,6 +17,7 @@ class TestLiveShapes(unittest.TestCase):
                       "CREATE TABLE a.t (id INT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC');"
                       "CREATE TABLE a.members (id INT PRIMARY KEY, room TEXT, who TEXT) WITH (TYPE = 'SHARED')")
         self.token = self.server.login("ann", "pw").token
+        self.key, self.ids = "id", itertools.count(1000)
 
     def connect(self):
         live = Live(self.server, self.token)
@@ -53,6 +54,36 @@ class TestLiveShapes(unittest.TestCase):
         live.subscribe("SELECT * FROM a.t")
         self.root.sql("INSERT INTO a.t (id, n) VALUES (2, 2)")
         self.assertEqual(self.next_change(early)["rows"][0]["id"], 1)
+
+    def messages_after(self, query, *transaction):
+        """The types and codes of what a subscriber gets for these statements, except changes."""
+        s = self.connect().subscribe(query)
+        status, body = self.root.post({"sql": "; ".join(["BEGIN", *transaction, "COMMIT"]), "transaction": "begin"})
+        self.assertEqual(status, 200, body)
+        self.root.sql("INSERT INTO a.t (room, %s) VALUES ('last', %d)" % (self.key, next(self.ids)))
+        told = []
+        while (m := s.next())["type"] != "change" or (m.get("rows") or [{}])[0].get("room") != "last":
+            told += [m.get("code", m["type"])] if m["type"] != "change" else []
+        return told
+
+    def test_a_subscriber_reloads_when_it_would_take_a_new_column_for_a_renamed_one(self):
+        everything, reload = "SELECT * FROM a.t", ["schema_change", "RESUME_TOO_OLD"]
+        self.assertEqual(self.messages_after(everything, "ALTER TABLE a.t RENAME body TO b", "ALTER TABLE a.t ADD c TEXT"), ["schema_change"])
+        self.assertEqual(self.messages_after(everything, "ALTER TABLE a.t DROP c", "ALTER TABLE a.t ADD d TEXT"), reload)
+        self.assertEqual(self.messages_after(everything, "ALTER TABLE a.t DROP b", "ALTER TABLE a.t RENAME d TO e"), reload)
+        self.assertEqual(self.messages_after(everything, "ALTER TABLE a.t ADD f TEXT"), ["schema_change"])
+        self.assertEqual(self.messages_after(everything, "ALTER TABLE a.t DROP e"), ["schema_change"])
+        self.assertEqual(self.messages_after("SELECT room FROM a.t", "ALTER TABLE a.t DROP f", "ALTER TABLE a.t ADD g TEXT"), [])
+
+    def test_a_subscriber_reloads_when_a_truncate_comes_with_another_key(self):
+        for query, key in (("SELECT * FROM a.t", "k"), ("SELECT room FROM a.t", "j")):
+            rename, self.key = "ALTER TABLE a.t RENAME %s TO %s" % (self.key, key), key
+            self.assertIn("RESUME_TOO_OLD", self.messages_after(query, "TRUNCATE a.t", rename))
+        self.assertEqual(self.messages_after("SELECT room FROM a.t", "TRUNCATE a.t", "ALTER TABLE a.t ADD n INT"), [])
+
+    def test_a_subscriber_reloads_when_a_column_of_a_policy_gets_more_decimal_places(self):
+        self.root.sql("ALTER TABLE a.t ADD d DECIMAL(5, 1); CREATE POLICY p ON a.t USING (CAST(d AS TEXT) = '1.5' OR room = 'last')")
+        self.assertEqual(self.messages_after("SELECT room FROM a.t", "ALTER TABLE a.t ALTER d TYPE DECIMAL(8, 2)"), ["RESUME_TOO_OLD"])
 
     def test_a_subscriber_watches_the_emptied_table_of_a_policy_after_further_ddl(self):
         self.root.sql("CREATE POLICY p ON a.t USING (%s)" % MEMBERS)
