@@ -203,7 +203,8 @@ void Delivery::SendPage(RowSubscription& s, const Page& page) {
   control.has_more = !s.ready();
   control.last_seq = page.last_seq;
   const bool too_old =
-      s.ready() && page.last_seq && SnowflakeMillis(*page.last_seq) < ResumableSince(s, deps());
+      s.ready() && page.last_seq &&
+      (page.ends_below_horizon || SnowflakeMillis(*page.last_seq) < ResumableSince(s, deps()));
   if ((s.options->last_rows == 0u || too_old) && !s.options->from) {
     // The client has no row whose _seq it could resume from.
     control.last_seq = PositionAtBoundary(s, deps());

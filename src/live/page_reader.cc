@@ -70,15 +70,20 @@ Status ScanPart(const query::Sources& sources, const PageRequest& request, bool 
   return query::Scan(sources, spec, context, visit_seen);
 }
 
+Result<int64_t> HorizonOf(const query::Sources& sources, const SubscriptionQuery& q,
+                          const storage::SnapshotPtr& snapshot) {
+  return shard::Horizon(*sources.store, snapshot.get(), storage::OwnerPrefix(q.table->id, q.owner));
+}
+
 // Page::horizon for a request that has `known_until`.
 Result<int64_t> UnreportedHorizon(const query::Sources& sources, const PageRequest& request,
                                   const storage::SnapshotPtr& snapshot) {
   if (*request.known_until <= 0) return int64_t{0};
-  const SubscriptionQuery& q = *request.query;
-  KDB_ASSIGN_OR_RETURN(
-      const int64_t horizon,
-      shard::Horizon(*sources.store, snapshot.get(), storage::OwnerPrefix(q.table->id, q.owner)));
-  return horizon > std::max(*request.known_until, request.told_horizon) ? horizon : 0;
+  KDB_ASSIGN_OR_RETURN(const int64_t horizon, HorizonOf(sources, *request.query, snapshot));
+  // Nobody misses an evicted event that an earlier page has brought.
+  const bool stream = request.query->table->kind == TableKind::kStream;
+  const int64_t has = std::max(*request.known_until, stream ? request.after : 0);
+  return horizon > std::max(has, request.told_horizon) ? horizon : 0;
 }
 
 Result<Page> ReadEmptied(const query::Sources& sources, PageRequest request,
@@ -151,7 +156,7 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
   const uint64_t limit = request.last_rows ? *request.last_rows : request.limit;
   if (limit == 0 || request.after >= request.boundary) return page;
 
-  if (reports_deletes) {
+  if (request.known_until && !known_only) {
     KDB_ASSIGN_OR_RETURN(page.horizon, UnreportedHorizon(sources, request, snapshot));
     if (page.horizon != 0 && !request.one_by_one()) {
       page.last_seq = request.after;
@@ -232,6 +237,10 @@ Result<Page> ReadPage(const query::Sources& sources, const PageRequest& request,
                                snapshot, now_micros, work, visit));
   if (page.lacks_memory) return LacksMemory();
   if (request.last_rows) std::reverse(page.rows.begin(), page.rows.end());
+  if (!request.known_until && !page.has_more && page.last_seq) {
+    KDB_ASSIGN_OR_RETURN(const int64_t horizon, HorizonOf(sources, q, snapshot));
+    page.ends_below_horizon = *page.last_seq < horizon;
+  }
   return page;
 }
 

@@ -66,11 +66,12 @@ struct Page {
   int64_t first_row = 0;          // of this page and those before
   bool rest_one_by_one = false;   // no page may follow
   bool too_many_deletes = false;  // the reason for rest_one_by_one
-  // Not 0: the client may hold rows whose deletes, up to this _seq, were purged. The page is then
-  // empty unless rows are sent one by one, because no row may advance the client's position before
-  // the client is told.
+  // Not 0: the client may hold rows whose deletes, up to this _seq, were purged; or it has missed
+  // events that were evicted before they expired. The page is then empty unless rows are sent one
+  // by one, because no row may advance the client's position before the client is told.
   int64_t horizon = 0;
-  bool holds_known = false;  // a row that the client may hold in an older version
+  bool ends_below_horizon = false;  // of a snapshot: a resume from `last_seq` would be too old
+  bool holds_known = false;         // a row that the client may hold in an older version
   // The page would be large, and others fill the request's memory. Nothing else here is valid; read
   // it again later.
   bool lacks_memory = false;

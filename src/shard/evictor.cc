@@ -20,6 +20,8 @@ using storage::Family;
 constexpr uint64_t kMostCompressed = 16;
 // Bytes by which an estimate for files may be too low, because it counts whole blocks.
 constexpr uint64_t kFilesError = 64 << 10;
+// An event that is dated further ahead was not inserted during this run of the evictor.
+constexpr int64_t kAheadMillis = 60'000;
 
 // `key`: of a row of a STREAM table, as `event` has it then.
 Result<int64_t> ReadEventKey(std::string_view key, storage::OwnedKey* event) {
@@ -68,6 +70,11 @@ Result<SizeHistogram> MeasureEvents(const storage::HotStore& store, TableId tabl
 
 }  // namespace
 
+int64_t ExpiredBelow(const catalog::TableInfo& stream, int64_t now_millis) {
+  const std::optional<int64_t> ttl_millis = stream.options.ttl_millis();
+  return ttl_millis ? SnowflakeFloor(now_millis - *ttl_millis) : 0;
+}
+
 Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream,
                                    const std::atomic<bool>& stopped) const {
   const uint64_t limit = stream.options.max_stream_size_bytes;
@@ -98,10 +105,8 @@ Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream,
 
 Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_millis,
                                const std::atomic<bool>& stopped) {
-  KDB_ASSIGN_OR_RETURN(int64_t horizon, SizeLimit(*stream, stopped));
-  if (const std::optional<int64_t> ttl_millis = stream->options.ttl_millis()) {
-    horizon = std::max(horizon, SnowflakeFloor(now_millis - *ttl_millis));
-  }
+  KDB_ASSIGN_OR_RETURN(const int64_t too_much_below, SizeLimit(*stream, stopped));
+  const int64_t expired_below = ExpiredBelow(*stream, now_millis);
   Evicted evicted;
   Command command;
   size_t events = 0, bytes = 0;  // of the command
@@ -117,10 +122,12 @@ Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_mill
       store_->NewIterator(Family::kRows, storage::TablePrefix(stream->id), end, nullptr);
   for (it.SeekToFirst(); it.Valid() && !stopped;) {
     KDB_ASSIGN_OR_RETURN(const int64_t seq, ReadEventKey(it.key(), &event));
-    if (seq >= horizon) {
-      const int64_t millis = SnowflakeMillis(seq);
+    KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(it.value()));
+    if (seq >= too_much_below && row.insert_seq() >= expired_below) {
+      const int64_t millis = SnowflakeMillis(row.insert_seq());
       evicted.oldest_millis = std::min(millis, evicted.oldest_millis.value_or(millis));
-      it.Seek(storage::PrefixEnd(event.scope));  // the next owner
+      // The owner's later events are younger, unless the clock was ahead when this one came.
+      millis > now_millis + kAheadMillis ? it.Next() : it.Seek(storage::PrefixEnd(event.scope));
       continue;
     }
     if (command.rows.empty() || command.rows.back().owner != event.owner) {

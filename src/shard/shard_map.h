@@ -41,7 +41,8 @@ inline constexpr int64_t kCommitMillis = 1000;
 
 // The highest _seq of a tombstone that was removed from `scope` (storage::OwnerPrefix) for good, or
 // of a change that may have hidden a row from somebody: a client that knows the rows as of an
-// earlier _seq may miss deletes. 0: there was none.
+// earlier _seq may miss deletes. In a STREAM table: of an event that was evicted before it expired.
+// 0: there was none.
 Result<int64_t> Horizon(const storage::HotStore& store, const storage::Snapshot* snapshot,
                         std::string_view scope);
 

@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
+#include "shard/evictor.h"
 #include "shard/file_references.h"
 #include "types/row_codec.h"
 
@@ -192,7 +193,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
       return InternalError(fmt::format("{}: wrong kind of write", table.qualified()));
     }
     KDB_RETURN_IF_ERROR(CheckRecordSize());
-    KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i) : AddWrite(to, w, i, &horizon));
+    KDB_RETURN_IF_ERROR(stream ? AddStreamWrite(to, w, i, &horizon) : AddWrite(to, w, i, &horizon));
   }
   return horizon == 0 ? Status::Ok() : RaiseHorizon(to, horizon);
 }
@@ -420,7 +421,8 @@ Status ShardWriter::RaiseHorizon(const Target& to, int64_t seq) {
   return Status::Ok();
 }
 
-Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index) {
+Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index,
+                                   int64_t* horizon) {
   if (w->op != WriteOp::kStreamInsert) {
     w->key.clear();
     storage::AppendSeqKey(&w->key, w->expected_seq);
@@ -432,7 +434,13 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
     const size_t write = record_.writes().bytes();
     record_.writes().Delete(Family::kRows, row_key_);
     const bool told = w->op == WriteOp::kStreamDelete;
-    if (told) KDB_RETURN_IF_ERROR(CountReplaced(event.size()));
+    if (told) {
+      KDB_RETURN_IF_ERROR(CountReplaced(event.size()));
+    } else {
+      KDB_ASSIGN_OR_RETURN(const RowView evicted, RowView::Parse(event));
+      if (evicted.insert_seq() >= ExpiredBelow(*to.table, clock_->WallMillis()))
+        *horizon = std::max(*horizon, evicted.seq());
+    }
     AddChange(to, index, told ? RowChange::Kind::kDelete : RowChange::Kind::kPurge,
               to.shard->seq.Next(), write, told ? event : std::string_view());
     overlay_.Set(row_key_, {});

@@ -111,7 +111,8 @@ class ShardWriter {
   // Counts an old row that the record will hold, and that the command did not bring.
   Status CountReplaced(size_t bytes);
   Status EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest);
-  Status AddStreamWrite(const Target& to, RowWrite* w, uint32_t index);
+  // `horizon` rises to the _seq of an event that is evicted before it expires.
+  Status AddStreamWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* horizon);
 
   // The newest version of the row whose key is in row_key_: of this record, or of the store. Empty:
   // there is none. Good until the next call.
