@@ -16,8 +16,8 @@ constexpr int kPasswordNiceness = 2;
 
 // Statements of administrators have threads that nobody else can take.
 constexpr int kAdminThreads = 8;
-constexpr int kPageThreads = 4;
-constexpr int kAnswerThreads = 4;
+constexpr int kLeastLiveThreads = 4;
+constexpr int kPagesOfAccount = 2;
 constexpr int kIdentityThreads = 4;
 // A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads
 // that are paused (kPausedByClients) have threads in addition to these.
@@ -44,10 +44,14 @@ PoolOptions Pool(const char* name, int niceness, Logger* log) {
   return o;
 }
 
+int StatementThreads(const ServerConfig& config) {
+  return static_cast<int>(
+      std::min(config.performance.worker_max_blocking_threads, config.memory.most_workers));
+}
+
 PoolOptions StatementPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("sql", kStatementNiceness, log);
-  o.max_threads = static_cast<int>(
-      std::min(config.performance.worker_max_blocking_threads, config.memory.most_workers));
+  o.max_threads = StatementThreads(config);
   o.share = std::min(Cores(), o.max_threads);
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
@@ -82,17 +86,12 @@ PoolOptions IdentityPool(Logger* log) {
   return o;
 }
 
-PoolOptions PagePool(Logger* log) {
-  PoolOptions o = Pool("live-pages", kStatementNiceness, log);
-  o.max_threads = kPageThreads;
-  o.share = std::max(1, kPageThreads / 2);
-  return o;
-}
-
-PoolOptions AnswerPool(Logger* log) {
-  PoolOptions o = Pool("live-answers", kStatementNiceness, log);
-  o.max_threads = kAnswerThreads;
-  o.share = 1;
+// A page or an answer may take as long as a statement, so it must take as many accounts to occupy
+// all threads.
+PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Logger* log) {
+  PoolOptions o = Pool(name, kStatementNiceness, log);
+  o.max_threads = std::max(kLeastLiveThreads, StatementThreads(config));
+  o.share = share;
   return o;
 }
 
@@ -140,8 +139,8 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       passwords(PasswordPool("passwords", log)),
       known_passwords(PasswordPool("passwords-known", log)),
       identities(IdentityPool(log)),
-      pages(PagePool(log)),
-      answers(AnswerPool(log)),
+      pages(LivePool("live-pages", kPagesOfAccount, config, log)),
+      answers(LivePool("live-answers", 1, config, log)),
       downloads(DownloadPool(log)),
       uploads(UploadPool(log)),
       forwards(ForwardPool("forwards", kForwards, log)),
