@@ -22,7 +22,10 @@ Scope CallerOf(const SqlRequest& request) {
 Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlRequest& request,
                                          std::string_view text, const Translator::Input& input,
                                          MemoryClaim* memory, Translator::Use* use) {
-  std::unique_lock long_text(deps.workers->long_texts, std::defer_lock);
+  workers::Workers& pools = *deps.workers;
+  std::unique_lock long_text(
+      IsTrusted(request.role) ? pools.long_texts_of_trusted : pools.long_texts_of_users,
+      std::defer_lock);
   if (text.size() > workers::Workers::kLongText) long_text.lock();
   Result<sql::Statement> statement =
       sql::ParseStatement(text, request.role, request.dialect, memory);
