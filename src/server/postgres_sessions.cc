@@ -20,7 +20,8 @@ std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection*
   if (!first && shared.sessions >= most / parts) return std::nullopt;
   if (shared.memory == nullptr) {
     // Statements hold this budget and may outlive the server, so it keeps its parent alive.
-    shared.memory.reset(new MemoryBudget(memory_->limit() / parts, memory_.get()),
+    const uint64_t for_trusted = IsTrusted(account->role) ? 0 : memory_->limit() / 8;
+    shared.memory.reset(new MemoryBudget(memory_->limit() / parts, memory_.get(), for_trusted),
                         [all = memory_](MemoryBudget* part) { delete part; });
   }
   // Clients read the number as signed and expect it not to be 0.

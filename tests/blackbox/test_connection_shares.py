@@ -39,6 +39,18 @@ class Visitor:
 
 
 class ConnectionShares(unittest.TestCase):
+    def test_users_leave_memory_of_sessions_to_services(self):
+        server = self.enterContext(PgServer(postgres="max_session_memory_bytes = 8388608"))
+        root = server.login()
+        for user in "abcdef":
+            root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE user" % (user, PASSWORD))
+            session = Wire(server, user)
+            self.addCleanup(session.close)
+            self.assertTrue(any("E53400" in session.ask(parse("SELECT '%s'" % ("x" * 4000), "s%d" % i) + SYNC) for i in range(1000)))
+        admin = Wire(server)
+        self.addCleanup(admin.close)
+        self.assertNotIn("E", admin.ask(parse("SELECT '%s'" % ("x" * 100000), "large") + SYNC))
+
     def test_an_ordinary_account_has_a_limit_of_live_connections(self):
         server = self.enterContext(Server(GENEROUS.replace("max_subscriptions_per_user = 1000000", "max_subscriptions_per_user = 100")))
         root = server.login()
