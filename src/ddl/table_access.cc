@@ -79,13 +79,30 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
   return CommitChange(deps, std::move(change));
 }
 
-Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables) {
+Status CheckTableLimit(const Deps& deps, const Scope& scope, const std::string& ns, size_t more) {
+  // The last quarter is for services, and for users who have fewer tables than this.
+  constexpr size_t kFewTables = 16;
   const uint64_t most = deps.config->limits.max_tables_per_namespace;
-  if (most == 0 || tables < most) return {};
+  if (most == 0 || IsAdmin(scope.role)) return {};
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  KDB_ASSIGN_OR_RETURN(const size_t tables, catalog.CountTables(ns));
+  if (tables + more > most) {
+    return InvalidOperation(
+        fmt::format("Namespace '{}' has {} tables: limits.max_tables_per_namespace allows more to "
+                    "administrators only",
+                    ns, tables + more - 1));
+  }
+  if (IsTrusted(scope.role) || tables + more <= most - most / 4) return {};
+  size_t own = more;
+  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& t) -> Result<bool> {
+    own += t.created_by == scope.user ? 1 : 0;
+    return own <= kFewTables;
+  }));
+  if (own <= kFewTables) return {};
   return InvalidOperation(fmt::format(
-      "Namespace '{}' has {} tables: limits.max_tables_per_namespace allows more to administrators "
-      "only",
-      ns, tables));
+      "Namespace '{}' is nearly full (limits.max_tables_per_namespace): the rest is for "
+      "accounts with fewer than {} tables there",
+      ns, kFewTables));
 }
 
 std::optional<bool> FlagOf(const boost::json::value& option) {

@@ -37,9 +37,9 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
 Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInfo* old,
                    const catalog::TableInfo& wanted);
 
-// Checks a namespace that has `tables` tables. kInvalidOperation: only an administrator may create
-// more.
-Status CheckTableLimit(const Deps& deps, const std::string& ns, size_t tables);
+// Whether the account may bring the namespace to its tables in the catalog and `more` new ones.
+// Each table takes memory and disk as long as it is there.
+Status CheckTableLimit(const Deps& deps, const Scope& scope, const std::string& ns, size_t more);
 
 // The namespace option for applications whose users write their own SQL.
 inline constexpr std::string_view kUsersCreateTables = "users_create_tables";

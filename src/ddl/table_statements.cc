@@ -33,14 +33,6 @@ Status CheckColumnNames(const sql::CreateTable& s, sql::Dialect dialect) {
   return {};
 }
 
-// Each table takes memory and disk as long as it is there.
-Status CheckTableCount(const Deps& deps, const Scope& scope, const std::string& ns) {
-  const uint64_t most = deps.config->limits.max_tables_per_namespace;
-  if (most == 0 || IsAdmin(scope.role)) return {};
-  KDB_ASSIGN_OR_RETURN(const size_t tables, deps.sources.catalog->CountTables(ns));
-  return CheckTableLimit(deps, ns, tables);
-}
-
 // Existing clients know this text, also from a single server.
 std::string CreatedMessage(TableKind kind, std::string_view ns, std::string_view table) {
   return fmt::format("CREATE TABLE via Raft consensus: {} table {}.{} created successfully",
@@ -105,7 +97,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
     const Status known = ResolveType(deps, scope, name, &column, &s.checks);
     if (!known.ok()) return known.Prefixed("Invalid CREATE TABLE statement: ");
   }
-  KDB_RETURN_IF_ERROR(CheckTableCount(deps, scope, ns));
+  KDB_RETURN_IF_ERROR(CheckTableLimit(deps, scope, ns, /*more=*/1));
 
   catalog::TableInfo table;
   table.ns = ns;

@@ -204,14 +204,6 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
   return {};
 }
 
-Status TransactionTables::CheckTableLimits() {
-  for (const std::string& ns : catalog_.GrownNamespaces()) {
-    KDB_ASSIGN_OR_RETURN(const size_t tables, catalog_.CountTables(ns));
-    if (tables > 0) KDB_RETURN_IF_ERROR(CheckTableLimit(deps_, ns, tables - 1));
-  }
-  return {};
-}
-
 Status TransactionTables::CheckPoliciesOfOthers() const {
   std::map<TableId, const catalog::TableInfo*> outcomes;  // of committed tables; null: dropped
   for (const auto& [id, table] : catalog_.tables()) {
@@ -245,7 +237,8 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
 
   const std::lock_guard lock(catalog_.ddl_lock());
   KDB_RETURN_IF_ERROR(CheckActor(deps_, caller));
-  if (!IsAdmin(caller.role)) KDB_RETURN_IF_ERROR(CheckTableLimits());
+  for (const std::string& ns : catalog_.GrownNamespaces())
+    KDB_RETURN_IF_ERROR(CheckTableLimit(staged_, caller, ns, /*more=*/0));
   KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());

@@ -61,7 +61,6 @@ class TransactionTables final : public Committer {
                std::vector<shard::RowCommand>* rows);
   // Gives the writer what the final version of a table needs for rows that were staged earlier.
   Status Complete(shard::RowCommand* part, const StopToken& stop);
-  Status CheckTableLimits();
   // kConflict: a policy that was made meanwhile looks into a table that the transaction changes.
   Status CheckPoliciesOfOthers() const;
   // What follows the commit, with the catalog's lock held.
