@@ -79,8 +79,8 @@ uint64_t LastPossibleMatch(const raft_append_entries_result& refusal) {
   return std::min<uint64_t>(refusal.last_log_index, refusal.rejected - 1);
 }
 
-// The library ends the process on a second leader of its term, and stores members before it reads
-// them.
+// The library ends the process on a second leader of its term and on terms that fall, and stores
+// members before it reads them.
 Status CheckAppend(const raft& r, const ReceivedMessage& received) {
   const auto refuse = [&](std::string_view what) {
     return Status(ErrorCode::kInvalidInput,
@@ -89,7 +89,12 @@ Status CheckAppend(const raft& r, const ReceivedMessage& received) {
   if (r.state == RAFT_LEADER && received.message.append_entries.term == r.current_term) {
     return refuse("claims to lead in the term of this node");
   }
+  const raft_append_entries& append = received.message.append_entries;
+  uint64_t term = append.prev_log_term;
+  if (term > append.term) return refuse("has named an entry of a later term than its own");
   for (const raft_entry& entry : received.entries) {
+    if (std::exchange(term, entry.term) > entry.term || entry.term > append.term)
+      return refuse("has sent entries whose terms are out of order");
     const std::string_view data(static_cast<const char*>(entry.buf.base), entry.buf.len);
     if (entry.type == RAFT_CHANGE && !DecodeMembers(data).ok()) {
       return refuse("has sent a damaged list of members");

@@ -102,6 +102,15 @@ TEST_F(FollowerTest, StoresNoDamagedListOfMembers) {
   EXPECT_EQ(log_.appends, 0);
 }
 
+TEST_F(FollowerTest, StoresNoEntriesWhoseTermsAreOutOfOrder) {
+  const LogEntry earlier{kTerm - 1, EntryKind::kRecord, "x"},
+      later{kTerm + 1, EntryKind::kRecord, "x"};
+  for (const std::string& message : {Append(1, 1, {Record("a"), earlier}), Append(1, 1, {later})}) {
+    EXPECT_EQ(replica_->Receive(1, {{message}}, 1000).code(), ErrorCode::kInvalidInput);
+  }
+  EXPECT_EQ(log_.appends, 0);
+}
+
 TEST_F(FollowerTest, TakesNoTermAfterWhichThereIsNoOther) {
   raft_message message{};
   message.type = RAFT_APPEND_ENTRIES;
