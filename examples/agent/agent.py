@@ -48,7 +48,7 @@ def answer(user, row):
     def write(text, done):
         db.for_each([user], "UPDATE agent.messages SET content = %s, done = %s WHERE id = %d" % (quote(text), done, row))
 
-    history = db.sql("EXECUTE AS USER %s (SELECT role, content FROM agent.messages WHERE id < %d ORDER BY id DESC LIMIT %d)" % (quote(user), row, REMEMBERED))
+    history = db.sql("EXECUTE AS USER $1 (SELECT role, content FROM agent.messages WHERE id < $2 ORDER BY id DESC LIMIT $3)", [user, row, REMEMBERED])
     text, written = "", time.monotonic()
     try:
         for word in words(history[::-1]):

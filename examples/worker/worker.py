@@ -14,7 +14,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from backend import Refused, connect, quote  # noqa: E402
+from backend import Refused, connect  # noqa: E402
 
 TOPIC, GROUP = "helpdesk.asked", "answerers"
 # A question goes to another copy when its answer takes longer than this.
@@ -44,8 +44,8 @@ def answer(db, message):
     question = json.loads(base64.b64decode(message["payload"]))
     # A statement with parameters is a request of its own, so the transaction takes two.
     begun = db.call("/v1/api/sql", {
-        "sql": "EXECUTE AS USER %s (INSERT INTO helpdesk.answers (question, text) VALUES ($1, $2))" % quote(message["user"]),
-        "params": [int(question["id"]), think(question["text"])], "transaction": "begin"})
+        "sql": "EXECUTE AS USER $1 (INSERT INTO helpdesk.answers (question, text) VALUES ($2, $3))",
+        "params": [message["user"], int(question["id"]), think(question["text"])], "transaction": "begin"})
     db.call("/v1/api/sql", {"sql": "ACK %s GROUP %s PARTITION %d UPTO OFFSET %d; COMMIT" % (TOPIC, GROUP, message["partition_id"], message["offset"]),
                             "transaction": begun["transaction"]})
 

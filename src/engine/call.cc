@@ -57,8 +57,15 @@ Result<sql::Statement> Call::Parse(size_t i, bool must_be_short, MemoryClaim* me
   return statement;
 }
 
-bool Call::Impersonate(const std::string& target, size_t i) {
-  Result<Scope> scope = ImpersonatedScope(deps, session.caller, target);
+bool Call::Impersonate(const sql::Impersonation& written, size_t i) {
+  const auto find_scope = [&]() -> Result<Scope> {
+    // A statement is described before its parameters have values, and alike for every target.
+    if (request.describes && written.parameter != 0)
+      return ImpersonatedScopeAhead(deps, session.caller, session.caller.actor);
+    KDB_ASSIGN_OR_RETURN(const std::string target, TargetOf(written, request.params));
+    return ImpersonatedScope(deps, session.caller, target);
+  };
+  Result<Scope> scope = find_scope();
   if (scope.ok()) {
     session.impersonated = std::make_unique<const Scope>(scope.Take());
   } else {

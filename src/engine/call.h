@@ -56,7 +56,7 @@ struct Call {
   Result<sql::Statement> Parse(size_t i, bool must_be_short, MemoryClaim* memory = nullptr);
   // Lets statement `i` run as the target of its EXECUTE AS USER, if it has one. A statement that
   // moves to a worker is audited only once. False: the call has failed.
-  bool RunAs(const std::optional<std::string>& target, size_t i) {
+  bool RunAs(const std::optional<sql::Impersonation>& target, size_t i) {
     return !target || session.impersonated != nullptr || Impersonate(*target, i);
   }
   // Takes the multi-request transaction that the request names, or begins one if the request asks
@@ -115,7 +115,7 @@ struct Call {
   }
 
  private:
-  bool Impersonate(const std::string& target, size_t i);
+  bool Impersonate(const sql::Impersonation& written, size_t i);
   // Statement `i`, from 0; the whole request if that cannot be split.
   std::string_view TextOf(size_t i);
   void Fail(const Status& status, bool running, size_t number, std::string_view text);

@@ -52,12 +52,20 @@ Result<std::vector<DataType>> ParametersOf(const StatementSteps& steps,
                                            const sql::Statement& statement) {
   const SqlRequest& request = steps.session().request;
   if (const auto* explain = std::get_if<sql::Explain>(&statement.body)) {
-    KDB_ASSIGN_OR_RETURN(const sql::Statement explained,
+    KDB_ASSIGN_OR_RETURN(sql::Statement explained,
                          ParseAndTranslate(steps.deps(), request, explain->query,
                                            {steps.params(), request.declared}, /*memory=*/nullptr));
+    explained.execute_as = statement.execute_as;
     return ParametersOf(steps, explained);
   }
-  return query::ParameterTypes(statement, steps.deps().sources, steps.scope().ns, request.declared,
+  std::vector<DataType> known = request.declared;
+  // A user id is a text wherever else the statement uses it: as a number, 007 would become user 7.
+  if (statement.execute_as && statement.execute_as->parameter != 0) {
+    const auto place = static_cast<size_t>(statement.execute_as->parameter) - 1;
+    known.resize(std::max(known.size(), place + 1));
+    if (known[place].kind == TypeKind::kNull) known[place] = DataType::Of(TypeKind::kText);
+  }
+  return query::ParameterTypes(statement, steps.deps().sources, steps.scope().ns, std::move(known),
                                static_cast<size_t>(statement.max_param));
 }
 

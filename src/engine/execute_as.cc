@@ -1,6 +1,7 @@
 #include "engine/execute_as.h"
 
 #include <fmt/format.h>
+#include "sql/lexer.h"
 
 namespace kalamdb::engine {
 
@@ -52,6 +53,23 @@ Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std:
 }
 
 }  // namespace
+
+Result<std::string> TargetOf(const sql::Impersonation& written, std::span<const Value> params) {
+  if (written.parameter == 0) {
+    const size_t quoted = written.user.starts_with('$') ? sql::ParameterNumber(written.user) : 0;
+    if (quoted == 0 || quoted > params.size()) return written.user;
+    return Status(
+        ErrorCode::kParameterBinding,
+        fmt::format("EXECUTE AS USER takes the parameter {} without quotes", written.user));
+  }
+  if (written.parameter <= std::ssize(params)) {
+    const Datum& id = params[static_cast<size_t>(written.parameter) - 1].datum();
+    if (!id.null && id.kind == TypeKind::kText) return std::string(id.text());
+    if (!id.null && IsInteger(id.kind)) return std::to_string(id.i);
+  }
+  return Status(ErrorCode::kParameterBinding,
+                fmt::format("EXECUTE AS USER needs a user id as parameter ${}", written.parameter));
+}
 
 Result<Scope> ImpersonatedScope(const EngineDeps& deps, const Scope& actor,
                                 const std::string& target) {

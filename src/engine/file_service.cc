@@ -57,7 +57,8 @@ Result<FileService::Target> FileService::FindTarget(
   }
   Scope scope = CallerOf(request);
   if (statement.execute_as) {
-    KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScopeAhead(deps_, scope, *statement.execute_as));
+    KDB_ASSIGN_OR_RETURN(const std::string target, TargetOf(*statement.execute_as, request.params));
+    KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScopeAhead(deps_, scope, target));
   }
   KDB_ASSIGN_OR_RETURN(
       catalog::TablePtr table,

@@ -9,6 +9,7 @@
 #include "engine/describe.h"
 #include "engine/statement_runner.h"
 #include "engine/transaction_statements.h"
+#include "sql/parser.h"
 
 namespace kalamdb::engine {
 
@@ -95,8 +96,7 @@ bool RequestRun::ParseAll() {
     const StatementTraits traits = TraitsOf(*statement);
     if (request.has_params && RulesOf(request.dialect).restricts_parameters &&
         !traits.takes_parameters) {
-      return refuse(i, {ErrorCode::kParameterBinding,
-                        "Parameters not supported for DDL and admin statements"});
+      return refuse(i, sql::TakesNoParameters());
     }
     reads_ = reads_ && traits.kind == StatementKind::kSelect;
     controls_transaction_ = controls_transaction_ || traits.controls_transaction;

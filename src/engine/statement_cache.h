@@ -27,7 +27,7 @@ struct CachedStatement {
   // Exactly one of the two is set.
   query::SelectPlanPtr select = nullptr;
   query::DmlPlanPtr dml = nullptr;
-  std::optional<std::string> execute_as;
+  std::optional<sql::Impersonation> execute_as;
   // Where the statement stands in the text under which it is cached.
   uint32_t text_offset = 0, text_bytes = 0;
   std::shared_ptr<EncodedColumns> encoded_columns = nullptr;  // of `select`; may be null

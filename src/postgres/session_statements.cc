@@ -146,7 +146,7 @@ std::optional<std::vector<Argument>> ParseArguments(TokenCursor* cursor) {
   if (!cursor->AcceptSymbol('(')) return std::nullopt;
   do {
     if (cursor->Peek().kind == TokenKind::kParam) {
-      arguments.push_back({.parameter = ParameterNumber(ValueOf(cursor))});
+      arguments.push_back({.parameter = sql::ParameterNumber(ValueOf(cursor))});
     } else if (std::optional<Argument> constant = ParseConstant(cursor)) {
       arguments.push_back(std::move(*constant));
     } else {

@@ -109,12 +109,6 @@ std::string TagOfRows(std::string_view tag, uint64_t rows) {
                      rows);
 }
 
-uint16_t ParameterNumber(std::string_view token) {
-  uint16_t number = 0;
-  std::from_chars(token.data() + 1, token.data() + token.size(), number);
-  return number;
-}
-
 void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types) {
   std::ranges::replace(*types, kUnknownOid, 0);
   std::vector<sql::Token> tokens;
@@ -123,7 +117,7 @@ void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types) 
   if (cursor.Is("PREPARE")) return;  // they are those of the statement within
   for (; !cursor.AtEnd(); cursor.Skip()) {
     if (cursor.Peek().kind != sql::TokenKind::kParam) continue;
-    const uint16_t number = ParameterNumber(cursor.Text(cursor.Peek()));
+    const uint16_t number = sql::ParameterNumber(cursor.Text(cursor.Peek()));
     // A text cannot name all parameters up to a higher one; the engine refuses it.
     if (number == 0 || number > text.size()) continue;
     if (types->size() < number) types->resize(number);

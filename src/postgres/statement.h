@@ -34,7 +34,5 @@ std::string TagOfRows(std::string_view tag, uint64_t rows);
 // Gives each $n of `sql` a place in `types`: 0, or the type of $n::oid, for which the engine has no
 // word.
 void CompleteParameterTypes(std::string_view sql, std::vector<int32_t>* types);
-// The n of a token $n; 0: the protocol has no such parameter.
-uint16_t ParameterNumber(std::string_view token);
 
 }  // namespace kalamdb::postgres

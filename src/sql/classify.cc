@@ -2,9 +2,11 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <optional>
 
 #include "sql/own_statements.h"
+#include "sql/parser.h"
 #include "sql/query_parser.h"
 
 namespace kalamdb::sql {
@@ -129,8 +131,18 @@ class Classifier {
       return InvalidSql("sql parser error: Expected: an SQL statement, found: EOF");
     }
     if (IsQuery()) return Query();
+    const bool explains = cursor_.Is("EXPLAIN");
     std::optional<Result<StatementVariant>> own = Own();
     if (!own) return Unknown();
+    // Where these statements take a bare name, they would take a placeholder for one.
+    const auto is_parameter = [](const Token& token) { return token.kind == TokenKind::kParam; };
+    const bool refused_anyway = own->ok()
+                                    ? std::holds_alternative<Unsupported>(**own)
+                                    : own->code() != ErrorCode::kInvalidSql ||
+                                          own->status().reason() == Reason::kUnsupportedSyntax;
+    if (!explains && !refused_anyway && std::ranges::any_of(tokens_, is_parameter)) {
+      return TakesNoParameters();
+    }
     if (!own->ok()) return own->status();
     return ClassifiedStatement{std::move(**own), 0};
   }

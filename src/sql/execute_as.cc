@@ -13,6 +13,26 @@ Status Malformed(std::string_view problem) {
   return {ErrorCode::kInvalidInput, fmt::format("EXECUTE AS USER {}", problem)};
 }
 
+// The id needs no account. So a placeholder or a keyword must not pass for one: the requests of all
+// users would share its rows.
+Result<Impersonation> ParseTarget(TokenCursor* cursor) {
+  if (cursor->Peek().kind == TokenKind::kParam) {
+    const int parameter = ParameterNumber(cursor->Text(cursor->Peek()));
+    if (parameter == 0) return Malformed("has an invalid placeholder");
+    cursor->Skip();
+    if (cursor->AcceptCast() && !cursor->Accept("TEXT") && !cursor->Accept("VARCHAR"))
+      return Malformed("takes its parameter as text");
+    return Impersonation{.parameter = parameter};
+  }
+  Result<std::string> user = cursor->FreeName();
+  if (!user.ok()) return Malformed(fmt::format("takes an id or $1: {}", user.status().message()));
+  if (user->empty()) return Malformed("username cannot be empty");
+  if (const std::string_view reason = BadIdReason(*user); !reason.empty()) {
+    return Malformed(fmt::format("username {}", reason));
+  }
+  return Impersonation{.user = std::move(*user)};
+}
+
 }  // namespace
 
 bool IsOpenExecuteAs(std::string_view text, Tokens tokens) {
@@ -24,12 +44,7 @@ Result<std::optional<ExecuteAs>> ParseExecuteAs(std::string_view text, Tokens to
   TokenCursor cursor(text, tokens);
   if (!cursor.AcceptAll({"EXECUTE", "AS", "USER"})) return std::optional<ExecuteAs>();
   ExecuteAs wrapper;
-  std::optional<std::string> user = cursor.BareOrQuoted();
-  if (!user || user->empty()) return Malformed("username cannot be empty");
-  if (const std::string_view reason = BadIdReason(*user); !reason.empty()) {
-    return Malformed(fmt::format("username {}", reason));
-  }
-  wrapper.user = std::move(*user);
+  KDB_ASSIGN_OR_RETURN(wrapper.target, ParseTarget(&cursor));
   if (!cursor.IsSymbol('(')) return Malformed("must wrap SQL in parentheses");
   const size_t open = cursor.position();
   if (!cursor.SkipParentheses()) return Malformed("missing closing ')'");

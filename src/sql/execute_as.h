@@ -1,4 +1,4 @@
-// EXECUTE AS USER id ( statement )
+// EXECUTE AS USER { id | $n } ( statement )
 #pragma once
 
 #include <optional>
@@ -7,11 +7,12 @@
 
 #include "base/status.h"
 #include "sql/lexer.h"
+#include "sql/statement.h"
 
 namespace kalamdb::sql {
 
 struct ExecuteAs {
-  std::string user;
+  Impersonation target;
   Tokens inner;
 };
 

@@ -1,6 +1,7 @@
 #include "sql/lexer.h"
 
 #include <fmt/format.h>
+#include <charconv>
 
 #include <cmath>
 #include <cstdlib>
@@ -113,6 +114,12 @@ Status CheckSqlLength(std::string_view text) {
       fmt::format("SQL query too long: {} bytes (maximum {} bytes)", text.size(), kMaxSqlBytes));
 }
 
+uint16_t ParameterNumber(std::string_view token) {
+  uint16_t number = 0;
+  const char* const end = token.data() + token.size();
+  return std::from_chars(token.data() + 1, end, number).ptr == end ? number : uint16_t{0};
+}
+
 Status CheckSqlText(std::string_view text) {
   KDB_RETURN_IF_ERROR(CheckSqlLength(text));
   if (std::memchr(text.data(), '\0', text.size()) != nullptr) {
@@ -178,6 +185,11 @@ std::string NameValue(std::string_view token) {
 }
 
 std::string FoldCase(std::string_view name) { return AsciiLower(name); }
+
+bool IsValueKeyword(std::string_view word) {
+  return IsWord(word, "NULL") || IsWord(word, "CURRENT_USER") || IsWord(word, "SESSION_USER") ||
+         IsWord(word, "CURRENT_ROLE");
+}
 
 bool IsWord(std::string_view word, std::string_view upper) {
   if (word.size() != upper.size()) return false;

@@ -33,6 +33,9 @@ Status Lex(std::string_view text, std::vector<Token>* out);
 // kInvalidSql when the text is longer than kMaxSqlBytes, holds a NUL byte or is not valid UTF-8.
 Status CheckSqlText(std::string_view text);
 
+// The n of a kParam token $n; 0: there is no such parameter.
+uint16_t ParameterNumber(std::string_view token);
+
 // What a kString token means: quotes, doubled quotes and backslash escapes taken off.
 // False for the forms that own statements do not take (U&'...').
 bool StringValue(std::string_view token, std::string* out);
@@ -48,6 +51,8 @@ std::string NameValue(std::string_view token);
 std::string FoldCase(std::string_view name);
 // `upper` must be upper case.
 bool IsWord(std::string_view word, std::string_view upper);
+// Whether the word stands for a value when it has no quotes: NULL, CURRENT_USER and the like.
+bool IsValueKeyword(std::string_view word);
 
 // Position of a byte in a text for messages: lines and characters count from 1.
 struct TextPosition {

@@ -47,8 +47,8 @@ std::optional<Result<StatementVariant>> ParseChangeOwner(TokenCursor cursor) {
   Result<TableName> name = cursor.OnlyTable();
   if (!name.ok() || !cursor.AcceptAll({"OWNER", "TO"})) return std::nullopt;
   change.name = std::move(*name);
-  if (!cursor.Accept("CURRENT_USER")) {
-    change.user = cursor.BareOrQuoted().value_or("");
+  if (!cursor.Accept("CURRENT_USER") && !cursor.Accept("SESSION_USER")) {
+    KDB_ASSIGN_OR_RETURN(change.user, cursor.FreeName());
     if (change.user.empty()) return cursor.Expected("an account");
   }
   KDB_RETURN_IF_ERROR(cursor.ExpectEnd());

@@ -46,7 +46,8 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, Memor
   Statement statement;
   if (wrapper->has_value()) {
     inner = (*wrapper)->inner;
-    statement.execute_as = std::move((*wrapper)->user);
+    statement.execute_as = std::move((*wrapper)->target);
+    statement.max_param = statement.execute_as->parameter;
   }
   KDB_RETURN_IF_ERROR(
       RequireMemory(inner.size() * kBytesPerPlainToken, text.size() * kParsedSizeFactor, memory));
@@ -58,13 +59,17 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, Memor
     KDB_ASSIGN_OR_RETURN(ClassifiedStatement parsed,
                          ClassifyAndParse(text, inner, role, runs_as, dialect));
     statement.body = std::move(parsed.body);
-    statement.max_param = parsed.max_param;
+    statement.max_param = std::max(statement.max_param, parsed.max_param);
   }
   statement.text = text.substr(tokens.front().offset, tokens.back().end() - tokens.front().offset);
   return statement;
 }
 
 }  // namespace
+
+Status TakesNoParameters() {
+  return {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"};
+}
 
 Result<Statement> ParseStatement(std::string_view text, Role role, Dialect dialect,
                                  MemoryClaim* memory) {

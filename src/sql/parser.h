@@ -46,4 +46,7 @@ Result<ExprPtr> ParseExpression(std::string_view text);
 // A name within a text, as nextval() takes it. It gets the namespace `ns` if it has none.
 Result<TableName> ParseTableName(std::string_view text, std::string_view ns);
 
+// The error for parameters of a statement that is no query, no change of rows and no EXPLAIN.
+Status TakesNoParameters();
+
 }  // namespace kalamdb::sql

@@ -212,12 +212,8 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
         break;
       }
       case TokenKind::kParam: {
-        int number = 0;
-        const std::string_view digits = token.In(text).substr(1);
-        const auto [end, error] =
-            std::from_chars(digits.data(), digits.data() + digits.size(), number);
-        if (error != std::errc() || end != digits.data() + digits.size() || number < 1 ||
-            number > 65535) {
+        const int number = ParameterNumber(token.In(text));
+        if (number == 0) {
           return InvalidSql(fmt::format("Invalid placeholder '{}'", token.In(text)));
         }
         max_param_ = std::max(max_param_, number);

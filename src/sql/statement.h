@@ -489,6 +489,12 @@ struct StatementVariant : StatementAlternatives {
   ~StatementVariant();
 };
 
+// The target of EXECUTE AS USER.
+struct Impersonation {
+  std::string user;
+  int parameter = 0;  // not 0: the value of $n is the user id instead
+};
+
 // One statement of a batch, its EXECUTE AS USER wrapper taken off.
 struct Statement {
   StatementVariant body;
@@ -496,8 +502,8 @@ struct Statement {
   // Where the parsed text begins in the request; set by the caller that split the request.
   // Locations in `body` and positions of errors count from there.
   size_t offset = 0;
-  std::optional<std::string> execute_as;  // target user id
-  int max_param = 0;                      // highest $n
+  std::optional<Impersonation> execute_as;
+  int max_param = 0;  // highest $n
 };
 
 }  // namespace kalamdb::sql

@@ -162,6 +162,16 @@ std::optional<std::string> TokenCursor::BareOrQuoted() {
   return std::string(text_.substr(first.offset, end - first.offset));
 }
 
+Result<std::string> TokenCursor::FreeName() {
+  const bool quoted = Peek().kind == TokenKind::kString || Peek().kind == TokenKind::kQuotedName;
+  std::string name = BareOrQuoted().value_or("");
+  if (quoted || name.empty()) return name;
+  constexpr std::string_view kPlaceholderSigns = "$?:%{#<@";
+  if (kPlaceholderSigns.find(name.front()) == std::string_view::npos && !IsValueKeyword(name))
+    return name;
+  return InvalidSql(fmt::format("{} is not taken for a name unless it is in quotes", name));
+}
+
 std::optional<std::string> TokenCursor::String() {
   const Token& token = Peek();
   std::string value;

@@ -65,6 +65,9 @@ class TokenCursor {
   // A quoted string or name, or the run of characters up to the next blank or bracket, its case
   // kept: user ids, e-mail addresses, job ids. Nothing when there is none.
   std::optional<std::string> BareOrQuoted();
+  // The same where any text would be accepted, such as a user id; empty when there is none. A bare
+  // placeholder or a keyword such as NULL is an error, because its sender means a value.
+  Result<std::string> FreeName();
   // A string literal.
   std::optional<std::string> String();
   // A whole number without sign.

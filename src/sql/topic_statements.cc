@@ -29,9 +29,9 @@ Result<std::string> TopicName(TokenCursor* cursor) {
 }
 
 Result<std::string> GroupName(TokenCursor* cursor) {
-  std::optional<std::string> name = cursor->BareOrQuoted();
-  if (!name || name->empty()) return InvalidSql("The name of a consumer group cannot be empty");
-  return std::move(*name);
+  KDB_ASSIGN_OR_RETURN(std::string name, cursor->FreeName());
+  if (name.empty()) return InvalidSql("The name of a consumer group cannot be empty");
+  return name;
 }
 
 Status ParseGroupOnTopic(TokenCursor* cursor, std::string* group, std::string* topic) {

@@ -33,12 +33,21 @@ Result<Role> ParseRole(TokenCursor* cursor, std::string_view hint) {
 
 // The user's name is the user id: taken verbatim.
 Result<std::string> ParseUserName(TokenCursor* cursor, std::string_view hint) {
-  std::optional<std::string> name = cursor->BareOrQuoted();
-  if (!name) return Hint("Expected a username", hint);
+  const size_t before = cursor->position();
+  Result<std::string> name = cursor->FreeName();
+  if (!name.ok()) return name;
+  if (cursor->position() == before) return Hint("Expected a username", hint);
   if (const std::string_view reason = BadIdReason(*name); !reason.empty()) {
     return InvalidSql(fmt::format("User id {}", reason));
   }
-  return std::move(*name);
+  return name;
+}
+
+Result<std::string> ParseEmail(TokenCursor* cursor, std::string_view hint) {
+  const size_t before = cursor->position();
+  Result<std::string> email = cursor->FreeName();
+  if (cursor->position() == before) return Hint("Expected an email after EMAIL", hint);
+  return email;
 }
 
 Status ExpectEnd(const TokenCursor& cursor, std::string_view hint) {
@@ -74,8 +83,7 @@ Result<StatementVariant> ParseCreateUser(TokenCursor cursor) {
   if (!role.ok()) return role.status();
   create.role = *role;
   if (cursor.Accept("EMAIL")) {
-    create.email = cursor.BareOrQuoted();
-    if (!create.email) return Hint("Expected an email after EMAIL", kCreateHint);
+    KDB_ASSIGN_OR_RETURN(create.email, ParseEmail(&cursor, kCreateHint));
   }
   if (Status bad = ExpectEnd(cursor, kCreateHint); !bad.ok()) return bad;
   return StatementVariant(std::move(create));
@@ -108,9 +116,7 @@ Result<StatementVariant> ParseAlterUser(TokenCursor cursor) {
     alter.role = *role;
   } else if (cursor.Accept("EMAIL")) {
     alter.change = AlterUser::Change::kEmail;
-    std::optional<std::string> email = cursor.BareOrQuoted();
-    if (!email) return Hint("Expected an email after EMAIL", kAlterHint);
-    alter.value = std::move(*email);
+    KDB_ASSIGN_OR_RETURN(alter.value, ParseEmail(&cursor, kAlterHint));
   } else if (cursor.Accept("STORAGE")) {
     alter.change = AlterUser::Change::kStorage;
     std::optional<std::string> storage = cursor.BareOrQuoted();

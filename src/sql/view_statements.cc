@@ -105,7 +105,6 @@ Result<StatementVariant> ParseCreateView(std::string_view text, Tokens tokens, T
   const SelectPtr* const select = std::get_if<SelectPtr>(&query->body);
   if (select == nullptr || cursor.Is("VALUES") || cursor.Is("TABLE"))
     return cursor.Expected("SELECT");
-  if (query->max_param > 0) return InvalidSql("A view takes no parameters");
   for (const SelectItem& item : (*select)->items) {
     // Which columns * stands for changes with the table.
     if (!create.columns.empty() && item.expr->kind == ExprKind::kStar) {

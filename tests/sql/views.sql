@@ -139,7 +139,7 @@ CREATE VIEW bad (a, b) AS SELECT id FROM t
 statement error not by *
 CREATE VIEW bad (a, b) AS SELECT * FROM t
 
-statement error no parameters
+statement error Parameters not supported
 CREATE VIEW bad AS SELECT id FROM t WHERE id = $1
 
 statement error Table not found

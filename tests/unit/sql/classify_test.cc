@@ -126,12 +126,13 @@ TEST(ExecuteAsUser, WrapsOneStatement) {
         "EXECUTE AS USER Bob(SELECT 1)", "EXECUTE AS USER Bob (SELECT 1)"}) {
     Result<Statement> s = ParseStatement(sql, Role::kService);
     ASSERT_TRUE(s.ok()) << sql << ": " << s.status().message();
-    EXPECT_EQ(s->execute_as, "Bob");
+    EXPECT_EQ(s->execute_as->user, "Bob");
     EXPECT_EQ(TreeText(*std::get<SelectPtr>(s->body)), "select 1");
   }
-  EXPECT_EQ(ParseStatement("EXECUTE AS USER a.b-c@d (SELECT (1))", Role::kDba)->execute_as,
+  EXPECT_EQ(ParseStatement("EXECUTE AS USER a.b-c@d (SELECT (1))", Role::kDba)->execute_as->user,
             "a.b-c@d");
-  EXPECT_EQ(ParseStatement("EXECUTE AS USER 'o''x' (SELECT 1)", Role::kDba)->execute_as, "o'x");
+  EXPECT_EQ(ParseStatement("EXECUTE AS USER 'o''x' (SELECT 1)", Role::kDba)->execute_as->user,
+            "o'x");
   EXPECT_EQ(ParseStatement("EXECUTE AS USER 'a' (SELECT $2)", Role::kDba)->max_param, 2);
 }
 
