@@ -332,14 +332,14 @@ Result<ColumnDefault> ParseDefault(TokenCursor* cursor, const ColumnSpec& column
       return InvalidSql(fmt::format("A DEFAULT may have {} bytes", kMaxDefaultBytes));
     }
   }
-  for (; open > 0; --open) {
-    if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;
-  }
+  while (open > 0 && cursor->AcceptSymbol(')')) --open;
   // What follows must be the next constraint: an operator or a cast would make it another
   // expression.
   const Token& next = cursor->Peek();
-  const bool ends = next.kind == TokenKind::kEnd || next.kind == TokenKind::kWord ||
-                    next.symbol == ',' || next.symbol == ')';
+  if (open > 0 && (next.kind == TokenKind::kEnd || next.symbol == ','))
+    return cursor->ExpectSymbol(')');
+  const bool ends = next.kind == TokenKind::kEnd || next.symbol == ',' || next.symbol == ')' ||
+                    (next.kind == TokenKind::kWord && open == 0 && !cursor->Is("AT"));
   if (!ends) {
     return InvalidSql(
         fmt::format("Unsupported DEFAULT expression for column '{}': use a literal or "
