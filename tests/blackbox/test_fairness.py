@@ -5,7 +5,8 @@ import select
 import time
 import unittest
 
-from kalamdb import GENEROUS, Server, SqlError
+from kalamdb import GENEROUS, Live, Server, SqlError
+from test_staged_rights import Transaction
 from test_timeouts import JOIN, STREAM, send_only, wait_until_busy
 
 MEASURES = True
@@ -137,6 +138,41 @@ class TestMakingThings(unittest.TestCase):
             u.sql(create.replace("TABLE", "TABLE IF NOT EXISTS") % ("d", 4))
             u.sql(create % ("e", 5))
             root.sql(create % ("d", 5))
+
+    def test_one_user_leaves_tables_of_a_namespace_to_the_others(self):
+        with Server(limits="max_tables_per_namespace = 40") as s:
+            s.login().sql("; ".join("CREATE USER %s WITH PASSWORD 'pw' ROLE %s" % account for account in (("u", "user"), ("v", "user"), ("svc", "service"))))
+            u, v, svc = (s.login(name, "pw") for name in ("u", "v", "svc"))
+            create = "CREATE USER TABLE t%d (id INT PRIMARY KEY)"
+            u.sql("; ".join(create % i for i in range(29)))
+            late = Transaction(u)
+            self.assertIsInstance(late.run(create % 29), list)
+            u.sql(create % 30)
+            self.assertIn("nearly full", u.error(create % 31).message)
+            self.assertIn("nearly full", late.run("COMMIT"))
+            v.sql(create % 31)
+            svc.sql(create % 32)
+
+    def test_a_few_users_do_not_hold_up_the_live_queries_of_the_others(self):
+        with Server() as s:
+            root = s.login()
+            root.sql("CREATE NAMESPACE d; CREATE TABLE d.t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC');"
+                     "INSERT INTO d.t SELECT i FROM generate_series(1, 6000) g(i)")
+            slow = ("SELECT id FROM d.t WHERE length(replace(repeat('hello', 30000 + id %% 2 + %d), 'l', 'm')) = 0",
+                    "SELECT count(*) FROM d.t a, d.t b, d.t c WHERE a.id + b.id + c.id = -1 - %d")
+            busy = []
+            for i in range(4):
+                root.sql("CREATE USER u%d WITH PASSWORD 'pw' ROLE user" % i)
+                busy.append(Live(s, s.login("u%d" % i, "pw").token))
+                self.addCleanup(busy[-1].close)
+                for k, sql in enumerate(slow):
+                    busy[-1].send({"type": "subscribe", "subscription": {"id": str(k), "sql": sql % i, "options": {}}})
+                busy[-1].subscribe("SELECT id FROM d.t WHERE id = 1", {"last_rows": 0})  # behind the slow ones
+            live = Live(s, root.token)
+            self.addCleanup(live.close)
+            self.assertEqual(len(live.subscribe("SELECT id FROM d.t WHERE id % 1000 = 999").rows), 6)
+            self.assertEqual(len(live.subscribe("SELECT count(*) FROM d.t").rows), 1)
+            self.assertEqual([k for other in busy for k in "01" if not other.queue_of(k).empty()], [], "these ended first")
 
 
 class TestStopInTime(unittest.TestCase):
