@@ -10,8 +10,7 @@ namespace {
 
 // NULL becomes the empty text.
 std::string TextOf(const Argument& argument, const std::vector<Value>& values) {
-  if (argument.parameter == 0 || argument.parameter > values.size())
-    return argument.text.value_or("");
+  if (argument.parameter == 0) return argument.text.value_or("");
   std::string text;
   if (const Value& value = values[argument.parameter - 1]; !value.null())
     AppendText(&text, value.datum());
@@ -87,6 +86,12 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
     if (value.datum().has_bytes() && value.datum().text().size() > kLongestArgument) {
       return Fail(LimitExceeded(fmt::format("an argument of {} may have {} bytes",
                                             s.calls[0].function, kLongestArgument)));
+    }
+  }
+  for (const SessionCalls::Call& call : s.calls) {
+    for (const Argument& argument : call.arguments) {
+      if (argument.parameter > portal->values.size())
+        return Fail(InvalidSql(fmt::format("there is no parameter ${}", argument.parameter)));
     }
   }
   const auto changes = std::ranges::count(s.calls, "set_config", &SessionCalls::Call::function);

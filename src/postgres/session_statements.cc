@@ -42,6 +42,55 @@ std::string ValueOf(TokenCursor* cursor) {
   return value;
 }
 
+// As ValueOf, for a value that is stored as it is written.
+Result<std::string> ParseSettingValue(TokenCursor* cursor) {
+  const Token& token = cursor->Peek();
+  if (token.kind == TokenKind::kParam || cursor->Is("USER") ||
+      sql::IsValueKeyword(cursor->Text(token)))
+    return cursor->Expected("a constant; set_config takes parameters");
+  return ValueOf(cursor);
+}
+
+Parsed ParseUse(TokenCursor* cursor) {
+  KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingValue(cursor));
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(UseNamespace{std::move(name)});
+}
+
+// A statement without effect is read to its end too, or it would swallow the next one after a
+// missing semicolon.
+Parsed EndWithoutEffect(TokenCursor* cursor) {
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(Nothing{});
+}
+
+// References are looked at when a transaction ends, whatever it says.
+Parsed ParseSetConstraints(TokenCursor* cursor) {
+  do {
+    KDB_RETURN_IF_ERROR(cursor->Table().status());
+  } while (cursor->AcceptSymbol(','));
+  if (!cursor->Accept("DEFERRED")) KDB_RETURN_IF_ERROR(cursor->Expect("IMMEDIATE"));
+  return EndWithoutEffect(cursor);
+}
+
+// VACUUM and ANALYZE.
+Parsed ParseMaintenance(TokenCursor* cursor) {
+  const auto skip_list = [cursor] {
+    return !cursor->IsSymbol('(') || cursor->SkipParentheses() ? Status() : cursor->Expected(")");
+  };
+  KDB_RETURN_IF_ERROR(skip_list());
+  for (const std::string_view option : {"FULL", "FREEZE", "VERBOSE", "ANALYZE", "ANALYSE"})
+    cursor->Accept(option);
+  for (bool more = !cursor->AtEnd(); more; more = cursor->AcceptSymbol(',')) {
+    cursor->Accept("ONLY");
+    do {
+      KDB_RETURN_IF_ERROR(cursor->Name("a table").status());
+    } while (cursor->AcceptSymbol('.'));
+    KDB_RETURN_IF_ERROR(skip_list());
+  }
+  return EndWithoutEffect(cursor);
+}
+
 // ISOLATION LEVEL x, READ ONLY ... as the settings `prefix`isolation and `prefix`read_only.
 Result<std::vector<SetSetting>> ParseModes(TokenCursor* cursor, const std::string& prefix) {
   std::vector<SetSetting> modes;
@@ -85,13 +134,12 @@ Parsed ParseSet(TokenCursor* cursor) {
                          ParseModes(cursor, defaults ? "default_transaction_" : "transaction_"));
     return Is(SetSettings{std::move(modes)});
   }
-  // References are looked at when a transaction ends, whatever it says.
-  if (cursor->Accept("CONSTRAINTS")) return Is(Nothing{});
-  if (cursor->Accept("NAMESPACE")) return Is(UseNamespace{ValueOf(cursor)});
+  if (cursor->Accept("CONSTRAINTS")) return ParseSetConstraints(cursor);
+  if (cursor->Accept("NAMESPACE")) return ParseUse(cursor);
   SetSetting set;
   set.local = !cursor->Accept("SESSION") && cursor->Accept("LOCAL");
   if (cursor->Accept("ROLE") || cursor->Accept("AUTHORIZATION")) {
-    if (cursor->Is("DEFAULT") || cursor->Is("NONE")) return Is(Nothing{});
+    if (cursor->Accept("DEFAULT") || cursor->Accept("NONE")) return EndWithoutEffect(cursor);
     return NotImplemented("SET ROLE is not supported: use EXECUTE AS USER");
   }
   KDB_ASSIGN_OR_RETURN(set.name, ParseSettingName(cursor));
@@ -101,8 +149,11 @@ Parsed ParseSet(TokenCursor* cursor) {
     set.value = ValueOf(cursor);
     cursor->AcceptAll({"HOUR", "TO", "MINUTE"});
   } else if (!cursor->Accept("DEFAULT")) {
-    set.value = ValueOf(cursor);
-    while (cursor->AcceptSymbol(',')) *set.value += ", " + ValueOf(cursor);
+    KDB_ASSIGN_OR_RETURN(set.value, ParseSettingValue(cursor));
+    while (cursor->AcceptSymbol(',')) {
+      KDB_ASSIGN_OR_RETURN(const std::string further, ParseSettingValue(cursor));
+      *set.value += ", " + further;
+    }
   }
   KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
   return Is(SetSettings{{std::move(set)}});
@@ -147,6 +198,7 @@ std::optional<std::vector<Argument>> ParseArguments(TokenCursor* cursor) {
   do {
     if (cursor->Peek().kind == TokenKind::kParam) {
       arguments.push_back({.parameter = sql::ParameterNumber(ValueOf(cursor))});
+      if (arguments.back().parameter == 0) return std::nullopt;
     } else if (std::optional<Argument> constant = ParseConstant(cursor)) {
       arguments.push_back(std::move(*constant));
     } else {
@@ -478,9 +530,10 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   if (tag == "NOTIFY") return ParseNotify(&cursor);
   if (tag == "USE") {
     if (cursor.Peek(1).kind != TokenKind::kEnd) cursor.Accept("NAMESPACE");
-    return Is(UseNamespace{ValueOf(&cursor)});
+    return ParseUse(&cursor);
   }
-  return IsAmong(tag, "VACUUM ANALYZE CHECKPOINT") ? Is(Nothing{}) : LeaveToEngine();
+  if (IsAmong(tag, "VACUUM ANALYZE")) return ParseMaintenance(&cursor);
+  return tag == "CHECKPOINT" ? EndWithoutEffect(&cursor) : LeaveToEngine();
 }
 
 }  // namespace kalamdb::postgres
