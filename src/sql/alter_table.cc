@@ -322,6 +322,7 @@ class AlterTableParser {
     if (!cursor_.Accept("TBLPROPERTIES")) return UnsupportedOperation();
     if (Status bad = cursor_.ExpectSymbol('('); !bad.ok()) return bad;
     bool given = false;
+    SeenClauses seen;
     const auto property = [&]() -> Status {
       Result<std::string> key = cursor_.Name("a property");
       if (!key.ok()) return key.status();
@@ -331,6 +332,7 @@ class AlterTableParser {
       if (*key != "access_level") {
         return InvalidSql(fmt::format("Unknown table property '{}'", *key));
       }
+      KDB_RETURN_IF_ERROR(seen.Add(*key));
       if (Status bad = AccessLevelValue(*value); !bad.ok()) return bad;
       given = true;
       return {};

@@ -3,6 +3,7 @@
 
 #include <filesystem>
 
+#include "sql/names.h"
 #include "sql/own_statements.h"
 
 namespace kalamdb::sql {
@@ -24,11 +25,7 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
   if (directory->find('\0') != std::string::npos) {
     return InvalidSql(fmt::format("{} path cannot contain NUL", title));
   }
-  if (directory->starts_with('~') || directory->find("://") != std::string::npos) {
-    return InvalidSql(fmt::format(
-        "{} path must be a directory on the server's machine: a URL or '~' is not understood",
-        title));
-  }
+  KDB_RETURN_IF_ERROR(CheckLocalDirectory(title, *directory));
   const std::string normal = std::filesystem::path(*directory + "/").lexically_normal();
   for (std::string_view sensitive : {"/etc/", "/root/", "/var/log/"}) {
     if (normal.starts_with(sensitive)) {

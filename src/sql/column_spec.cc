@@ -455,14 +455,16 @@ Result<ReferenceSpec> ParseReferences(TokenCursor* cursor) {
     if (!columns.ok()) return columns.status();
     reference.referred = std::move(*columns);
   }
-  for (;;) {
+  for (SeenClauses seen;;) {
     if (cursor->Accept("MATCH")) {
       if (!cursor->Accept("SIMPLE")) return NotImplemented("MATCH FULL and MATCH PARTIAL");
     } else if (cursor->AcceptAll({"ON", "DELETE"})) {
+      KDB_RETURN_IF_ERROR(seen.Add("ON DELETE"));
       Result<OnDelete> action = ParseAction(cursor);
       if (!action.ok()) return action.status();
       reference.on_delete = *action;
     } else if (cursor->AcceptAll({"ON", "UPDATE"})) {
+      KDB_RETURN_IF_ERROR(seen.Add("ON UPDATE"));
       Result<OnDelete> action = ParseAction(cursor);
       if (!action.ok()) return action.status();
       reference.follows_updates = *action != OnDelete::kNothing;

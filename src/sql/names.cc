@@ -114,4 +114,11 @@ bool IsStorageId(std::string_view id) {
              std::string_view::npos;
 }
 
+Status CheckLocalDirectory(std::string_view title, std::string_view directory) {
+  if (!directory.starts_with('~') && directory.find("://") == std::string_view::npos) return {};
+  return InvalidSql(fmt::format(
+      "{} path must be a directory on the server's machine: a URL or '~' is not understood",
+      title));
+}
+
 }  // namespace kalamdb::sql

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/status.h"
 #include "sql/dialect.h"
 
 namespace kalamdb::sql {
@@ -29,5 +30,8 @@ bool IsSystemNamespace(std::string_view name);
 bool IsReservedColumn(std::string_view name);
 // Words that the grammar needs for itself.
 bool IsReservedWord(std::string_view word);
+
+// Refuses what only a shell or a storage service would understand. `title` begins the error.
+Status CheckLocalDirectory(std::string_view title, std::string_view directory);
 
 }  // namespace kalamdb::sql

@@ -61,7 +61,8 @@ Result<StatementVariant> ParseCreateStorage(TokenCursor cursor) {
     return InvalidSql("IF NOT EXISTS is not supported for storages");
   }
   KDB_ASSIGN_OR_RETURN(create.id, StorageId(&cursor));
-  while (!cursor.AtEnd()) {
+  for (SeenClauses seen; !cursor.AtEnd();) {
+    KDB_RETURN_IF_ERROR(seen.AddNext(cursor));
     std::string_view key;
     if (std::optional<std::string>* value = SharedClause(&cursor, &create.settings, &key)) {
       KDB_ASSIGN_OR_RETURN(*value, Quoted(&cursor, key));
@@ -84,6 +85,8 @@ Result<StatementVariant> ParseCreateStorage(TokenCursor cursor) {
   if (create.base_directory.empty()) {
     return InvalidSql("CREATE STORAGE needs PATH, BASE_DIRECTORY or BUCKET");
   }
+  if (create.type == "filesystem")
+    KDB_RETURN_IF_ERROR(CheckLocalDirectory("A filesystem storage's", create.base_directory));
   return StatementVariant(std::move(create));
 }
 

@@ -146,6 +146,7 @@ std::optional<AccessLevel> ParseAccessLevel(std::string_view word) {
 Result<TableOptions> ParseTableOptions(TokenCursor* cursor) {
   TableOptions options;
   if (Status bad = cursor->ExpectSymbol('('); !bad.ok()) return bad;
+  SeenClauses seen;
   const auto option = [&]() -> Status {
     const Token& token = cursor->Peek();
     if (token.kind != TokenKind::kWord && token.kind != TokenKind::kQuotedName) {
@@ -157,7 +158,7 @@ Result<TableOptions> ParseTableOptions(TokenCursor* cursor) {
     Result<std::string> value = ParseOptionValue(cursor);
     if (!value.ok()) return value.status();
     if (Status bad = TakeOption(key, *value, &options); !bad.ok()) return bad;
-    return {};
+    return seen.Add(FoldCase(key));
   };
   KDB_RETURN_IF_ERROR(cursor->LooseList(option));
   if (Status bad = cursor->ExpectSymbol(')'); !bad.ok()) return bad;

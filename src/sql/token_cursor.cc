@@ -162,6 +162,13 @@ std::optional<std::string> TokenCursor::BareOrQuoted() {
   return std::string(text_.substr(first.offset, end - first.offset));
 }
 
+Status SeenClauses::Add(std::string_view clause) {
+  if (std::ranges::find(seen_, clause) != seen_.end())
+    return InvalidSql(fmt::format("{} is given more than once", clause));
+  seen_.emplace_back(clause);
+  return {};
+}
+
 Result<std::string> TokenCursor::FreeName() {
   const bool quoted = Peek().kind == TokenKind::kString || Peek().kind == TokenKind::kQuotedName;
   std::string name = BareOrQuoted().value_or("");

@@ -122,4 +122,17 @@ class TokenCursor {
   size_t at_ = 0;
 };
 
+// The clauses or options of one statement that were read so far. Of two that contradict each other,
+// neither may win silently.
+class SeenClauses {
+ public:
+  // Fails if `clause` came before.
+  Status Add(std::string_view clause);
+  // The same for the clause that begins with the next word.
+  Status AddNext(const TokenCursor& cursor) { return Add(FoldCase(cursor.Text(cursor.Peek()))); }
+
+ private:
+  std::vector<std::string> seen_;
+};
+
 }  // namespace kalamdb::sql

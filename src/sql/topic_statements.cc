@@ -186,7 +186,8 @@ Result<StatementVariant> ParseConsume(TokenCursor cursor) {
   if (!cursor.Accept("FROM")) return InvalidSql("Expected CONSUME FROM");
   Consume consume;
   KDB_ASSIGN_OR_RETURN(consume.topic, TopicName(&cursor));
-  while (!cursor.AtEnd()) {
+  for (SeenClauses seen; !cursor.AtEnd();) {
+    KDB_RETURN_IF_ERROR(seen.AddNext(cursor));
     if (cursor.Accept("GROUP")) {
       KDB_ASSIGN_OR_RETURN(consume.group, GroupName(&cursor));
     } else if (cursor.AcceptAll({"PARTITION", "ANY"})) {
@@ -218,7 +219,8 @@ Result<StatementVariant> ParseAck(TokenCursor cursor) {
   Ack ack;
   KDB_ASSIGN_OR_RETURN(ack.topic, TopicName(&cursor));
   std::optional<int64_t> first, upto;
-  while (!cursor.AtEnd()) {
+  for (SeenClauses seen; !cursor.AtEnd();) {
+    KDB_RETURN_IF_ERROR(seen.AddNext(cursor));
     if (cursor.Accept("GROUP")) {
       KDB_ASSIGN_OR_RETURN(ack.group, GroupName(&cursor));
     } else if (cursor.Accept("PARTITION")) {
