@@ -145,7 +145,7 @@ class Database {
   }
 
   async ask(text, args, {namespace = this.#options.namespace, signal, files, ...more} = {}) {
-    const fields = {...more, sql: text, params: args?.map(parameter), namespace_id: namespace};
+    const fields = {namespace_id: namespace, ...more, sql: text, params: args?.map(parameter)};
     const request = files ? {body: formOf(fields, files)} : {body: JSON.stringify(fields), headers: {'content-type': 'application/json'}};
     return answerOf(await this.#fetch('api/sql', {method: 'POST', signal, ...request}), answer => answer.status === 'success');
   }

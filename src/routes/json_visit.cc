@@ -121,6 +121,7 @@ struct Handler {
   bool on_double(double d, string_view s, error_code& ec) {
     JsonItem item;
     item.kind = JsonItem::Kind::kDouble;
+    item.text = StdView(s);
     item.real = ExactDouble(s, d);  // the document lies in one piece, so `s` is the whole number
     return Show(item, ec);
   }

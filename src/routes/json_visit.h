@@ -14,7 +14,7 @@ struct JsonItem {
   bool boolean = false;
   int64_t integer = 0;    // exact; integers beyond 64 bits come as kDouble
   double real = 0;        // correctly rounded
-  std::string_view text;  // ends with the call
+  std::string_view text;  // of a kString, or the spelling of a kDouble; ends with the call
 };
 
 class JsonVisitor {

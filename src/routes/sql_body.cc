@@ -15,6 +15,22 @@ using Kind = JsonItem::Kind;
 // Most statements have no more; their parameters are moved once.
 constexpr size_t kUsualParams = 4;
 
+// Of a number's spelling: from its first digit to the last that is not 0, without the point.
+std::string SignificantDigits(std::string_view number) {
+  std::string digits(number.substr(0, number.find('e')));
+  std::erase_if(digits, [](char c) { return c == '-' || c == '.'; });
+  return digits.erase(digits.find_last_not_of('0') + 1);
+}
+
+// A whole number that a DOUBLE would round counts as a text of its digits: rounded, it could be the
+// key of another row.
+Datum NumberOf(const JsonItem& item) {
+  const bool is_rounded =
+      item.text.find_first_of(".eE") == std::string_view::npos &&
+      SignificantDigits(item.text) != SignificantDigits(fmt::format("{}", item.real));
+  return is_rounded ? Datum::Text(item.text) : Datum::Real(TypeKind::kDouble, item.real);
+}
+
 class ParamsReader {
  public:
   Status Add(const JsonItem& item, std::vector<Value>* params) {
@@ -38,7 +54,7 @@ class ParamsReader {
         params->emplace_back(Datum::BigInt(item.integer));
         break;
       case Kind::kDouble:
-        params->emplace_back(Datum::Real(TypeKind::kDouble, item.real));
+        params->emplace_back(NumberOf(item));
         break;
       case Kind::kString:
         params->emplace_back(Datum::Text(item.text));
@@ -105,6 +121,9 @@ class SqlJson final : public JsonVisitor {
       }
       out_->begins_transaction = item.text == "begin";
       if (!out_->begins_transaction) out_->transaction = item.text;
+    } else if (MeansReadOnly(key)) {
+      // Other unknown fields are ignored, but this sender relies on a protection.
+      return Status(ErrorCode::kInvalidInput, fmt::format("field `{}` is called `read_only`", key));
     }
     return Status::Ok();
   }
@@ -148,6 +167,12 @@ class ParamsJson final : public JsonVisitor {
 };
 
 }  // namespace
+
+bool MeansReadOnly(std::string_view field) {
+  std::string letters = AsciiLower(field);
+  std::erase_if(letters, [](char c) { return c == '_' || c == '-'; });
+  return letters == "readonly";
+}
 
 Status ParseSqlJson(std::string_view body, engine::SqlRequest* out) {
   SqlJson reader(out);

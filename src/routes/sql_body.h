@@ -25,6 +25,8 @@ struct SqlFields {
   std::optional<std::string> params, ns;
 };
 Status ParseSqlFields(SqlFields fields, engine::SqlRequest* out);
+// Whether the name of a field is `read_only` in any spelling.
+bool MeansReadOnly(std::string_view field);
 // What a client is told of such an error: the code of the answer.
 std::string_view BodyErrorCode(ErrorCode code);
 

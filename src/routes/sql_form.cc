@@ -79,7 +79,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   Status BeginPart(const net::FormPart& part) override {
     if (part.name.starts_with(kFilePart)) return BeginFile(part);
     if (part.name == "transaction") return NotImplemented("A form cannot be part of a transaction");
-    if (part.name == "read_only" || part.name == "atomic")
+    if (MeansReadOnly(part.name) || part.name == "atomic")
       return NotImplemented(fmt::format("A form cannot be {}", part.name));
     if (!IsOneOf(part.name, {"sql", "params", "namespace_id"})) return {};
     if (!seen_fields_.insert(part.name).second)

@@ -54,7 +54,8 @@ TEST_F(Routes, SqlBodiesCarryTypedParameters) {
   EXPECT_EQ(got.params[1].datum().i, INT64_MIN);
   EXPECT_EQ(got.params[2].datum().d, 1.5);
   EXPECT_EQ(got.params[3].datum().d, 0.1);
-  EXPECT_EQ(got.params[4].datum().kind, TypeKind::kDouble);
+  ASSERT_EQ(got.params[4].datum().kind, TypeKind::kText);  // a DOUBLE would round it
+  EXPECT_EQ(got.params[4].datum().text(), "18446744073709551615");
   EXPECT_EQ(got.params[5].datum().text(), "t\"x");
   EXPECT_TRUE(got.params[6].datum().b);
   EXPECT_TRUE(got.params[7].null());
