@@ -228,7 +228,7 @@ void LiveSession::Handle(ConsumeRequest request) {
 
 void LiveSession::Handle(TopicAckRequest request) {
   if (auto* consumers = ConsumersFor(request.id))
-    consumers->Acknowledge(request.id, std::move(request.ack));
+    consumers->Acknowledge(request.id, std::move(request.ack), request.names_partition);
 }
 
 TopicConsumers* LiveSession::ConsumersFor(std::string_view id) {

@@ -58,6 +58,7 @@ void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
   }
   const auto consumer = std::make_shared<Consumer>();
   consumer->id = id;
+  consumer->partition = fetch.partition.value_or(0);
   consumer->fetch = std::move(fetch);
   consumer->fetch.consumer = topics::ConsumerNamed(RandomHex32());
   consumer->fetch.ordered = consumer->fetch.one_at_a_time = true;
@@ -85,11 +86,13 @@ void TopicConsumers::FetchNext(const ConsumerPtr& consumer) {
       memory.Allowance(std::min<uint64_t>(fetch.max_bytes, memory.limit() / kBatchShare));
   auto done = [this, consumer, loop = loop_,
                broker = deps_->topics](const Result<topics::Batch>& batch) {
-    loop->Post([this, consumer, broker,
+    loop->Post([this, consumer, broker, partition = batch.ok() ? batch->partition : 0,
                 message = BatchMessage(consumer->id, consumer->fetch.topic, batch)]() mutable {
+      const bool has_messages = message.ok() && !message->empty();
+      if (has_messages) consumer->partition = partition;
       // `this` lives for as long as the consumer has not ended.
       if (!consumer->ended) return OnFetched(consumer, std::move(message));
-      if (message.ok() && !message->empty()) broker->Release(consumer->fetch);
+      if (has_messages) broker->Release(consumer->fetch);
     });
   };
   deps_->topics->Consume(
@@ -118,10 +121,12 @@ void TopicConsumers::OnDrained() {
   }
 }
 
-void TopicConsumers::Acknowledge(const std::string& id, topics::Acknowledgement ack) {
+void TopicConsumers::Acknowledge(const std::string& id, topics::Acknowledgement ack,
+                                 bool names_partition) {
   const auto found = consumers_.find(id);
   if (found == consumers_.end()) return Refuse(id, NotFound("There is no consumer with this id"));
   const ConsumerPtr consumer = found->second;
+  if (!names_partition) ack.partition = consumer->partition;
   ack.topic = consumer->fetch.topic;
   ack.group = consumer->fetch.group;
   ack.consumer = consumer->fetch.consumer;

@@ -25,7 +25,7 @@ class TopicConsumers {
 
   // Takes the place of a consumer with the same id.
   void Begin(const std::string& id, topics::Fetch fetch);
-  void Acknowledge(const std::string& id, topics::Acknowledgement ack);
+  void Acknowledge(const std::string& id, topics::Acknowledgement ack, bool names_partition);
   bool End(const std::string& id);
   // The connection's queue is empty again.
   void OnDrained();
@@ -34,6 +34,7 @@ class TopicConsumers {
   struct Consumer {
     std::string id;
     topics::Fetch fetch;
+    uint32_t partition = 0;  // of its last batch
     std::atomic<bool> ended{false};
     bool started = false;       // the client was told so
     bool awaits_drain = false;  // its next fetch waits for an empty queue

@@ -138,6 +138,8 @@ Status ParseFields(const json::object& o, ConsumeRequest* out) {
 }
 
 Status ParseFields(const json::object& o, TopicAckRequest* out) {
+  const json::value* const partition = o.if_contains("partition_id");
+  out->names_partition = partition != nullptr && !partition->is_null();
   return topics::ParseAcknowledgedOffset(o, &out->ack);
 }
 

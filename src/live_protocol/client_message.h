@@ -34,6 +34,7 @@ struct ConsumeRequest {
 struct TopicAckRequest {
   std::string id;
   topics::Acknowledgement ack;  // partition and offset
+  bool names_partition = true;  // false: that of the consumer's last batch
 };
 using ClientMessage = std::variant<PingRequest, AuthRequest, SubscribeRequest, NextBatchRequest,
                                    UnsubscribeRequest, ConsumeRequest, TopicAckRequest>;
