@@ -20,17 +20,21 @@ void FeedIndex::Remove(RowSubscription* s) {
 }
 
 void FeedIndex::Replace(RowSubscription* s, SubscriptionQueryPtr query) {
+  // Without this, the commit thread could find nobody who watches the tables of its policies.
+  AddLookUps(*query);
   if (KeyOf(*query) != KeyOf(*s->query)) {
     Remove(s);
     s->query = std::move(query);
-    return Add(s);
+    Add(s);
+  } else {
+    Feed& feed = Of(*s);
+    Unwatch(s);
+    feed.Remove(s);
+    s->query = std::move(query);
+    feed.Add(s);
+    Watch(s);
   }
-  Feed& feed = Of(*s);
-  Unwatch(s);
-  feed.Remove(s);
-  s->query = std::move(query);
-  feed.Add(s);
-  Watch(s);
+  RemoveLookUps(*s->query);
 }
 
 void FeedIndex::Rebind(const catalog::TablePtr& table) {
@@ -55,16 +59,24 @@ std::vector<RowSubscription*> FeedIndex::SubscribersOf(TableId table) const {
 }
 
 void FeedIndex::Watch(RowSubscription* s) {
-  if (s->query->guard == nullptr) return;
   sight_.Add(s);
-  for (const auto& [table, user_column] : s->query->guard->looked_up)
-    interest_.Add(table->id, "", loop_);
+  AddLookUps(*s->query);
 }
 
 void FeedIndex::Unwatch(RowSubscription* s) {
-  if (s->query->guard == nullptr) return;
   sight_.Remove(s);
-  for (const auto& [table, user_column] : s->query->guard->looked_up)
+  RemoveLookUps(*s->query);
+}
+
+void FeedIndex::AddLookUps(const SubscriptionQuery& query) {
+  if (query.guard == nullptr) return;
+  for (const auto& [table, user_column] : query.guard->looked_up)
+    interest_.Add(table->id, "", loop_);
+}
+
+void FeedIndex::RemoveLookUps(const SubscriptionQuery& query) {
+  if (query.guard == nullptr) return;
+  for (const auto& [table, user_column] : query.guard->looked_up)
     interest_.Remove(table->id, "", loop_);
 }
 

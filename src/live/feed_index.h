@@ -44,6 +44,9 @@ class FeedIndex {
   // For the tables that its policies read.
   void Watch(RowSubscription* s);
   void Unwatch(RowSubscription* s);
+  // The interest in the tables that the query's policies read.
+  void AddLookUps(const SubscriptionQuery& query);
+  void RemoveLookUps(const SubscriptionQuery& query);
 
   InterestIndex& interest_;
   const int loop_;
