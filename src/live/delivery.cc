@@ -43,6 +43,17 @@ int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 
+// Whether a view, or a table that the policies read, may have changed since the subscription's last
+// snapshot or change.
+bool MayHaveLostSight(const RowSubscription& s, const storage::Snapshot& snapshot,
+                      const HubDeps& deps) {
+  if (s.query->ViewsChanged(deps.sources)) return true;
+  if (s.query->guard == nullptr) return false;
+  const Result<bool> changed =
+      SightChangedSince(*s.query->guard, std::max(s.boundary, s.delivered), snapshot);
+  return !changed.ok() || *changed;
+}
+
 }  // namespace
 
 LoopHub* Delivery::hub() const { return session_->hub(); }
@@ -345,10 +356,13 @@ void Delivery::CatchUp(const RowSubscriptionPtr& s) {
   page.boundary = *boundary;
   page.limit = kCatchUpRows;
   page.purpose = PagePurpose::kCatchUp;
+  const bool overtakes = hub()->has_backlog() && MayHaveLostSight(*s, *snapshot, deps());
   // What commits while a worker reads the page lies behind this boundary: it is missed, and caught
   // up by another round.
   s->boundary = *boundary;
   s->missed = false;
+  // The client must be told of that before a row moves its position beyond the change.
+  if (overtakes) return pages_.StartBehindBacklog(s, std::move(page), snapshot);
   pages_.Start(s, std::move(page), snapshot);
 }
 

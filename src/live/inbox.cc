@@ -55,6 +55,11 @@ std::optional<Inbox::Item> Inbox::Pop() {
   return item;
 }
 
+bool Inbox::empty() {
+  std::lock_guard lock(mutex_);
+  return items_.empty();
+}
+
 std::optional<Inbox::RightsChange> Inbox::PopRightsChange() {
   std::lock_guard lock(mutex_);
   auto* const first = items_.empty() ? nullptr : std::get_if<RightsChange>(&items_.front());

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -34,8 +35,12 @@ class Inbox {
     FeedKey feed;
   };
   struct ViewChange {};
-  using Item =
-      std::variant<shard::ChangeSetPtr, TableChange, RightsChange, Lost, ViewChange, AnswerNewsPtr>;
+  // Work of the loop itself that has to follow all items before it.
+  struct Turn {
+    std::function<void()> run;
+  };
+  using Item = std::variant<shard::ChangeSetPtr, TableChange, RightsChange, Lost, ViewChange,
+                            AnswerNewsPtr, Turn>;
 
   // `max_bytes`: of the changes that wait. One change set alone may be larger.
   explicit Inbox(size_t max_bytes) : max_bytes_(max_bytes) {}
@@ -48,6 +53,7 @@ class Inbox {
   // --- The loop's thread.
   // Returns nothing if the inbox is empty; the next Push then returns true.
   std::optional<Item> Pop();
+  [[nodiscard]] bool empty();
   // As Pop, but only for changed rights: the reader may be busy with another item.
   std::optional<RightsChange> PopRightsChange();
   // The next Push returns true, although items may be left.

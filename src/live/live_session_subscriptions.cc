@@ -23,10 +23,7 @@ constexpr int64_t kRequestPauseMillis = 250;
 
 // Whether a DDL statement has come since the query was bound.
 bool IsOutdated(const SubscriptionQuery& query, const query::Sources& sources) {
-  return query.table->stale.load(std::memory_order_acquire) ||
-         std::ranges::any_of(query.views.versions, [&](const query::ViewVersion& view) {
-           return query::CurrentDigest(sources, view) != view.digest;
-         });
+  return query.table->stale.load(std::memory_order_acquire) || query.ViewsChanged(sources);
 }
 
 bool WaitsToCatchUp(const SubscriptionPtr& s) {

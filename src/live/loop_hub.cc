@@ -126,6 +126,8 @@ bool LoopHub::TakeItem() {
     askers_.Begin(*news);
   } else if (const auto* rights = std::get_if<Inbox::RightsChange>(&*item)) {
     Apply(*rights);
+  } else if (const auto* turn = std::get_if<Inbox::Turn>(&*item)) {
+    turn->run();
   } else {
     const FeedKey& feed = std::get<Inbox::Lost>(*item).feed;
     answers().OnLost(this, feed);

@@ -48,6 +48,8 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   [[nodiscard]] const std::vector<LiveSession*>& sessions() const { return sessions_; }
   void Register(RowSubscription* subscription) { feeds_.Add(subscription); }
   void Unregister(RowSubscription* subscription) { feeds_.Remove(subscription); }
+  // Whether commits wait that the loop has not looked at.
+  [[nodiscard]] bool has_backlog() { return rebinder_.busy() || !inbox_.empty(); }
   Rebinder& rebinder() { return rebinder_; }
   AskerIndex& askers() { return askers_; }
   void Deliver(RowSubscription& subscription, int64_t seq, const SharedBytes& body) override;

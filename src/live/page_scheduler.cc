@@ -36,8 +36,8 @@ void PageScheduler::Start(const RowSubscriptionPtr& s, PageRequest request,
     session_.delivery().PageBehindEmptied(s, purpose);
     return;
   }
-  // A client that asks for pages and does not read them gets no further ones.
-  if (!request.catches_up() && session_.QueueFull()) {
+  // A client that does not read its pages gets no further ones.
+  if (session_.QueueFull()) {
     Wait({s, std::move(request)});
     session_.outbox()->NotifyWhenDrained();
     return;
@@ -98,17 +98,26 @@ void PageScheduler::OnPage(const RowSubscriptionPtr& s, PageRequest request, Res
   session_.delivery().FinishPage(s, std::move(page), request.purpose);
 }
 
+std::function<void()> PageScheduler::Postpone(const RowSubscriptionPtr& s, PageRequest request,
+                                              storage::SnapshotPtr snapshot) {
+  s->reading = true;
+  return [this, s, request = std::move(request), snapshot = std::move(snapshot)]() mutable {
+    s->reading = false;
+    // The session may be gone, but not while it has a subscription.
+    if (s->attached()) Start(s, std::move(request), std::move(snapshot));
+  };
+}
+
+void PageScheduler::StartBehindBacklog(const RowSubscriptionPtr& s, PageRequest request,
+                                       storage::SnapshotPtr snapshot) {
+  session_.hub()->Enqueue(Inbox::Turn{Postpone(s, std::move(request), std::move(snapshot))});
+}
+
 // What the DDL statement does to this subscription comes first. If another statement has followed,
 // Start waits again.
 void PageScheduler::AwaitRebinder(const RowSubscriptionPtr& s, PageRequest request,
                                   storage::SnapshotPtr snapshot) {
-  s->reading = true;
-  session_.hub()->rebinder().AfterChange(
-      [this, s, request = std::move(request), snapshot = std::move(snapshot)]() mutable {
-        s->reading = false;
-        // The session may be gone, but not while it has a subscription.
-        if (s->attached()) Start(s, std::move(request), std::move(snapshot));
-      });
+  session_.hub()->rebinder().AfterChange(Postpone(s, std::move(request), std::move(snapshot)));
 }
 
 // It does not wait for the Rebinder, which may have finished the change while the page was read.

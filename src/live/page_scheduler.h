@@ -22,6 +22,9 @@ class PageScheduler {
   // Reads the page, now or later, and hands it to Delivery::FinishPage. A subscription has at most
   // one page under way.
   void Start(const RowSubscriptionPtr& s, PageRequest request, storage::SnapshotPtr snapshot);
+  // Like Start, but once the loop has worked off the commits that `snapshot` contains.
+  void StartBehindBacklog(const RowSubscriptionPtr& s, PageRequest request,
+                          storage::SnapshotPtr snapshot);
   // Starts the pages that wait, as far as the queue and the workers have room.
   void StartWaiting();
   // Starts the first of the pages that wait for SendMemory.
@@ -44,6 +47,9 @@ class PageScheduler {
   void EndRead(RowSubscription& s);
   // Goes on with what was read for `request`.
   void OnPage(const RowSubscriptionPtr& s, PageRequest request, Result<Page> page);
+  // Marks the page as under way, and returns the function that starts it.
+  std::function<void()> Postpone(const RowSubscriptionPtr& s, PageRequest request,
+                                 storage::SnapshotPtr snapshot);
   // Like Start, but after the Rebinder has finished a change. Requires that the table is stale.
   void AwaitRebinder(const RowSubscriptionPtr& s, PageRequest request,
                      storage::SnapshotPtr snapshot);

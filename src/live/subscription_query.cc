@@ -265,6 +265,12 @@ query::RunContext ContextOf(const Guard& guard, WorkMeter* work, storage::Snapsh
 
 }  // namespace
 
+bool SubscriptionQuery::ViewsChanged(const query::Sources& sources) const {
+  return std::ranges::any_of(views.versions, [&](const query::ViewVersion& view) {
+    return query::CurrentDigest(sources, view) != view.digest;
+  });
+}
+
 std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
   std::vector<ShownColumn> shown;
   shown.reserve(columns.size());

@@ -54,6 +54,8 @@ struct SubscriptionQuery {
     return table.get() != &version && table->stale.load(std::memory_order_acquire) &&
            table->schema->version() <= version.schema->version();
   }
+  // Whether one of its views has another definition now.
+  [[nodiscard]] bool ViewsChanged(const query::Sources& sources) const;
   // The projection as the subscriber is told it.
   [[nodiscard]] std::vector<ShownColumn> ShownColumns() const;
   // Whether old values are hidden from the subscriber. If the policies read other tables, it is no

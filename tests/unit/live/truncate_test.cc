@@ -217,6 +217,42 @@ TEST_F(TruncateTest, WhoLagsWhileARowGoesOutOfSightIsToldToReload) {
   EXPECT_NE(arrived[1].find("RESUME_TOO_OLD"), std::string::npos) << arrived[1];
 }
 
+TEST_F(TruncateTest, WhoCatchesUpLearnsOfALostMembershipBeforeLaterRows) {
+  Create("CREATE TABLE app.m (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')");
+  AddPolicy("n IN (SELECT id FROM app.m)");
+  Change("INSERT INTO m VALUES (1), (2)");
+  Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 2)");
+  Subscribe("s", "SELECT id FROM app.t", "{}");
+  Lag();
+  Change("DELETE FROM m WHERE id = 2");
+  Change("INSERT INTO t (id, n) VALUES (3, 1)");
+  Drained();  // before the loop has seen these two
+  const Texts arrived = Arrives();
+  ASSERT_EQ(arrived.size(), 3u);
+  EXPECT_NE(arrived[0].find("RESUME_TOO_OLD"), std::string::npos) << arrived[0];
+  EXPECT_EQ(arrived[2], "insert 3");
+}
+
+TEST_F(TruncateTest, WhoCatchesUpWaitsNeitherForOtherCommitsNorWithAFullQueue) {
+  Create("CREATE TABLE app.m (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')");
+  AddPolicy("n IN (SELECT id FROM app.m)");
+  Change("INSERT INTO m VALUES (1), (2)");
+  Change("INSERT INTO t (id, n) VALUES (1, 1)");
+  Subscribe("s", "SELECT id FROM app.t", "{}");
+  Lag();
+  Change("INSERT INTO t (id, n) VALUES (3, 1)");
+  Drained();
+  EXPECT_EQ(outbox_.Take().size(), 2u);  // although the loop has not run
+  Change("UPDATE t SET v = 'other' WHERE id = 1");
+  EXPECT_EQ(Changes(), Texts{"update 1"});
+  Lag();
+  Change("DELETE FROM m WHERE id = 2");
+  Drained();
+  outbox_.queued = config_.websocket.max_queued_bytes + 1;
+  EXPECT_EQ(Changes().size(), 1u);  // the request to reload
+  EXPECT_EQ(Arrives(), Texts{"update 1"});
+}
+
 TEST_F(TruncateTest, WhosePolicyLooksTwiceIntoATableIsToldOnceAndFollowsIt) {
   Create(
       "CREATE TABLE app.m (id INT PRIMARY KEY, k INT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = "
