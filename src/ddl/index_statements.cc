@@ -511,7 +511,7 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
   KDB_ASSIGN_OR_RETURN(
       const catalog::TablePtr table,
       s.table.empty() ? FindOwner(catalog, ns, s.name) : FindToAlter(deps, scope, {ns, s.table}));
-  if (!s.table.empty()) {
+  if (!s.table.empty() && s.naming == sql::DropIndex::Naming::kName) {  // DROP CONSTRAINT
     KDB_ASSIGN_OR_RETURN(bool dropped, DropCheck(deps, scope, table, s.name));
     if (!dropped) {
       KDB_ASSIGN_OR_RETURN(dropped, DropReference(deps, scope, table, s.name));
