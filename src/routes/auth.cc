@@ -137,6 +137,10 @@ class LogoutEverywhereRoute final : public AuthRoute {
   std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
   void Handle(Exchange* x) const override {
     if (!WithinRate(*x)) return x->Answer(RateLimited());
+    // A body may name somebody else, and its sender would believe that account to be logged out.
+    if (x->body.find(':') != std::string::npos)
+      return x->Answer(
+          AuthError(400, "invalid_request", "This logs the sender out, and takes no fields"));
     const ServerDeps& deps = x->context->deps;
     x->AnswerFrom(&deps.workers->admin, x->network_queue(),
                   [&deps, user = x->identity.user, secure = SecureCookies(*x)] {
