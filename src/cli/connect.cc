@@ -185,7 +185,14 @@ Status Authenticate(Context* context, Credentials which) {
   const Options& options = context->options;
   context->session = std::make_unique<client::Session>(context->endpoint, options.timeouts);
   BeginLogin(context, "");
-  if (const std::optional<std::string> token = GivenToken(*context)) {
+  const std::optional<std::string> token = GivenToken(*context);
+  const bool lone_password =
+      (options.password || options.password_file) && !options.user && !options.token;
+  if (lone_password && (token || context->store.Find(options.instance) != nullptr)) {
+    return {ErrorCode::kInvalidInput,
+            "Configuration error: a password needs --user. Without one, the stored login is used."};
+  }
+  if (token) {
     client::Tokens tokens;
     tokens.access_token = *token;
     BeginLogin(context, "", std::move(tokens));

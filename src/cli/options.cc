@@ -92,6 +92,27 @@ CLI::App* AddMcpCommand(CLI::App* app, McpOptions* options) {
   return mcp;
 }
 
+// The parser takes the next argument for a missing value, as in `--config=$UNSET --read-only`.
+// Returns an option that was taken so; empty: there is none.
+std::string SwallowedOption(const CLI::App& app) {
+  std::vector<const CLI::App*> parts = app.get_subcommands([](const CLI::App*) { return true; });
+  parts.push_back(&app);
+  const auto is_option = [&parts](const std::string& name) {
+    return name.starts_with('-') && std::ranges::any_of(parts, [&](const CLI::App* part) {
+             return part->get_option_no_throw(name) != nullptr;
+           });
+  };
+  for (const CLI::App* part : parts) {
+    for (const CLI::Option* option : part->get_options()) {
+      for (const std::string& value : option->results()) {
+        std::string name = value.substr(0, value.find('='));
+        if (is_option(name)) return name;
+      }
+    }
+  }
+  return {};
+}
+
 }  // namespace
 
 std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
@@ -252,6 +273,12 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
   } catch (const CLI::ParseError& e) {
     const int code = app.exit(e);
     *exit_code = code == 0 ? 0 : 2;
+    return std::nullopt;
+  }
+  if (const std::string swallowed = SwallowedOption(app); !swallowed.empty()) {
+    std::fputs(fmt::format("Error: the option before {} has no value\n", swallowed).c_str(),
+               stderr);
+    *exit_code = 2;
     return std::nullopt;
   }
   const bool other_mode = options.subscribe || options.unsubscribe || options.list_subscriptions ||

@@ -24,6 +24,16 @@ class TestKalamCommands(ServedCase):
         self.assertRegex(out, r"Mode: +Standalone")
         self.assertEqual(self.ok("-c", "\\session").splitlines()[0], "Connection")
 
+    def test_an_option_without_a_value_does_not_swallow_the_next(self):
+        for args in (("mcp", "--memory-table=", "--read-only"), ("--config", "--user=ann", "-c", "SELECT 1"), ("--config=", "--json", "-c", "SELECT 1")):
+            r = self.kalam(*args)
+            self.assertEqual((r.returncode, "has no value" in r.stderr), (2, True), r.stderr)
+        self.ok("-c", "-- a comment\nSELECT 1")
+
+    def test_a_password_without_a_user_does_not_lead_to_the_stored_login(self):
+        self.ok("--save-credentials", "-c", "SELECT 1")
+        self.assertIn("a password needs --user", self.kalam("--password", "of ann", "-c", "SELECT 1", login=False).stderr)
+
     def test_info_of_someone_without_rights(self):
         self.root.sql("CREATE USER 'info_user' WITH PASSWORD 'pw' ROLE user")
         out = self.ok("--user", "info_user", "--password", "pw", "-c", "\\info", login=False)
