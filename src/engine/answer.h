@@ -57,6 +57,10 @@ class Answer : public query::ResultSink {
   // Starts or restarts the answer, and discards what was written so far. Not allowed once rows have
   // been sent. `stop`, which may be null, ends the waiting of kStreamed.
   virtual void Start(Pace pace, StopToken* stop) = 0;
+  // Fails if Begin would refuse these columns. A write with RETURNING asks before it takes effect.
+  [[nodiscard]] virtual Status Accepts(const std::vector<query::ResultColumn>& /*columns*/) const {
+    return {};
+  }
   // As Begin, for a plan that will run again.
   virtual Status BeginCached(EncodedColumns* cached) { return Begin(cached->columns()); }
   virtual void EndRows(std::string_view as_user, bool truncated) = 0;

@@ -144,6 +144,8 @@ Status RunOnlyStatement(const CallPtr& call, const CachedStatement& plan, uint64
   }
   Result<query::PreparedDml> prepared = steps.Prepare(*plan.dml, steps.Context());
   if (!prepared.ok()) return prepared.status();
+  if (prepared->returning())
+    KDB_RETURN_IF_ERROR(StatementRows(call->answer.get(), steps.scope().role).Accepts(*plan.dml));
   const bool in_transaction = static_cast<bool>(call->session.transaction);
   if (!HasShortAnswer(*prepared, in_transaction)) return NeedsWorker();
   if (!in_transaction) {

@@ -25,20 +25,33 @@ size_t EncodedBytes(std::span<const Datum> cells, Answer::Growth growth) {
   return bytes;
 }
 
+// The columns as `reader` is told them. Nothing: as they are.
+std::optional<std::vector<query::ResultColumn>> WithMaskTypes(
+    const std::vector<query::ResultColumn>& columns, Role reader) {
+  std::optional<std::vector<query::ResultColumn>> announced;
+  for (size_t i = 0; !IsAdmin(reader) && i < columns.size(); ++i) {
+    if (!columns[i].secret() || columns[i].type == kMaskType) continue;
+    if (!announced) announced = columns;
+    (*announced)[i].type = kMaskType;
+  }
+  return announced;
+}
+
 }  // namespace
+
+Status StatementRows::Accepts(const query::DmlPlan& plan) const {
+  if (plan.columns().empty()) return {};
+  const auto announced = WithMaskTypes(plan.columns(), reader_);
+  return answer_->Accepts(announced ? *announced : plan.columns());
+}
 
 Status StatementRows::Begin(const std::vector<query::ResultColumn>& columns) {
   begun_ = true;
-  bool retyped = false;
   for (size_t i = 0; !IsAdmin(reader_) && i < columns.size(); ++i) {
-    if (!columns[i].secret()) continue;
-    masked_.push_back(i);
-    retyped = retyped || columns[i].type != kMaskType;
+    if (columns[i].secret()) masked_.push_back(i);
   }
-  if (retyped) {
-    std::vector<query::ResultColumn> announced = columns;
-    for (const size_t i : masked_) announced[i].type = kMaskType;
-    return answer_->Begin(announced);
+  if (!masked_.empty()) {
+    if (const auto announced = WithMaskTypes(columns, reader_)) return answer_->Begin(*announced);
   }
   // A plan may learn its columns only when it runs, and then passes another list.
   const bool cached = encoded_columns_ != nullptr && &encoded_columns_->columns() == &columns;

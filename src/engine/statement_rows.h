@@ -30,6 +30,8 @@ class StatementRows final : public query::ResultSink {
   // The encoded columns of the running plan; may be null.
   void set_encoded_columns(EncodedColumns* columns) { encoded_columns_ = columns; }
 
+  // Answer::Accepts for the RETURNING of this plan, if it has one.
+  [[nodiscard]] Status Accepts(const query::DmlPlan& plan) const;
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
   // If Begin was called, call this once, however the statement ended.

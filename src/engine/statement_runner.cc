@@ -88,6 +88,7 @@ Result<StatementResult> Attempts::Write(StatementRows& rows) {
       if (NeedsAnotherPlan(&last)) continue;
       return last;
     }
+    KDB_RETURN_IF_ERROR(rows.Accepts(*plan_->dml));
     const shard::CommandOutcome outcome = Store(std::move(prepared->rows));
     if (outcome.status.ok()) return steps_.Finish(*prepared, outcome, context_, rows);
     last = outcome.status;

@@ -64,11 +64,14 @@ Status RowMessages::Row(std::string* out, std::span<const Datum> cells) {
   return {};
 }
 
-std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns) {
-  std::vector<int32_t> oids;
-  oids.reserve(columns.size());
-  for (const query::ResultColumn& column : columns) oids.push_back(WireTypeOf(column.type).oid);
-  return oids;
+Signature SignatureOf(const std::vector<query::ResultColumn>& columns) {
+  Signature signature;
+  signature.reserve(2 * columns.size());
+  for (const query::ResultColumn& column : columns) {
+    signature.push_back(WireTypeOf(column.type).oid);
+    signature.push_back(static_cast<int32_t>(std::hash<std::string>()(column.name)));
+  }
+  return signature;
 }
 
 size_t BytesOf(const std::vector<query::ResultColumn>& columns) {
@@ -90,15 +93,18 @@ void ResultWriter::Start(Pace pace, StopToken* stop) {
   outcome_ = {};
 }
 
+Status ResultWriter::Accepts(const std::vector<query::ResultColumn>& columns) const {
+  if (options_.promised.empty() || options_.promised == SignatureOf(columns)) return {};
+  return NotImplemented(std::string(kStalePlan));
+}
+
 Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
   if (options_.format == nullptr) {
     outcome_.columns = columns;
     return {};
   }
-  if (options_.notes_types) outcome_.types = OidsOf(columns);
-  if (!options_.promised.empty() && options_.promised != OidsOf(columns)) {
-    return NotImplemented(std::string(kStalePlan));
-  }
+  if (options_.notes_signature) outcome_.signature = SignatureOf(columns);
+  KDB_RETURN_IF_ERROR(Accepts(columns));
   body_.reserve(kUsualBytes);
   options_.format->Begin(&body_, columns);
   if (options_.keeps_in == nullptr) return {};

@@ -61,7 +61,10 @@ void AppendRowDescription(std::string* out, const std::vector<query::ResultColum
 // 'C'
 void AppendComplete(std::string* out, std::string_view tag);
 
-std::vector<int32_t> OidsOf(const std::vector<query::ResultColumn>& columns);
+// What a client relies on when it reads rows by an earlier description: the type of each column,
+// and a hash of its name.
+using Signature = std::vector<int32_t>;
+Signature SignatureOf(const std::vector<query::ResultColumn>& columns);
 size_t BytesOf(const std::vector<query::ResultColumn>& columns);
 
 // The result of a client that fetches a few rows at a time.
@@ -80,7 +83,7 @@ struct Outcome {
   std::vector<DataType> parameters;
   std::vector<query::ResultColumn> columns;
   std::unique_ptr<KeptRows> kept;
-  std::vector<int32_t> types;  // of the columns, with Options::notes_types
+  Signature signature;  // with Options::notes_signature
 };
 
 class ResultWriter final : public engine::Answer {
@@ -89,8 +92,8 @@ class ResultWriter final : public engine::Answer {
     std::string tag;  // of the statement; empty: the client hears of it only if it fails
     std::optional<size_t> before;       // see Statement; nothing: the client did not write it
     std::unique_ptr<RowFormat> format;  // null: only the columns are wanted
-    std::vector<int32_t> promised;      // types that the client was told before, if any
-    bool notes_types = false;
+    Signature promised;                 // what the client was told before, if anything
+    bool notes_signature = false;
     bool tells_no_data = false;                 // 'n' is owed if there are no rows
     bool tells_message = false;                 // what the engine says in words is a notice
     Role reader = Role::kAnonymous;             // of errors
@@ -108,6 +111,7 @@ class ResultWriter final : public engine::Answer {
   [[nodiscard]] Outcome& outcome() { return outcome_; }
 
   void Start(engine::Pace pace, StopToken* stop) override;
+  [[nodiscard]] Status Accepts(const std::vector<query::ResultColumn>& columns) const override;
   Status Begin(const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::span<const Datum> cells) override;
   void EndRows(std::string_view as_user, bool truncated) override;

@@ -135,7 +135,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     if (std::exchange(portal->owes, {}) != Portal::Owes::kNothing) {
       SendRowDescription(portal->rows->columns, portal->formats);
       if (!portal->prepared->described)
-        NoteTold(portal->prepared.get(), OidsOf(portal->rows->columns));
+        NoteTold(portal->prepared.get(), SignatureOf(portal->rows->columns));
     }
     SendRows(portal, most == 0 ? UINT64_MAX : most, false, [this, portal](uint64_t sent) {
       if (portal->rows->sent < portal->rows->messages.size()) {
@@ -191,19 +191,19 @@ void Session::RunInEngine(const PortalPtr& portal, Then then) {
   const bool describes = portal->owes != Portal::Owes::kNothing;
   ResultWriter::Options options = OptionsOf(*portal, describes);
   if (describes && !then && !portal->prepared->described) {
-    options.notes_types = true;
+    options.notes_signature = true;
     then = [this, portal](Outcome& outcome) {
-      NoteTold(portal->prepared.get(), std::move(outcome.types));
+      NoteTold(portal->prepared.get(), std::move(outcome.signature));
     };
   }
   Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(options),
          std::move(then));
 }
 
-void Session::NoteTold(Prepared* prepared, std::vector<int32_t> types) {
-  if (types == prepared->told) return;
+void Session::NoteTold(Prepared* prepared, Signature told) {
+  if (told == prepared->told) return;
   // The statement has succeeded, also if there is no memory for this.
-  if (!Remember(prepared, std::move(types), 0)) prepared->told.clear();
+  if (!Remember(prepared, std::move(told), 0)) prepared->told.clear();
 }
 
 void Session::RunKeeping(const PortalPtr& portal, const std::string& sql,

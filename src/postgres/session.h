@@ -89,7 +89,7 @@ class Session {
     std::vector<int32_t> types;  // of the first parameters; 0: not known
     bool described = false;
     Columns columns;
-    std::vector<int32_t> told;  // types of the columns, as the client has last heard them
+    Signature told;  // of the columns, as the client has last heard them
     MemoryShare memory, columns_memory;
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
@@ -145,7 +145,7 @@ class Session {
   // `alone`: no other statement follows before the client waits. `most`: rows, 0: all.
   void RunPortal(const PortalPtr& portal, bool alone, uint64_t most);
   void RunInEngine(const PortalPtr& portal, Then then = nullptr);
-  void NoteTold(Prepared* prepared, std::vector<int32_t> types);
+  void NoteTold(Prepared* prepared, Signature told);
   // Runs `sql` with the values of the portal, which keeps its rows.
   void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
   static engine::SqlRequest RequestOf(Portal* portal, std::string sql);
@@ -191,9 +191,9 @@ class Session {
   void ClosePortalsAfter(uint64_t number);
   static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
   void Describe(const PreparedPtr& prepared, std::function<void()> then);
-  // Keeps the types of the columns that the client is told, and counts them with `other_bytes`.
+  // Keeps the signature of the columns that the client is told, and counts them with `other_bytes`.
   // False: there is no memory for them.
-  bool Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes);
+  bool Remember(Prepared* prepared, Signature told, size_t other_bytes);
   void SendRowDescription(const Columns& columns, const std::vector<int16_t>& formats);
 
   // --- session_blocks.cc

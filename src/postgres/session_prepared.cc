@@ -212,7 +212,7 @@ bool Session::RunPending(char type, std::string_view body) {
   return true;
 }
 
-bool Session::Remember(Prepared* prepared, std::vector<int32_t> told, size_t other_bytes) {
+bool Session::Remember(Prepared* prepared, Signature told, size_t other_bytes) {
   const size_t bytes = told.size() * sizeof(int32_t) + other_bytes;
   if ((prepared->memory.bytes() != 0 || bytes > kShortMessage) &&
       !prepared->columns_memory.Resize(account_.memory, bytes))
@@ -232,7 +232,7 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) 
   const auto learn = [this, prepared, then = std::move(then)](Outcome& outcome) {
     const SessionStatement* own = prepared->statement.own.get();
     Columns columns = own != nullptr ? ColumnsOf(*own) : std::move(outcome.columns);
-    if (!Remember(prepared.get(), OidsOf(columns), BytesOf(columns)))
+    if (!Remember(prepared.get(), SignatureOf(columns), BytesOf(columns)))
       return Fail(SessionsHoldTooMuch());
     prepared->columns = std::move(columns);
     outcome.parameters.resize(prepared->types.size());

@@ -392,6 +392,21 @@ class TestMessages(PgTest):
     def test_prepare_in_sql(self):
         self.assertEqual(self.server.psql("-qAt", "-c", "PREPARE p (int) AS SELECT id + $1 FROM t WHERE id = $2; EXECUTE p (-5, 2)"), "-3\n")
 
+    def test_a_prepared_statement_whose_columns_have_changed_fails_before_it_writes(self):
+        self.db.execute("CREATE TABLE shifting (id SERIAL PRIMARY KEY, a TEXT, b TEXT)")
+        wire = self.db.pgconn
+        statements = (b"SELECT * FROM shifting", b"INSERT INTO shifting DEFAULT VALUES RETURNING *",
+                      b"INSERT INTO shifting (id) SELECT -i FROM generate_series(1, 2) g(i) RETURNING *")
+        for k, change in enumerate(("ADD c TEXT; ALTER TABLE public.shifting DROP a", "ADD n INT")):
+            names = [b"shifting%d_%d" % (k, i) for i in range(len(statements))]
+            for name, sql in zip(names, statements):
+                wire.prepare(name, sql)
+                wire.describe_prepared(name)
+            self.root.sql("ALTER TABLE public.shifting " + change)
+            for name in names:
+                self.assertEqual(wire.exec_prepared(name, []).error_field(ord("C")), b"0A000", name)
+        self.assertEqual(self.value("SELECT count(*) FROM shifting"), 0)
+
     def test_execute_computes_its_arguments(self):
         def executed(types, arguments):
             return self.server.psql("-qAt", "-c", "PREPARE p %s AS SELECT $1, $2; EXECUTE p (%s)" % (types, arguments)).strip()
