@@ -24,17 +24,18 @@ namespace kalamdb::analytics {
   X(add_scalar_function_to_set) X(array_type_array_size) X(array_type_child_type) \
   X(array_vector_get_child) X(bind_add_result_column) X(bind_blob) X(bind_boolean) \
   X(bind_double) X(bind_get_extra_info) X(bind_get_parameter) X(bind_int64) X(bind_null) X(bind_set_bind_data) \
-  X(bind_set_cardinality) X(bind_set_error) X(bind_timestamp) X(bind_varchar_length) \
+  X(bind_set_cardinality) X(bind_set_error) X(bind_timestamp) X(bind_value) X(bind_varchar_length) \
   X(client_context_get_connection_id) X(close) X(column_count) X(column_logical_type) X(connect) \
   X(connection_get_client_context) X(create_array_type) X(create_config) X(create_decimal_type) \
-  X(create_logical_type) X(create_scalar_function) X(create_scalar_function_set) X(create_table_function) \
+  X(create_list_value) X(create_logical_type) X(create_null_value) X(create_scalar_function) \
+  X(create_scalar_function_set) X(create_table_function) \
   X(data_chunk_get_column_count) X(data_chunk_get_size) X(data_chunk_get_vector) X(data_chunk_set_size) \
   X(decimal_internal_type) X(decimal_scale) X(decimal_width) X(destroy_client_context) X(destroy_config) \
   X(destroy_data_chunk) X(destroy_error_data) X(destroy_expression) X(destroy_logical_type) X(destroy_prepare) X(destroy_result) \
   X(destroy_scalar_function) X(destroy_scalar_function_set) X(destroy_table_function) X(destroy_value) \
   X(disconnect) X(enum_dictionary_size) X(enum_dictionary_value) X(enum_internal_type) X(execute_prepared_streaming) \
   X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
-  X(function_set_error) X(get_int64) X(get_type_id) X(init_get_bind_data) X(init_get_column_count) \
+  X(function_set_error) X(get_int64) X(get_list_child) X(get_type_id) X(init_get_bind_data) X(init_get_column_count) \
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) \
   X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \

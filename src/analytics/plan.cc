@@ -43,6 +43,19 @@ Status CheckParameterCopies(const std::vector<BoundValue>& values, std::span<con
       Reason::kQueryMemory);
 }
 
+// A text parameter has no CAST around it, and DuckDB takes a plain NULL for an INTEGER. A statement
+// would then be described with other types than it has with a value. The C API makes a NULL with a
+// type only as the element of a list.
+duckdb_state BindNullText(const DuckDbApi& api, duckdb_prepared_statement statement, idx_t k) {
+  using Handle = DuckDbHandle<duckdb_value>;
+  const DuckDbType text(api.destroy_logical_type, api.create_logical_type(DUCKDB_TYPE_VARCHAR));
+  Handle plain(api.destroy_value, api.create_null_value());
+  const Handle list(api.destroy_value, api.create_list_value(text.get(), plain.out(), 1));
+  if (list.get() == nullptr) return DuckDBError;
+  const Handle typed(api.destroy_value, api.get_list_child(list.get(), 0));
+  return api.bind_value(statement, k, typed.get());
+}
+
 }  // namespace
 
 AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement statement,
@@ -199,7 +212,9 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
       state = api.bind_varchar_length(statement, k, text.data(), text.size());
     };
     const auto bind_datum = [&](const Datum& d) {
-      if (d.null) {
+      if (d.null && d.kind == TypeKind::kText) {
+        state = BindNullText(api, statement, k);
+      } else if (d.null) {
         state = api.bind_null(statement, k);
       } else if (d.kind == TypeKind::kBoolean) {
         state = api.bind_boolean(statement, k, d.b);

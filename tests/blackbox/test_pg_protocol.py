@@ -407,6 +407,17 @@ class TestMessages(PgTest):
                 self.assertEqual(wire.exec_prepared(name, []).error_field(ord("C")), b"0A000", name)
         self.assertEqual(self.value("SELECT count(*) FROM shifting"), 0)
 
+    def test_a_text_parameter_of_an_analytical_query_is_described_as_it_runs(self):
+        self.db.execute("CREATE TABLE labelled (id INT PRIMARY KEY); INSERT INTO labelled VALUES (7)")
+        wire = self.db.pgconn
+        for sql in (b"SELECT $1 AS label, count(*) FROM labelled GROUP BY id", b"VALUES ($1, 2)", b"WITH s AS (SELECT $1 AS k) SELECT k FROM s",
+                    b"SELECT $1 FROM labelled JOIN labelled b USING (id) WHERE id = $2"):
+            wire.prepare(b"", sql, [25] * sql.count(b"$"))
+            self.assertEqual(wire.describe_prepared(b"").ftype(0), 25, sql)
+            for value in (b"x", None):
+                result = wire.exec_prepared(b"", [value, b"7"][:sql.count(b"$")])
+                self.assertEqual((result.error_message, result.ntuples, result.get_value(0, 0)), (b"", 1, value), sql)
+
     def test_execute_computes_its_arguments(self):
         def executed(types, arguments):
             return self.server.psql("-qAt", "-c", "PREPARE p %s AS SELECT $1, $2; EXECUTE p (%s)" % (types, arguments)).strip()
