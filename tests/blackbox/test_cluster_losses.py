@@ -9,7 +9,7 @@ import unittest
 
 from clusters import Cluster, health, log_of, until
 from kalamdb import GENEROUS, Live
-from test_cluster_changes import ClusterTest, files
+from test_cluster_changes import ClusterTest, files, own_rows
 from test_history import flush
 from test_jobs import ended, job_of
 
@@ -142,6 +142,8 @@ class TestLosses(ClusterTest):
         self.assert_all_have_the_rows()
         # A client may know writes that the survivor never got.
         for node in self.cluster.nodes:
+            # A node that has just handed the lead over refuses live queries until it is current.
+            until(lambda: len(own_rows(node, self.root.token, "SELECT * FROM default.t")) == 20, "it serves live queries")
             live = Live(node, self.root.token)
             self.addCleanup(live.close)
             self.assertEqual(live.subscribe("SELECT * FROM default.t", {"from": position}).next()["code"], "RESUME_TOO_OLD")
