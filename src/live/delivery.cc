@@ -43,14 +43,12 @@ int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
 }
 
-// Whether a view, or a table that the policies read, may have changed since the subscription's last
-// snapshot or change.
-bool MayHaveLostSight(const RowSubscription& s, const storage::Snapshot& snapshot,
-                      const HubDeps& deps) {
-  if (s.query->ViewsChanged(deps.sources)) return true;
-  if (s.query->guard == nullptr) return false;
-  const Result<bool> changed =
-      SightChangedSince(*s.query->guard, std::max(s.boundary, s.delivered), snapshot);
+// Whether a table that the query's policies read has changed since `seq`. An error counts as a
+// change.
+bool LookUpsMayDiffer(const SubscriptionQuery& query, int64_t seq,
+                      const storage::Snapshot& snapshot) {
+  if (query.guard == nullptr) return false;
+  const Result<bool> changed = SightChangedSince(*query.guard, seq, snapshot);
   return !changed.ok() || *changed;
 }
 
@@ -94,11 +92,9 @@ void Delivery::Begin(const RowSubscriptionPtr& s) {
     page.known_until = s->options->from;
     // The client's position belongs to an earlier table of this name, or lies before a TRUNCATE:
     // none of those rows exist any more.
-    bool too_old = page.after > 0 && SnowflakeMillis(page.after) < ResumableSince(*s, deps());
-    if (!too_old && page.after > 0 && s->query->guard != nullptr) {
-      const auto changed = SightChangedSince(*s->query->guard, page.after, *snapshot);
-      too_old = !changed.ok() || *changed;
-    }
+    const bool too_old =
+        page.after > 0 && (SnowflakeMillis(page.after) < ResumableSince(*s, deps()) ||
+                           LookUpsMayDiffer(*s->query, page.after, *snapshot));
     if (too_old) {
       page.after = 0;
       page.known_until.reset();
@@ -356,12 +352,16 @@ void Delivery::CatchUp(const RowSubscriptionPtr& s) {
   page.boundary = *boundary;
   page.limit = kCatchUpRows;
   page.purpose = PagePurpose::kCatchUp;
-  const bool overtakes = hub()->has_backlog() && MayHaveLostSight(*s, *snapshot, deps());
+  // The inbox may hold the change of a view, or of a table that the policies read.
+  const bool overtakes =
+      hub()->has_backlog() &&
+      (s->query->ViewsChanged(deps().sources) ||
+       LookUpsMayDiffer(*s->query, std::max(s->boundary, s->delivered), *snapshot));
   // What commits while a worker reads the page lies behind this boundary: it is missed, and caught
   // up by another round.
   s->boundary = *boundary;
   s->missed = false;
-  // The client must be told of that before a row moves its position beyond the change.
+  // The client must be told of such a change before a row moves its position beyond it.
   if (overtakes) return pages_.StartBehindBacklog(s, std::move(page), snapshot);
   pages_.Start(s, std::move(page), snapshot);
 }
