@@ -24,7 +24,7 @@ Result<Impersonation> ParseTarget(TokenCursor* cursor) {
       return Malformed("takes its parameter as text");
     return Impersonation{.parameter = parameter};
   }
-  Result<std::string> user = cursor->FreeName();
+  Result<std::string> user = cursor->VerbatimName();
   if (!user.ok()) return Malformed(fmt::format("takes an id or $1: {}", user.status().message()));
   if (user->empty()) return Malformed("username cannot be empty");
   if (const std::string_view reason = BadIdReason(*user); !reason.empty()) {

@@ -48,7 +48,7 @@ std::optional<Result<StatementVariant>> ParseChangeOwner(TokenCursor cursor) {
   if (!name.ok() || !cursor.AcceptAll({"OWNER", "TO"})) return std::nullopt;
   change.name = std::move(*name);
   if (!cursor.Accept("CURRENT_USER") && !cursor.Accept("SESSION_USER")) {
-    KDB_ASSIGN_OR_RETURN(change.user, cursor.FreeName());
+    KDB_ASSIGN_OR_RETURN(change.user, cursor.VerbatimName());
     if (change.user.empty()) return cursor.Expected("an account");
   }
   KDB_RETURN_IF_ERROR(cursor.ExpectEnd());

@@ -169,7 +169,7 @@ Status SeenClauses::Add(std::string_view clause) {
   return {};
 }
 
-Result<std::string> TokenCursor::FreeName() {
+Result<std::string> TokenCursor::VerbatimName() {
   const bool quoted = Peek().kind == TokenKind::kString || Peek().kind == TokenKind::kQuotedName;
   std::string name = BareOrQuoted().value_or("");
   if (quoted || name.empty()) return name;

@@ -67,7 +67,7 @@ class TokenCursor {
   std::optional<std::string> BareOrQuoted();
   // The same where any text would be accepted, such as a user id; empty when there is none. A bare
   // placeholder or a keyword such as NULL is an error, because its sender means a value.
-  Result<std::string> FreeName();
+  Result<std::string> VerbatimName();
   // A string literal.
   std::optional<std::string> String();
   // A whole number without sign.

@@ -29,7 +29,7 @@ Result<std::string> TopicName(TokenCursor* cursor) {
 }
 
 Result<std::string> GroupName(TokenCursor* cursor) {
-  KDB_ASSIGN_OR_RETURN(std::string name, cursor->FreeName());
+  KDB_ASSIGN_OR_RETURN(std::string name, cursor->VerbatimName());
   if (name.empty()) return InvalidSql("The name of a consumer group cannot be empty");
   return name;
 }

@@ -34,7 +34,7 @@ Result<Role> ParseRole(TokenCursor* cursor, std::string_view hint) {
 // The user's name is the user id: taken verbatim.
 Result<std::string> ParseUserName(TokenCursor* cursor, std::string_view hint) {
   const size_t before = cursor->position();
-  Result<std::string> name = cursor->FreeName();
+  Result<std::string> name = cursor->VerbatimName();
   if (!name.ok()) return name;
   if (cursor->position() == before) return Hint("Expected a username", hint);
   if (const std::string_view reason = BadIdReason(*name); !reason.empty()) {
@@ -45,7 +45,7 @@ Result<std::string> ParseUserName(TokenCursor* cursor, std::string_view hint) {
 
 Result<std::string> ParseEmail(TokenCursor* cursor, std::string_view hint) {
   const size_t before = cursor->position();
-  Result<std::string> email = cursor->FreeName();
+  Result<std::string> email = cursor->VerbatimName();
   if (cursor->position() == before) return Hint("Expected an email after EMAIL", hint);
   return email;
 }
