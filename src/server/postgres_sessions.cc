@@ -19,8 +19,8 @@ std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection*
   Shared& shared = at->second;
   if (!first && shared.sessions >= most / parts) return std::nullopt;
   if (shared.memory == nullptr) {
-    // Statements hold this budget and may outlive the server, so it keeps its parent alive.
     const uint64_t for_trusted = IsTrusted(account->role) ? 0 : memory_->limit() / 8;
+    // Statements hold this budget and may outlive the server, so it keeps its parent alive.
     shared.memory.reset(new MemoryBudget(memory_->limit() / parts, memory_.get(), for_trusted),
                         [all = memory_](MemoryBudget* part) { delete part; });
   }
