@@ -8,7 +8,7 @@
 namespace kalamdb::query {
 
 Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view) {
-  Result<sql::Statement> parsed = sql::ParseStatement(view.text, Role::kSystem);
+  Result<sql::Statement> parsed = sql::ParseStatement(view.text);
   sql::SelectPtr* const select = parsed.ok() ? std::get_if<sql::SelectPtr>(&parsed->body) : nullptr;
   if (select != nullptr) return std::move(*select);
   if (parsed.code() == ErrorCode::kUnavailable) return parsed.status();

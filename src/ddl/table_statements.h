@@ -1,5 +1,5 @@
 // CREATE, ALTER, DROP and TRUNCATE of namespaces and tables: checks, and one commit together with
-// its audit entry. sql/classify.h refuses the statements about namespaces to all but
+// its audit entry. engine/statement_rights.h refuses the statements about namespaces to all but
 // administrators. Worker threads only. Each returns the message of its result.
 #pragma once
 

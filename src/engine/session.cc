@@ -3,6 +3,7 @@
 #include <mutex>
 
 #include "base/process_memory.h"
+#include "engine/statement_rights.h"
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
@@ -27,8 +28,10 @@ Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlReques
       IsTrusted(request.role) ? pools.long_texts_of_trusted : pools.long_texts_of_users,
       std::defer_lock);
   if (text.size() > workers::Workers::kLongText) long_text.lock();
-  Result<sql::Statement> statement =
-      sql::ParseStatement(text, request.role, request.dialect, memory);
+  const auto check = [&](const sql::Heading& heading) {
+    return CheckRightToSend(heading, request.role);
+  };
+  Result<sql::Statement> statement = sql::ParseStatement(text, request.dialect, memory, check);
   if (statement.ok() && request.translator != nullptr) {
     const Result<Translator::Use> translated = request.translator->Translate(input, &*statement);
     if (!translated.ok()) {

@@ -55,7 +55,7 @@ std::string LabelOf(const Expr& e) {
 
 void NameColumns(sql::CreateView* view) {
   if (!view->columns.empty()) return;
-  const Result<sql::Statement> query = sql::ParseStatement(view->query, Role::kSystem);
+  const Result<sql::Statement> query = sql::ParseStatement(view->query);
   const auto* const root = query.ok() ? std::get_if<sql::SelectPtr>(&query->body) : nullptr;
   if (root == nullptr) return;
   const sql::Select* first = root->get();

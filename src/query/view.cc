@@ -253,8 +253,7 @@ Result<SelectPlanPtr> PlanView(const catalog::ViewInfo& view, const Sources& sou
                                AnalyticalEngine* analytics, const PlanOptions& options) {
   KDB_ASSIGN_OR_RETURN(
       const sql::Statement query,
-      sql::ParseStatement(fmt::format("SELECT * FROM \"{}\".\"{}\"", view.ns, view.name),
-                          Role::kSystem));
+      sql::ParseStatement(fmt::format("SELECT * FROM \"{}\".\"{}\"", view.ns, view.name)));
   return PlanSelect(*std::get<sql::SelectPtr>(query.body), sources, analytics, options);
 }
 

@@ -13,21 +13,7 @@ namespace kalamdb::sql {
 
 namespace {
 
-// Who may send a statement. Its handler may ask for more, such as the right to a table.
-struct Right {
-  Role least = Role::kAnonymous;
-  std::string_view what;  // for the refusal
-};
-constexpr Right kAnybody;
-constexpr Right kNamespaces{Role::kDba, "namespace operations"};
-constexpr Right kUsers{Role::kDba, "user management"};
-constexpr Right kStorages{Role::kDba, "storage operations"};
-constexpr Right kTopics{Role::kDba, "topic management"};
-
-Status AdminOnly(std::string_view what) {
-  return {ErrorCode::kPermissionDenied,
-          fmt::format("Admin privileges (DBA or System role) required for {}", what)};
-}
+using enum Subject;
 
 template <auto kParse, auto kArgument>
 Result<StatementVariant> ParseWith(TokenCursor cursor) {
@@ -37,24 +23,24 @@ Result<StatementVariant> ParseWith(TokenCursor cursor) {
 // A statement that its leading words identify.
 struct Form {
   std::string_view words;
-  Right right;
+  Subject subject;
   Result<StatementVariant> (*parse)(TokenCursor after_the_words);
 };
 // The first form that matches is taken. Classifier knows the statements that need more than a row.
 constexpr Form kForms[] = {
-    {"BEGIN", kAnybody, ParseBegin},
-    {"START TRANSACTION", kAnybody, ParseBegin},
-    {"COMMIT", kAnybody, ParseCommit},
-    {"ROLLBACK", kAnybody, ParseRollback},
-    {"SAVEPOINT", kAnybody, ParseSetSavepoint},
-    {"RELEASE", kAnybody, ParseReleaseSavepoint},
-    {"SET NAMESPACE", kAnybody, ParseUseNamespace},
-    {"SET", {Role::kDba, "SET commands"}, ParseSet},
-    {"SUBSCRIBE TO", kAnybody, ParseSubscribeTo},
-    {"KILL LIVE QUERY", kAnybody, ParseKillLiveQuery},
-    {"KILL STATEMENT", kAnybody, ParseKillStatement},
-    {"KILL TRANSACTION", kAnybody, ParseKillTransaction},
-    {"KILL JOB", {Role::kDba, "job management"}, ParseKillJob},
+    {"BEGIN", kOrdinary, ParseBegin},
+    {"START TRANSACTION", kOrdinary, ParseBegin},
+    {"COMMIT", kOrdinary, ParseCommit},
+    {"ROLLBACK", kOrdinary, ParseRollback},
+    {"SAVEPOINT", kOrdinary, ParseSetSavepoint},
+    {"RELEASE", kOrdinary, ParseReleaseSavepoint},
+    {"SET NAMESPACE", kOrdinary, ParseUseNamespace},
+    {"SET", kSettings, ParseSet},
+    {"SUBSCRIBE TO", kOrdinary, ParseSubscribeTo},
+    {"KILL LIVE QUERY", kOrdinary, ParseKillLiveQuery},
+    {"KILL STATEMENT", kOrdinary, ParseKillStatement},
+    {"KILL TRANSACTION", kOrdinary, ParseKillTransaction},
+    {"KILL JOB", kJobs, ParseKillJob},
 
     {"CREATE NAMESPACE", kNamespaces, ParseCreateNamespace},
     {"CREATE SCHEMA", kNamespaces, ParseCreateNamespace},
@@ -62,38 +48,37 @@ constexpr Form kForms[] = {
     {"DROP NAMESPACE", kNamespaces, ParseDropNamespace},
     {"DROP SCHEMA", kNamespaces, ParseDropNamespace},
 
-    {"TRUNCATE", kAnybody, ParseTruncateTable},
-    {"COMMENT ON", kAnybody, ParseComment},
-    {"DROP INDEX", kAnybody, ParseDropIndex},
-    {"CREATE POLICY", kAnybody, ParseCreatePolicy},
-    {"ALTER POLICY", kAnybody, ParseAlterPolicy},
-    {"DROP POLICY", kAnybody, ParseDropPolicy},
-    {"CREATE SEQUENCE", kAnybody, ParseCreateSequence},
-    {"ALTER SEQUENCE", kAnybody, ParseAlterSequence},
-    {"DROP SEQUENCE", kAnybody, ParseDropSequence},
-    {"CREATE TYPE", kAnybody, ParseWith<ParseCreateType, /*domain=*/false>},
-    {"CREATE DOMAIN", kAnybody, ParseWith<ParseCreateType, /*domain=*/true>},
-    {"ALTER TYPE", kAnybody, ParseAlterType},
-    {"DROP TYPE", kAnybody, ParseDropType},
-    {"DROP DOMAIN", kAnybody, ParseDropType},
+    {"TRUNCATE", kOrdinary, ParseTruncateTable},
+    {"COMMENT ON", kOrdinary, ParseComment},
+    {"DROP VIEW", kViews, ParseDropView},
+    {"DROP INDEX", kOrdinary, ParseDropIndex},
+    {"CREATE POLICY", kOrdinary, ParseCreatePolicy},
+    {"ALTER POLICY", kOrdinary, ParseAlterPolicy},
+    {"DROP POLICY", kOrdinary, ParseDropPolicy},
+    {"CREATE SEQUENCE", kOrdinary, ParseCreateSequence},
+    {"ALTER SEQUENCE", kOrdinary, ParseAlterSequence},
+    {"DROP SEQUENCE", kOrdinary, ParseDropSequence},
+    {"CREATE TYPE", kOrdinary, ParseWith<ParseCreateType, /*domain=*/false>},
+    {"CREATE DOMAIN", kOrdinary, ParseWith<ParseCreateType, /*domain=*/true>},
+    {"ALTER TYPE", kOrdinary, ParseAlterType},
+    {"DROP TYPE", kOrdinary, ParseDropType},
+    {"DROP DOMAIN", kOrdinary, ParseDropType},
 
-    {"CREATE USER", kUsers, ParseCreateUser},
-    {"ALTER USER", kAnybody, ParseAlterUser},
-    {"DROP USER", kUsers, ParseDropUser},
+    {"CREATE USER", kAccounts, ParseCreateUser},
+    {"ALTER USER", kOrdinary, ParseAlterUser},
+    {"DROP USER", kAccounts, ParseDropUser},
 
     {"CREATE STORAGE", kStorages, ParseCreateStorage},
     {"ALTER STORAGE", kStorages, ParseAlterStorage},
     {"DROP STORAGE", kStorages, ParseDropStorage},
     {"STORAGE CHECK", kStorages, ParseCheckStorage},
-    {"STORAGE FLUSH TABLE", {Role::kService}, ParseWith<ParseStorageTable, StorageWork::kFlush>},
-    {"STORAGE FLUSH ALL", {Role::kService}, ParseWith<ParseStorageAll, StorageWork::kFlush>},
-    {"STORAGE COMPACT TABLE",
-     {Role::kService},
-     ParseWith<ParseStorageTable, StorageWork::kCompact>},
-    {"STORAGE COMPACT ALL", {Role::kService}, ParseWith<ParseStorageAll, StorageWork::kCompact>},
-    {"BACKUP DATABASE", {Role::kDba, "backup operations"}, ParseBackupDatabase},
-    {"RESTORE DATABASE", {Role::kDba, "restore operations"}, ParseRestoreDatabase},
-    {"CLUSTER", {Role::kDba, "cluster operations"}, ParseCluster},
+    {"STORAGE FLUSH TABLE", kSegments, ParseWith<ParseStorageTable, StorageWork::kFlush>},
+    {"STORAGE FLUSH ALL", kSegments, ParseWith<ParseStorageAll, StorageWork::kFlush>},
+    {"STORAGE COMPACT TABLE", kSegments, ParseWith<ParseStorageTable, StorageWork::kCompact>},
+    {"STORAGE COMPACT ALL", kSegments, ParseWith<ParseStorageAll, StorageWork::kCompact>},
+    {"BACKUP DATABASE", kBackup, ParseBackupDatabase},
+    {"RESTORE DATABASE", kRestore, ParseRestoreDatabase},
+    {"CLUSTER", kCluster, ParseCluster},
 
     {"CREATE TOPIC", kTopics, ParseCreateTopic},
     {"ALTER TOPIC", kTopics, ParseAlterTopic},
@@ -101,8 +86,8 @@ constexpr Form kForms[] = {
     {"CLEAR TOPIC", kTopics, ParseWith<ParseClearTopic, /*drops=*/false>},
     {"DROP CONSUMER GROUP", kTopics, ParseDropGroup},
     {"RESET CONSUMER GROUP", kTopics, ParseResetGroup},
-    {"CONSUME", kAnybody, ParseConsume},
-    {"ACK", kAnybody, ParseAck},
+    {"CONSUME", kOrdinary, ParseConsume},
+    {"ACK", kOrdinary, ParseAck},
 };
 
 // Moves the cursor behind `words`, which single blanks separate, if they are next.
@@ -119,12 +104,13 @@ bool AcceptLeadingWords(std::string_view words, TokenCursor* cursor) {
 
 class Classifier {
  public:
-  Classifier(std::string_view text, Tokens tokens, Role sender, Role role, Dialect dialect)
+  Classifier(std::string_view text, Tokens tokens, Dialect dialect, bool impersonates,
+             const HeadingCheck& check)
       : text_(text),
         tokens_(tokens),
         cursor_(text, tokens, dialect),
-        sender_(sender),
-        role_(role) {}
+        impersonates_(impersonates),
+        check_(check) {}
 
   Result<ClassifiedStatement> Run() {
     if (tokens_.empty()) {
@@ -181,14 +167,10 @@ class Classifier {
     if (Parsed table = OfTable()) return table;  // before the forms: CREATE USER TABLE
     for (const Form& form : kForms) {
       if (!AcceptLeadingWords(form.words, &cursor_)) continue;
-      if (role_ >= form.right.least) return form.parse(cursor_);
-      if (IsAdmin(form.right.least)) return AdminOnly(form.right.what);
-      return PermissionDenied(fmt::format("{} requires Service, DBA, or System role", form.words));
+      KDB_RETURN_IF_ERROR(Check(form.subject, form.words));
+      return form.parse(cursor_);
     }
     if (cursor_.Accept("CREATE")) return Create();
-    if (cursor_.AcceptAll({"DROP", "VIEW"})) {
-      return IsAdmin(role_) ? ParseDropView(cursor_) : ViewsDenied("drop");
-    }
     if (cursor_.Accept("SHOW")) return Show();
     if (cursor_.Is("DESCRIBE") || cursor_.Is("DESC")) return Describe();
     if (cursor_.Accept("EXPLAIN")) return ParseExplain();
@@ -204,7 +186,7 @@ class Classifier {
     }
     for (const char* words : {"ALTER DOMAIN", "ALTER FUNCTION", "ALTER PROCEDURE", "DROP FUNCTION",
                               "DROP PROCEDURE", "GRANT", "REVOKE"}) {
-      if (AcceptLeadingWords(words, &cursor_)) return DbaNotYet(words);
+      if (AcceptLeadingWords(words, &cursor_)) return RoutineOrGrant(words);
     }
     if (cursor_.Is("CALL")) return NotYet("CALL");
     return std::nullopt;
@@ -213,16 +195,13 @@ class Classifier {
   [[nodiscard]] static Result<StatementVariant> NotYet(std::string what) {
     return StatementVariant(Unsupported{std::move(what)});
   }
-  [[nodiscard]] Result<StatementVariant> DbaNotYet(std::string what) const {
-    if (!IsAdmin(role_)) {
-      return Status(ErrorCode::kPermissionDenied,
-                    fmt::format("{} requires DBA or System role", what));
-    }
-    return NotYet(std::move(what));
+  [[nodiscard]] Result<StatementVariant> RoutineOrGrant(std::string words) const {
+    KDB_RETURN_IF_ERROR(Check(kRoutinesAndGrants, words));
+    return NotYet(std::move(words));
   }
 
-  static Status ViewsDenied(std::string_view verb) {
-    return PermissionDenied(fmt::format("Only DBA or System roles can {} views", verb));
+  [[nodiscard]] Status Check(Subject subject, std::string_view words) const {
+    return check_ ? check_({subject, words, impersonates_}) : Status();
   }
 
   // The type word before TABLE; the cursor moves behind TABLE when this is about a table.
@@ -261,7 +240,7 @@ class Classifier {
       return NotYet("CREATE TEMPORARY VIEW");
     }
     if (cursor_.Accept("VIEW")) {
-      if (!IsAdmin(role_)) return ViewsDenied("create");
+      KDB_RETURN_IF_ERROR(Check(kViews, "CREATE VIEW"));
       Result<StatementVariant> view = ParseCreateView(text_, tokens_, cursor_, replace);
       if (view.code() != ErrorCode::kInvalidSql) return view;
       return view.status().Prefixed("Invalid CREATE VIEW statement: ");
@@ -271,14 +250,14 @@ class Classifier {
       return ParseCreateIndex(cursor_);
     }
     for (std::string_view what : {"FUNCTION", "PROCEDURE"}) {
-      if (cursor_.Is(what)) return DbaNotYet(fmt::format("CREATE {}", what));
+      if (cursor_.Is(what)) return RoutineOrGrant(fmt::format("CREATE {}", what));
     }
     return std::nullopt;
   }
 
   Parsed Show() {
-    if (cursor_.Is("ALL") && !IsAdmin(sender_)) return AdminOnly("SHOW ALL");
-    if (cursor_.Is("COLUMNS") && !IsAdmin(sender_)) return AdminOnly("SHOW COLUMNS");
+    if (cursor_.Is("ALL")) KDB_RETURN_IF_ERROR(Check(kInternals, "SHOW ALL"));
+    if (cursor_.Is("COLUMNS")) KDB_RETURN_IF_ERROR(Check(kInternals, "SHOW COLUMNS"));
     for (std::string_view what : {"TABLES", "CREATE", "NAMESPACES", "STORAGES", "STATS", "MANIFEST",
                                   "ALL", "COLUMNS", "EXPORT"}) {
       if (cursor_.Is(what)) return ParseShow(cursor_);
@@ -294,12 +273,12 @@ class Classifier {
       cursor_.Skip();
       return ParseDescribeTable(cursor_);
     }
-    if (!IsAdmin(sender_)) return AdminOnly(brief ? "DESC" : "DESCRIBE");
+    KDB_RETURN_IF_ERROR(Check(kInternals, brief ? "DESC" : "DESCRIBE"));
     return ParseDescribeColumns(cursor_);
   }
 
   Result<StatementVariant> ParseExplain() {
-    if (!IsAdmin(sender_)) return AdminOnly("EXPLAIN commands");
+    KDB_RETURN_IF_ERROR(Check(kPlans, "EXPLAIN"));
     Explain explain;
     explain.analyze = cursor_.Accept("ANALYZE");
     cursor_.Accept("VERBOSE");
@@ -315,15 +294,15 @@ class Classifier {
   std::string_view text_;
   Tokens tokens_;
   TokenCursor cursor_;
-  Role sender_;  // counts for statements that only show something
-  Role role_;
+  bool impersonates_;
+  const HeadingCheck& check_;
 };
 
 }  // namespace
 
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role sender,
-                                             Role role, Dialect dialect) {
-  return Classifier(text, tokens, sender, role, dialect).Run();
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Dialect dialect,
+                                             bool impersonates, const HeadingCheck& check) {
+  return Classifier(text, tokens, dialect, impersonates, check).Run();
 }
 
 }  // namespace kalamdb::sql

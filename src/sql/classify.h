@@ -1,10 +1,10 @@
-// Which statement a text is, by its leading words, and who may run it at all.
+// Which statement a text is, by its leading words.
 #pragma once
 
 #include <string_view>
 
-#include "base/ids.h"
 #include "base/status.h"
+#include "sql/heading.h"
 #include "sql/lexer.h"
 #include "sql/statement.h"
 
@@ -15,11 +15,8 @@ struct ClassifiedStatement {
   int max_param = 0;
 };
 
-// Parses one statement without its wrapper. A statement that needs a higher role is refused with
-// kPermissionDenied by its leading words, even if the rest is malformed, so other accounts never
-// reach those parsers. `role` is the one that the statement runs with, which EXECUTE AS USER makes
-// lower than that of the `sender`.
-Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Role sender,
-                                             Role role, Dialect dialect);
+// Parses one statement without its wrapper; `impersonates`: it had one. `check` may be empty.
+Result<ClassifiedStatement> ClassifyAndParse(std::string_view text, Tokens tokens, Dialect dialect,
+                                             bool impersonates, const HeadingCheck& check);
 
 }  // namespace kalamdb::sql

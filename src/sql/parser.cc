@@ -32,7 +32,8 @@ Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
   return Status::Ok();
 }
 
-Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, MemoryClaim* memory) {
+Result<Statement> Parse(std::string_view text, Dialect dialect, MemoryClaim* memory,
+                        const HeadingCheck& check) {
   std::vector<Token> tokens;
   if (Status bad = LexStatement(text, &tokens); !bad.ok()) {
     if (bad.code() == ErrorCode::kBatchParse && IsOpenExecuteAs(text, tokens)) {
@@ -55,9 +56,8 @@ Result<Statement> Parse(std::string_view text, Role role, Dialect dialect, Memor
     statement.body = std::move(*insert);
   } else {
     KDB_RETURN_IF_ERROR(RequireMemory(inner.size() * kBytesPerToken, 0, memory));
-    const Role runs_as = statement.execute_as ? std::min(role, Role::kUser) : role;
     KDB_ASSIGN_OR_RETURN(ClassifiedStatement parsed,
-                         ClassifyAndParse(text, inner, role, runs_as, dialect));
+                         ClassifyAndParse(text, inner, dialect, wrapper->has_value(), check));
     statement.body = std::move(parsed.body);
     statement.max_param = std::max(statement.max_param, parsed.max_param);
   }
@@ -71,10 +71,10 @@ Status TakesNoParameters() {
   return {ErrorCode::kParameterBinding, "Parameters not supported for DDL and admin statements"};
 }
 
-Result<Statement> ParseStatement(std::string_view text, Role role, Dialect dialect,
-                                 MemoryClaim* memory) {
+Result<Statement> ParseStatement(std::string_view text, Dialect dialect, MemoryClaim* memory,
+                                 const HeadingCheck& check) {
   try {
-    return Parse(text, role, dialect, memory);
+    return Parse(text, dialect, memory, check);
   } catch (const std::exception& e) {
     return StatusOf(e);
   }

@@ -2,18 +2,17 @@
 //
 //   SplitBatch      one request text -> statement texts (quotes, comments, $$ quotes respected)
 //   ParseStatement  one text -> Statement: EXECUTE AS USER wrapper, classification by leading
-//                   words with the caller's role (admin-only statements are refused here, before
-//                   anything runs), KalamDB's own statements by a parser of ours, queries and DML
-//                   by libpg_query after token-level rewriting
+//                   words, KalamDB's own statements by a parser of ours, queries and DML by
+//                   libpg_query after token-level rewriting
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/ids.h"
 #include "base/memory_budget.h"
 #include "base/status.h"
+#include "sql/heading.h"
 #include "sql/statement.h"
 
 namespace kalamdb::sql {
@@ -25,14 +24,13 @@ Status CheckSqlLength(std::string_view text);
 // Parts of `text`. Errors: kBatchParse (unterminated quote or comment), kEmptySql.
 Result<std::vector<std::string_view>> SplitBatch(std::string_view text);
 
-// Errors: kInvalidSql, kPermissionDenied ("Admin privileges (DBA or System role) required for
-// ..."), kInvalidInput (EXECUTE AS USER wrapper). Syntax errors have a position; those of planning
-// get theirs from the locations in the tree.
+// Errors: kInvalidSql, kInvalidInput (EXECUTE AS USER wrapper), and those of `check`. Syntax errors
+// have a position; those of planning get theirs from the locations in the tree.
 //
 // Unless `memory` is null, it first claims what the tree and its plan will take. A plain INSERT
 // claims only what exceeds kParsedSizeFactor.
-Result<Statement> ParseStatement(std::string_view text, Role role,
-                                 Dialect dialect = Dialect::kKalam, MemoryClaim* memory = nullptr);
+Result<Statement> ParseStatement(std::string_view text, Dialect dialect = Dialect::kKalam,
+                                 MemoryClaim* memory = nullptr, const HeadingCheck& check = {});
 
 // What a live subscription may be: one query that locks no rows. kInvalidSql otherwise.
 Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory = nullptr);

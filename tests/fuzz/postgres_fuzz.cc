@@ -24,8 +24,7 @@ void FuzzStatements(std::string_view text) {
       for (const SetSetting& change : set->changes)
         (void)settings.Set(change.name, change.value.value_or(""));
     }
-    Result<sql::Statement> parsed =
-        sql::ParseStatement(statement.sql, Role::kSystem, sql::Dialect::kPostgres);
+    Result<sql::Statement> parsed = sql::ParseStatement(statement.sql, sql::Dialect::kPostgres);
     if (parsed.ok()) (void)settings.Translate({params, declared}, &*parsed);
   }
 }

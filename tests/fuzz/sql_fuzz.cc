@@ -9,13 +9,11 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   Result<std::vector<std::string_view>> statements = sql::SplitBatch(text);
   if (statements.ok()) {
     for (const std::string_view statement : *statements) {
-      for (Role role : {Role::kUser, Role::kSystem}) {
-        Result<sql::Statement> parsed = sql::ParseStatement(statement, role);
-        if (parsed.ok()) continue;
-        const Status& error = parsed.status();
-        if (error.message().empty()) __builtin_trap();
-        if (error.position() > static_cast<int64_t>(statement.size())) __builtin_trap();
-      }
+      Result<sql::Statement> parsed = sql::ParseStatement(statement);
+      if (parsed.ok()) continue;
+      const Status& error = parsed.status();
+      if (error.message().empty()) __builtin_trap();
+      if (error.position() > static_cast<int64_t>(statement.size())) __builtin_trap();
     }
   }
   if (const auto query = sql::ParseSubscription(text); query.ok()) (void)sql::ChoosesRows(**query);

@@ -34,7 +34,7 @@ class ColumnChangeTest : public ::testing::Test {
     table_.versions.push_back(table_.schema);
   }
   Result<ColumnChange> Change(const std::string& operation) {
-    auto parsed = sql::ParseStatement("ALTER TABLE n.t " + operation, Role::kSystem);
+    auto parsed = sql::ParseStatement("ALTER TABLE n.t " + operation);
     if (!parsed.ok()) return parsed.status();
     return ChangeColumns(table_, std::get<sql::AlterTable>(parsed->body), sql::Dialect::kKalam);
   }

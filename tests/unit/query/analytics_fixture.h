@@ -30,7 +30,7 @@ class AnalyticsTest : public AnalyticalQueryTest {
   Answer Analyze(const std::string& text, std::vector<Value> params = {}) {
     params_ = std::move(params);
     Answer answer;
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     if (!parsed.ok()) {
       answer.status = parsed.status();
       return answer;

@@ -15,8 +15,7 @@ constexpr int64_t kSecond = 1'000'000;
 TEST_F(AnalyticsTest, SleepsWhenIdleAndWakesForTheNextQuery) {
   EXPECT_FALSE(engine_->loaded());
   EXPECT_EQ(engine_->ReleaseIfIdle(0), 0);
-  Result<sql::Statement> parsed =
-      sql::ParseStatement("SELECT count(*) FROM rooms a, rooms b", role_);
+  Result<sql::Statement> parsed = sql::ParseStatement("SELECT count(*) FROM rooms a, rooms b");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       engine_->Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -39,8 +38,7 @@ TEST_F(AnalyticsTest, SleepsWhenIdleAndWakesForTheNextQuery) {
 
 TEST_F(AnalyticsTest, AnswersSeveralThreadsAtOnce) {
   Result<sql::Statement> parsed = sql::ParseStatement(
-      "SELECT n.body, current_user FROM notes n JOIN rooms r ON r.id = n.room WHERE n.id = 3",
-      role_);
+      "SELECT n.body, current_user FROM notes n JOIN rooms r ON r.id = n.room WHERE n.id = 3");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       engine_->Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -74,7 +72,7 @@ class StoppingSink final : public ResultSink {
 
 TEST_F(AnalyticsTest, StopsWhenTheSinkDoes) {
   Result<sql::Statement> parsed = sql::ParseStatement(
-      "SELECT a.g FROM generate_series(1, 100000000) a(g), generate_series(1, 1000) b(h)", role_);
+      "SELECT a.g FROM generate_series(1, 100000000) a(g), generate_series(1, 1000) b(h)");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       engine_->Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -93,7 +91,7 @@ class ThrowingSink final : public ResultSink {
 };
 
 TEST_F(AnalyticsTest, ARunThatAnExceptionEndsKeepsNothingBusy) {
-  Result<sql::Statement> parsed = sql::ParseStatement("SELECT 1 FROM rooms a, rooms b", role_);
+  Result<sql::Statement> parsed = sql::ParseStatement("SELECT 1 FROM rooms a, rooms b");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       engine_->Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -113,8 +111,7 @@ TEST_F(AnalyticsTest, MemoryIsLimited) {
   analytics::DuckDbEngine small(sources_, options);
   Result<sql::Statement> parsed = sql::ParseStatement(
       "SELECT count(*) FROM (SELECT DISTINCT g * 7919 % 10000019 AS k, CAST(g AS TEXT) FROM "
-      "generate_series(1, 3000000) s(g)) x",
-      role_);
+      "generate_series(1, 3000000) s(g)) x");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       small.Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -156,7 +153,7 @@ TEST_F(AnalyticsTest, MemoryThatIsKnownToBeOfOthersDoesNotCount) {
     if (known) options.memory_elsewhere = [&sink] { return sink.taken.load(); };
     analytics::DuckDbEngine engine(sources_, options);
     Result<sql::Statement> parsed =
-        sql::ParseStatement("SELECT g FROM generate_series(1, 1000000000) s(g), rooms", role_);
+        sql::ParseStatement("SELECT g FROM generate_series(1, 1000000000) s(g), rooms");
     ASSERT_TRUE(parsed.ok());
     Result<SelectPlanPtr> plan =
         engine.Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
@@ -171,7 +168,7 @@ TEST_F(AnalyticsTest, AMissingLibraryIsAnError) {
   analytics::AnalyticsOptions options;
   options.library_path = path_ + "/none.so";
   analytics::DuckDbEngine none(sources_, options);
-  Result<sql::Statement> parsed = sql::ParseStatement("SELECT 1 FROM rooms a, rooms b", role_);
+  Result<sql::Statement> parsed = sql::ParseStatement("SELECT 1 FROM rooms a, rooms b");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       none.Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());

@@ -381,7 +381,7 @@ TEST_F(AnalyticsTest, AsksForAWorkerThreadWhenItRunsUnderABudget) {
 }
 
 TEST_F(AnalyticsTest, APlanOfAnAlteredTableIsPlannedAgain) {
-  Result<sql::Statement> parsed = sql::ParseStatement("SELECT a.id FROM rooms a, rooms b", role_);
+  Result<sql::Statement> parsed = sql::ParseStatement("SELECT a.id FROM rooms a, rooms b");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       engine_->Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());

@@ -149,7 +149,7 @@ class DifferentialTest : public AnalyticalQueryTest {
   // Nothing when both engines say the same, what differs otherwise. `ordered`: rows have a place.
   std::string Difference(const std::string& text, bool ordered = true) {
     ++statements_;
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     if (!parsed.ok()) return fmt::format("does not parse: {}", parsed.status().message());
     const sql::Select& select = *std::get<sql::SelectPtr>(parsed->body);
     Outcome rows = RunOn(EngineChoice::kRowOnly, select);

@@ -22,7 +22,7 @@ Schema Columns() {
 
 std::string Shown(const std::string& expression) {
   const Schema schema = Columns();
-  const auto statement = sql::ParseStatement("SELECT " + expression, Role::kSystem);
+  const auto statement = sql::ParseStatement("SELECT " + expression);
   EXPECT_TRUE(statement.ok()) << expression;
   if (!statement.ok()) return "";
   BindScope scope;

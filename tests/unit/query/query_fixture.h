@@ -101,7 +101,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
 
   // CREATE TABLE by its text, without the rights and checks of the engine.
   void Create(const std::string& text) {
-    Result<sql::Statement> parsed = sql::ParseStatement(text, Role::kSystem);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     ASSERT_TRUE(parsed.ok()) << parsed.status().message();
     const auto& create = std::get<sql::CreateTable>(parsed->body);
     catalog::TableInfo info;
@@ -161,7 +161,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
   Answer Run(const std::string& text, std::vector<Value> params = {}) {
     params_ = std::move(params);
     Answer answer;
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     if (!parsed.ok()) {
       answer.status = parsed.status();
     } else if (auto* select = std::get_if<sql::SelectPtr>(&parsed->body)) {

@@ -277,7 +277,7 @@ TEST_F(SelectTest, RightsAreCheckedWhenItRuns) {
 
 TEST_F(SelectTest, AnAlteredTableMakesThePlanStale) {
   Fill();
-  Result<sql::Statement> parsed = sql::ParseStatement("SELECT id FROM t WHERE id = 1", role_);
+  Result<sql::Statement> parsed = sql::ParseStatement("SELECT id FROM t WHERE id = 1");
   ASSERT_TRUE(parsed.ok());
   Result<SelectPlanPtr> plan =
       PlanSelect(*std::get<sql::SelectPtr>(parsed->body), sources_, nullptr, Options());

@@ -35,7 +35,7 @@ class StopTest : public AnalyticalQueryTest {
       std::atomic<bool>* stopping_;
       size_t at_;
     };
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     EXPECT_TRUE(parsed.ok());
     Result<SelectPlanPtr> plan =
         PlanSelect(*std::get<sql::SelectPtr>(parsed->body), sources_, analytics_, Options());
@@ -94,7 +94,7 @@ TEST_F(StopTest, ASingleLookUpIsNeverStopped) {
 TEST_F(StopTest, SelectingRowsToChangeEndsBeforeAnythingIsSubmitted) {
   stopping_ = true;
   for (const char* text : {"UPDATE t SET n = 0 WHERE n > 5", "DELETE FROM t WHERE n > 5"}) {
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     ASSERT_TRUE(parsed.ok());
     Result<DmlPlanPtr> plan = InternalError("");
     if (auto* update = std::get_if<sql::Update>(&parsed->body)) {
@@ -155,7 +155,7 @@ TEST_F(StopTest, RunsSideBySideAreStoppedEachByItsOwnToken) {
   patient.WatchServer(&other);
   std::thread long_run([this] { ExpectStopped(Select(kHours, kNever)); });
   Result<sql::Statement> parsed =
-      sql::ParseStatement("SELECT count(*) FROM t a, t b WHERE a.n + b.n < 0", Role::kUser);
+      sql::ParseStatement("SELECT count(*) FROM t a, t b WHERE a.n + b.n < 0");
   ASSERT_TRUE(parsed.ok());
   PlanOptions options;
   options.default_ns = "app";

@@ -42,7 +42,7 @@ TEST_F(WorkTest, PlanningHasABudgetToo) {
   std::string patterns = "SELECT id FROM t WHERE v ~ '(?:(?:ab){255}){7}'";
   WorkMeter work(nullptr, 1 << 20, ErrorCode::kNeedsPool);
   const auto plan = [&](const std::string& text) {
-    Result<sql::Statement> parsed = sql::ParseStatement(text, role_);
+    Result<sql::Statement> parsed = sql::ParseStatement(text);
     EXPECT_TRUE(parsed.ok());
     PlanOptions options = Options();
     options.work = &work;
@@ -113,8 +113,7 @@ TEST_F(WorkTest, WhatWasDecidedOutsideHoldsForThatVersionOnly) {
   std::function<void()> change = [&] {
     ++calls;
     shard::Command command;
-    Result<sql::Statement> parsed =
-        sql::ParseStatement("UPDATE t SET v = 'aa' WHERE id = 1", role_);
+    Result<sql::Statement> parsed = sql::ParseStatement("UPDATE t SET v = 'aa' WHERE id = 1");
     command.rows = PlanUpdate(std::get<sql::Update>(parsed->body), sources_, nullptr, Options())
                        .Take()
                        ->Prepare(RunContext{.user = user_, .role = role_})

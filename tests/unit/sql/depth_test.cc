@@ -16,7 +16,7 @@ std::string Repeat(std::string_view part, size_t n) {
   return text;
 }
 
-ErrorCode CodeOf(const std::string& sql) { return ParseStatement(sql, Role::kUser).code(); }
+ErrorCode CodeOf(const std::string& sql) { return ParseStatement(sql).code(); }
 
 TEST(Depth, ChainsOfThousandsOfOperatorsWork) {
   EXPECT_EQ(CodeOf("SELECT a" + Repeat("+a", 2000)), ErrorCode::kOk);
@@ -88,7 +88,7 @@ TEST(Depth, EveryWayToGrowDeepIsCounted) {
            Repeat("SELECT 1 AS case" + Repeat(" UNION SELECT 1", 1000) + " AS end UNION ", 60) +
                "SELECT 1",
        }) {
-    const Status refused = ParseStatement("INSERT INTO t " + query, Role::kUser).status();
+    const Status refused = ParseStatement("INSERT INTO t " + query).status();
     EXPECT_NE(refused.message().find(std::to_string(kMaxTreeDepth)), std::string::npos)
         << query.substr(0, 40) << ": " << refused.message();
   }
@@ -114,7 +114,7 @@ TEST(Depth, ParsingNeedsLittleOfTheCallersStack) {
   ErrorCode code = ErrorCode::kInternal;
   pthread_t thread;
   const auto run = [](void* out) -> void* {
-    Result<Statement> s = ParseStatement("SELECT a" + Repeat("+a", 400), Role::kUser);
+    Result<Statement> s = ParseStatement("SELECT a" + Repeat("+a", 400));
     *static_cast<ErrorCode*>(out) = s.code();
     return nullptr;
   };
@@ -132,13 +132,12 @@ TEST(Depth, ManyRewritesStayLinear) {
 }
 
 TEST(BadText, IsRefused) {
-  EXPECT_EQ(ParseStatement(std::string_view("SELECT '\0'", 10), Role::kUser).code(),
+  EXPECT_EQ(ParseStatement(std::string_view("SELECT '\0'", 10)).code(), ErrorCode::kInvalidSql);
+  EXPECT_EQ(ParseStatement("SELECT '\xc3'").code(), ErrorCode::kInvalidSql);
+  EXPECT_EQ(ParseStatement("SELECT '" + std::string(kMaxSqlBytes, 'x') + "'").code(),
             ErrorCode::kInvalidSql);
-  EXPECT_EQ(ParseStatement("SELECT '\xc3'", Role::kUser).code(), ErrorCode::kInvalidSql);
-  EXPECT_EQ(ParseStatement("SELECT '" + std::string(kMaxSqlBytes, 'x') + "'", Role::kUser).code(),
-            ErrorCode::kInvalidSql);
-  EXPECT_EQ(ParseStatement("SELECT E'\\xff'", Role::kUser).code(), ErrorCode::kInvalidSql);
-  EXPECT_EQ(ParseStatement("SELECT U&'\\0000'", Role::kUser).code(), ErrorCode::kInvalidSql);
+  EXPECT_EQ(ParseStatement("SELECT E'\\xff'").code(), ErrorCode::kInvalidSql);
+  EXPECT_EQ(ParseStatement("SELECT U&'\\0000'").code(), ErrorCode::kInvalidSql);
 }
 
 }  // namespace

@@ -6,7 +6,7 @@ namespace kalamdb::sql {
 namespace {
 
 std::string InsertText(std::string_view sql) {
-  Result<Insert> r = ParseAs<Insert>(sql, Role::kUser);
+  Result<Insert> r = ParseAs<Insert>(sql);
   if (!r.ok()) return "error: " + std::string(r.status().message());
   return TreeText(*r);
 }

@@ -132,7 +132,7 @@ TEST(Queries, SyntaxErrorsQuoteWhatWasWritten) {
 }
 
 TEST(Queries, HighestPlaceholderIsTold) {
-  Result<Statement> s = ParseStatement("SELECT $3, '$9', $1 -- $8", Role::kUser);
+  Result<Statement> s = ParseStatement("SELECT $3, '$9', $1 -- $8");
   ASSERT_TRUE(s.ok());
   EXPECT_EQ(s->max_param, 3);
   EXPECT_EQ(QueryText("SELECT $0"), "error: Invalid placeholder '$0'");
@@ -140,7 +140,7 @@ TEST(Queries, HighestPlaceholderIsTold) {
 }
 
 TEST(Queries, TextIsKeptAsWritten) {
-  Result<Statement> s = ParseStatement("  SELECT  CURRENT_USER() ; ", Role::kUser);
+  Result<Statement> s = ParseStatement("  SELECT  CURRENT_USER() ; ");
   ASSERT_TRUE(s.ok());
   EXPECT_EQ(s->text, "SELECT  CURRENT_USER()");
 }

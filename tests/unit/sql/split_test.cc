@@ -42,7 +42,7 @@ TEST(SplitBatch, RefusesOpenQuotesAndComments) {
   // A lone statement is cut without looking; parsing it finds the same.
   Result<StatementTexts> lone = SplitBatch("SELECT 'x");
   ASSERT_TRUE(lone.ok());
-  EXPECT_EQ(ParseStatement((*lone)[0], Role::kUser).code(), ErrorCode::kBatchParse);
+  EXPECT_EQ(ParseStatement((*lone)[0]).code(), ErrorCode::kBatchParse);
 }
 
 TEST(SplitBatch, RefusesTextThatIsTooLong) {

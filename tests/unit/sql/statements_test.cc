@@ -43,7 +43,7 @@ TEST(NamespaceStatements, DropAlterUse) {
   EXPECT_EQ(ErrorText("ALTER NAMESPACE a SET OPTIONS (x = foo)"), "Invalid value format: foo");
   for (const char* sql :
        {"USE App", "USE NAMESPACE app", "SET NAMESPACE `App`", "USE 'app'", "use \"APP\""}) {
-    Result<UseNamespace> u = ParseAs<UseNamespace>(sql, Role::kUser);
+    Result<UseNamespace> u = ParseAs<UseNamespace>(sql);
     ASSERT_TRUE(u.ok()) << sql;
     EXPECT_EQ(u->name, "app");
   }
@@ -103,7 +103,7 @@ TEST(UserStatements, AlterAndDrop) {
     EXPECT_NE(ErrorText(bad), "no error") << bad;
   }
   // Whose account it is decides, and that is not known here.
-  EXPECT_TRUE(ParseAs<AlterUser>("ALTER USER a SET EMAIL 'x'", Role::kUser).ok());
+  EXPECT_TRUE(ParseAs<AlterUser>("ALTER USER a SET EMAIL 'x'").ok());
   Result<DropUser> d = ParseAs<DropUser>("DROP USER IF EXISTS 'a b'");
   ASSERT_TRUE(d.ok());
   EXPECT_TRUE(d->if_exists);
@@ -111,7 +111,7 @@ TEST(UserStatements, AlterAndDrop) {
 }
 
 TEST(ShowStatements, Forms) {
-  EXPECT_FALSE(ParseAs<ShowTables>("SHOW TABLES", Role::kUser)->ns.has_value());
+  EXPECT_FALSE(ParseAs<ShowTables>("SHOW TABLES")->ns.has_value());
   EXPECT_EQ(ParseAs<ShowTables>("SHOW TABLES IN App")->ns, "app");
   EXPECT_EQ(ParseAs<ShowTables>("SHOW TABLES IN NAMESPACE app")->ns, "app");
   EXPECT_EQ(ErrorText("SHOW TABLES IN"), "Namespace name required after IN");
@@ -129,7 +129,7 @@ TEST(ShowStatements, Forms) {
 }
 
 TEST(DescribeStatements, Forms) {
-  EXPECT_EQ(ParseAs<DescribeTable>("DESCRIBE TABLE a.b", Role::kUser)->name.table, "b");
+  EXPECT_EQ(ParseAs<DescribeTable>("DESCRIBE TABLE a.b")->name.table, "b");
   EXPECT_EQ(ParseAs<DescribeTable>("DESC TABLE b HISTORY")->name.table, "b");
   EXPECT_EQ(ParseAs<DescribeColumns>("DESCRIBE a.b")->name.table, "b");
   EXPECT_EQ(ParseAs<DescribeColumns>("DESC b")->name.table, "b");
@@ -150,7 +150,7 @@ TEST(SetStatement, NeedsANameAndAValue) {
 TEST(TransactionStatements, WordsOfPostgres) {
   for (const char* sql : {"BEGIN", "BEGIN WORK", "START TRANSACTION", "BEGIN TRANSACTION READ ONLY",
                           "START TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ WRITE"}) {
-    EXPECT_TRUE(ParseAs<Begin>(sql, Role::kUser).ok()) << sql;
+    EXPECT_TRUE(ParseAs<Begin>(sql).ok()) << sql;
   }
   EXPECT_TRUE(ParseAs<Commit>("COMMIT TRANSACTION").ok());
   EXPECT_TRUE(ParseAs<Rollback>("ROLLBACK WORK").ok());
@@ -163,8 +163,8 @@ TEST(TransactionStatements, WordsOfPostgres) {
   EXPECT_EQ(ParseAs<RollbackTo>("ROLLBACK TO x")->name, "x");
   EXPECT_EQ(ParseAs<RollbackTo>("ROLLBACK WORK TO SAVEPOINT \"X\"")->name, "x");
   EXPECT_EQ(ParseAs<ReleaseSavepoint>("RELEASE SAVEPOINT x")->name, "x");
-  EXPECT_EQ(ParseAs<KillStatement>("KILL STATEMENT '7'", Role::kUser)->id, "7");
-  EXPECT_EQ(ParseAs<KillTransaction>("KILL TRANSACTION '0190-ab'", Role::kUser)->id, "0190-ab");
+  EXPECT_EQ(ParseAs<KillStatement>("KILL STATEMENT '7'")->id, "7");
+  EXPECT_EQ(ParseAs<KillTransaction>("KILL TRANSACTION '0190-ab'")->id, "0190-ab");
   // The other spellings of the end are not in the dialect.
   EXPECT_EQ(ErrorText("END"), "Unsupported statement type: END");
   EXPECT_EQ(ErrorText("ABORT"), "Unsupported statement type: ABORT");
@@ -174,7 +174,7 @@ TEST(KillStatements, IdsWithAndWithoutQuotes) {
   EXPECT_EQ(ParseAs<KillJob>("KILL JOB 'FL-12ab'")->job_id, "FL-12ab");
   EXPECT_EQ(ParseAs<KillJob>("KILL JOB FL-12ab")->job_id, "FL-12ab");
   EXPECT_EQ(ErrorText("KILL JOB"), "KILL JOB requires a job_id");
-  EXPECT_EQ(ParseAs<KillLiveQuery>("KILL LIVE QUERY 'u-1-c-s'", Role::kUser)->live_id, "u-1-c-s");
+  EXPECT_EQ(ParseAs<KillLiveQuery>("KILL LIVE QUERY 'u-1-c-s'")->live_id, "u-1-c-s");
   EXPECT_EQ(ParseAs<KillLiveQuery>("KILL LIVE QUERY u-c-s")->live_id, "u-c-s");
   EXPECT_EQ(ErrorText("KILL LIVE QUERY 'x'"),
             "Invalid live_query_id format: x. Expected: "

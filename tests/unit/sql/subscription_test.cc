@@ -70,8 +70,7 @@ TEST(Subscriptions, OnlyPlainColumnsOfOneTableChooseRows) {
 TEST(SubscribeToStatement, TableForm) {
   Result<SubscribeTo> s = ParseAs<SubscribeTo>(
       "SUBSCRIBE TO Ns.T WHERE a = 'OPTIONS (' AND options = 1 OPTIONS (last_rows = 10, "
-      "batch_size=5, from_seq_id = 123456789012345678)",
-      Role::kUser);
+      "batch_size=5, from_seq_id = 123456789012345678)");
   ASSERT_TRUE(s.ok()) << s.status().message();
   EXPECT_EQ(s->query, "SELECT * FROM Ns.T WHERE a = 'OPTIONS (' AND options = 1");
   EXPECT_EQ(s->name.schema + "." + s->name.table, "ns.t");

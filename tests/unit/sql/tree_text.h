@@ -201,20 +201,20 @@ inline std::string ExprText(std::string_view sql) {
   return e.ok() ? TreeText(**e) : "error: " + std::string(e.status().message());
 }
 inline std::string QueryText(std::string_view sql) {
-  Result<Statement> s = ParseStatement(sql, Role::kUser);
+  Result<Statement> s = ParseStatement(sql);
   if (!s.ok()) return "error: " + std::string(s.status().message());
   const auto* select = std::get_if<SelectPtr>(&s->body);
   return select == nullptr ? "no query" : TreeText(**select);
 }
 // The message of the error that the statement must end with.
-inline std::string ErrorText(std::string_view sql, Role role = Role::kDba) {
-  Result<Statement> s = ParseStatement(sql, role);
+inline std::string ErrorText(std::string_view sql) {
+  Result<Statement> s = ParseStatement(sql);
   return s.ok() ? "no error" : std::string(s.status().message());
 }
 // The statement as T; the test fails at the access when it is something else.
 template <typename T>
-Result<T> ParseAs(std::string_view sql, Role role = Role::kDba) {
-  Result<Statement> s = ParseStatement(sql, role);
+Result<T> ParseAs(std::string_view sql) {
+  Result<Statement> s = ParseStatement(sql);
   if (!s.ok()) return s.status();
   if (!std::holds_alternative<T>(s->body)) return Status(ErrorCode::kInternal, "another statement");
   return std::get<T>(std::move(s->body));
