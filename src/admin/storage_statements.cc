@@ -48,8 +48,9 @@ Result<std::string> StartAudited(const Deps& deps, const Scope& scope, jobs::Job
                                  std::string action, std::string target) {
   catalog::MetaChange change;
   KDB_ASSIGN_OR_RETURN(const jobs::JobTicket job, deps.jobs->AddTo(&change, std::move(request)));
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::move(action),
-                                    std::move(target), "Job: " + job.id()));
+  KDB_RETURN_IF_ERROR(
+      SignChange(deps, scope, &change, std::move(action), std::move(target), "Job: " + job.id()));
+  KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
   return job.id();
 }
 

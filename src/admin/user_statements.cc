@@ -164,7 +164,7 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
   if (s.change == Change::kPassword) {
     KDB_ASSIGN_OR_RETURN(hash, HashNewPassword(deps, s.value));
   }
-  std::unique_lock<std::mutex> ddl;
+  std::unique_lock<catalog::DdlLock> ddl;
   if (s.change == Change::kStorage) {
     ddl = std::unique_lock(deps.sources.catalog->ddl_lock());  // nobody drops it meanwhile
     KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.value));

@@ -163,7 +163,7 @@ uint64_t Catalog::views_version() const {
   return impl_->views_version.load(std::memory_order_acquire);
 }
 
-std::mutex& Catalog::ddl_lock() { return impl_->ddl; }
+DdlLock& Catalog::ddl_lock() { return impl_->ddl; }
 
 void Catalog::set_on_table_changed(
     std::function<void(const FormerTable& old, const TablePtr& current)> f) {

@@ -16,6 +16,7 @@
 
 #include "base/status.h"
 #include "base/work_meter.h"
+#include "catalog/ddl_lock.h"
 #include "catalog/meta_listener.h"
 #include "catalog/table.h"
 #include "catalog/topic.h"
@@ -142,7 +143,7 @@ class Catalog : public MetaListener {
   // these exist, the change only updates the location of that storage.
   Result<MetaChange> PrepareFirstRecords(const LocalStorage& local, int64_t now_millis);
 
-  virtual std::mutex& ddl_lock();
+  virtual DdlLock& ddl_lock();
   // The caller has checked names and rights. Each returns the writes; nothing is changed before
   // they are committed. kAlreadyExists and kNotFound when the object is there or not, kRetry when
   // the table given is stale.

@@ -33,7 +33,7 @@ struct Catalog::Impl {
   storage::HotStore* store;
   SchemaInterner interner;
   TableCache cache;
-  std::mutex ddl;
+  DdlLock ddl;
   std::function<void(const FormerTable&, const TablePtr&)> on_changed;
   std::function<void()> on_view_changed;
   TermBinder bind_terms;

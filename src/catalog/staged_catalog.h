@@ -28,7 +28,7 @@ class StagedCatalog final : public Catalog {
   Status ForEachTable(std::string_view ns, const TableVisitor& visit) override;
   Result<Record> ReadRecord(std::string_view key) const override;
   Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const override;
-  std::mutex& ddl_lock() override { return below_->ddl_lock(); }
+  DdlLock& ddl_lock() override { return below_->ddl_lock(); }
 
   // Stages the result of a Prepare function instead of committing it. The caller holds ddl_lock().
   // kLimit: the tables that it would keep exceed their owner's share, which holds for `caller`.

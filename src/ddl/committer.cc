@@ -14,8 +14,8 @@ class CommitsAtOnce final : public Committer {
   Status Apply(const Deps& deps, catalog::MetaChange change) override {
     return deps.executor->Execute(std::move(change));
   }
-  Status ApplyIndex(const Deps& deps, catalog::MetaChange change, std::unique_lock<std::mutex>,
-                    const StopToken&) override {
+  Status ApplyIndex(const Deps& deps, catalog::MetaChange change,
+                    std::unique_lock<catalog::DdlLock>, const StopToken&) override {
     return Apply(deps, std::move(change));
   }
 

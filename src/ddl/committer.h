@@ -29,7 +29,7 @@ class Committer {
   // The same for a change that adds an index. A transaction enters its own rows, which takes long
   // with expressions, and releases `lock` before that.
   virtual Status ApplyIndex(const Deps& deps, catalog::MetaChange change,
-                            std::unique_lock<std::mutex> lock, const StopToken& stop) = 0;
+                            std::unique_lock<catalog::DdlLock> lock, const StopToken& stop) = 0;
 
   // Stores with `change` a job that brings the existing rows in line with it. A transaction leaves
   // `job` empty, because its COMMIT does that work.

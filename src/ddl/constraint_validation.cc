@@ -132,7 +132,7 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
     catalog::MetaChange change;
     job_->Withdraw(&change);
     // If this commit fails, the job runs and finds nothing to drop.
-    (void)CommitChange(deps_, std::move(change));
+    (void)deps_.executor->Execute(std::move(change));
   }
   return scanned;
 }

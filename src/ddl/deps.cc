@@ -25,6 +25,12 @@ Status SignChange(const Deps& deps, const Scope& scope, catalog::MetaChange* cha
   return {};
 }
 
+Status CommitChange(const Deps& deps, catalog::MetaChange change) {
+  if (!deps.sources.catalog->ddl_lock().HeldByThisThread())
+    return InternalError("a change of the catalog was prepared without its lock");
+  return deps.committer->Apply(deps, std::move(change));
+}
+
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details) {
   KDB_RETURN_IF_ERROR(

@@ -71,10 +71,9 @@ auth::AuditEntry MakeAuditEntry(const Scope& scope, std::string action, std::str
 Status SignChange(const Deps& deps, const Scope& scope, catalog::MetaChange* change,
                   std::string action, std::string target, std::string details);
 
-// Committer::Apply, for a change that has its audit entry elsewhere or needs none.
-inline Status CommitChange(const Deps& deps, catalog::MetaChange change) {
-  return deps.committer->Apply(deps, std::move(change));
-}
+// Committer::Apply, for a change that has its audit entry elsewhere or needs none. kInternal: the
+// caller does not hold the catalog's lock, so the change may undo that of another statement.
+Status CommitChange(const Deps& deps, catalog::MetaChange change);
 // SignChange and CommitChange.
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details = {});

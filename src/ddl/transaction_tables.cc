@@ -97,7 +97,8 @@ Status TransactionTables::Apply(const Deps&, catalog::MetaChange change) {
 }
 
 Status TransactionTables::ApplyIndex(const Deps&, catalog::MetaChange change,
-                                     std::unique_lock<std::mutex> lock, const StopToken& stop) {
+                                     std::unique_lock<catalog::DdlLock> lock,
+                                     const StopToken& stop) {
   KDB_RETURN_IF_ERROR(Stage(change));
   lock.unlock();
   return Follow(change, &stop);

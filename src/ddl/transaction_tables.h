@@ -28,8 +28,8 @@ class TransactionTables final : public Committer {
 
   [[nodiscard]] bool stages() const override { return true; }
   Status Apply(const Deps&, catalog::MetaChange change) override;
-  Status ApplyIndex(const Deps&, catalog::MetaChange change, std::unique_lock<std::mutex> lock,
-                    const StopToken& stop) override;
+  Status ApplyIndex(const Deps&, catalog::MetaChange change,
+                    std::unique_lock<catalog::DdlLock> lock, const StopToken& stop) override;
   Status AddJobForRows(const Deps&, catalog::MetaChange*, jobs::JobRequest,
                        std::optional<jobs::JobTicket>*) override {
     return {};
