@@ -15,8 +15,10 @@
 #include "cold/checksum.h"
 #include "cold/segment.h"
 #include "cold/upload_record.h"
+#include "shard/shard_map.h"
+#include "storage/checkpoint_check.h"
 #include "storage/data_directory.h"
-#include "storage/table_file.h"
+#include "storage/format_file.h"
 
 namespace kalamdb::backup {
 namespace {
@@ -129,21 +131,13 @@ class Backup {
     KDB_RETURN_IF_ERROR(source_.store->Checkpoint(
         copy_ / part::kStore.name, former_.empty() ? former_ : former_ / part::kStore.name));
     const storage::SnapshotPtr after = source_.store->GetSnapshot();
-    KDB_RETURN_IF_ERROR(VerifyCheckpoint());
+    // A damaged copy must not take the place of a good one.
+    KDB_RETURN_IF_ERROR(storage::VerifyCheckpoint(copy_ / part::kStore.name, &stop_));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
     KDB_RETURN_IF_ERROR(CopyUploads(after));
-    KDB_RETURN_IF_ERROR(CopyFile(source_.data.Path(part::kFormat), copy_ / part::kFormat.name));
+    KDB_RETURN_IF_ERROR(
+        storage::WriteFormat(storage::DataDirectory(copy_), shard::ShardMap().user_shards));
     return SyncFileSystem(directory_);
-  }
-
-  // A damaged copy must not take the place of a good one.
-  Status VerifyCheckpoint() const {
-    KDB_ASSIGN_OR_RETURN(const auto files, ListDirectory(copy_ / part::kStore.name));
-    for (const fs::path& file : files) {
-      KDB_RETURN_IF_ERROR(stop_.Check());
-      if (file.extension() == ".sst") KDB_RETURN_IF_ERROR(storage::VerifyTableFile(file));
-    }
-    return {};
   }
 
   // Path and size are not enough: the former copy may be of another data directory, or damaged.

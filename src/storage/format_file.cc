@@ -92,6 +92,10 @@ Status CheckHasCurrent(const std::string& store) {
   return {};
 }
 
+Status WriteFormat(const DataDirectory& data, int user_shards) {
+  return WriteFileDurably(data.Path(part::kFormat), Expected(user_shards), 0644);
+}
+
 Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
                            const std::function<Status(int earlier)>& before_change) {
   const std::string& directory = data.root();
@@ -108,14 +112,14 @@ Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
           "data directory '{}' holds a store but no FORMAT file: it was not made by this program",
           directory));
     }
-    return WriteFileDurably(path, expected, 0644);
+    return WriteFormat(data, user_shards);
   }
   KDB_ASSIGN_OR_RETURN(const std::string found, ReadSmallFile(path));
   if (found == expected) return Status::Ok();
   for (int earlier = 1; earlier < kFormatVersion; ++earlier) {
     if (found != Expected(user_shards, earlier)) continue;
     KDB_RETURN_IF_ERROR(before_change(earlier));
-    return WriteFileDurably(path, expected, 0644);
+    return WriteFormat(data, user_shards);
   }
   return InvalidOperation(
       fmt::format("data directory '{}' has an unknown format: found '{}', this program needs '{}'",

@@ -30,6 +30,9 @@ inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
                            const std::function<Status(int earlier)>& before_change);
 
+// Writes the file for data that this program has written.
+Status WriteFormat(const DataDirectory& data, int user_shards);
+
 // kInvalidOperation if the directory has had a store, and has none now. An empty one would hide the
 // loss, and its flushes would overwrite the files of the real one. The sign is storage/, which the
 // first start makes after the store.
