@@ -136,6 +136,9 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
                         const std::string& owner, const Group& group, uint64_t number,
                         const storage::SnapshotPtr& snapshot, const StopToken& stop,
                         Compacted* compacted) {
+  // The new file would give damaged values a good checksum, and replace the good copies of other
+  // nodes.
+  for (const Segment& old : group.segments) deps_.storages->CheckAgain(old);
   // Whatever is alive in that range of _seq is in one of these segments.
   const RowsToWrite rows{table, owner, snapshot, group.segments.front().after,
                          group.segments.back().until};

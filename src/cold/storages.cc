@@ -136,6 +136,11 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
   return file;
 }
 
+void Storages::CheckAgain(const Segment& segment) {
+  std::lock_guard lock(mutex_);
+  checked_.Remove(CacheName(segment.storage_id, segment.path));
+}
+
 Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* stop) {
   if (const auto base = restored_.DirectoryWith(segment.storage_id, segment.path)) {
     return std::make_shared<const std::string>(*base + segment.path);

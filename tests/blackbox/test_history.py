@@ -33,6 +33,12 @@ def compact(root, table):
     return job["message"]
 
 
+def flip_a_bit(path):
+    with open(path, "r+b") as file:
+        middle = os.path.getsize(path) // 2
+        os.pwrite(file.fileno(), bytes([os.pread(file.fileno(), 1, middle)[0] ^ 1]), middle)
+
+
 def segments(server):
     return [os.path.join(folder, name) for folder, _, names in os.walk(server.directory + "/data/storage") for name in names
             if name.endswith(".parquet")]
@@ -357,6 +363,16 @@ class History(unittest.TestCase):
             file.write(good)
         self.assertIn("became 1", compact(self.root, "h.damaged"))
         self.assertEqual(self.root.rows("SELECT v FROM h.damaged ORDER BY id"), [["v%d" % i] for i in range(4)])
+
+    def test_a_compaction_notices_damage_that_came_after_the_first_read(self):
+        self.root.sql("CREATE TABLE h.rotten (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
+        for i in range(2):
+            self.root.sql("INSERT INTO h.rotten VALUES ($1, $2)", [i, os.urandom(5000).hex()])
+            flush(self.root, "h.rotten")
+        self.root.sql("SELECT * FROM h.rotten")
+        flip_a_bit(next(p for p in segments(self.server) if "/rotten/" in p))
+        self.assertIn("it is not what was written", ended(self.root, job_of(self.root.sql("STORAGE COMPACT TABLE h.rotten")))["message"])
+        self.root.sql("DROP TABLE h.rotten")
 
     def test_one_owner_s_damaged_segment_does_not_stop_the_merges_of_others(self):
         self.root.sql("CREATE TABLE h.shared_fate (id INT PRIMARY KEY) WITH (TYPE = 'USER')")

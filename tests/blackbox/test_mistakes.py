@@ -8,7 +8,7 @@ import tempfile
 import unittest
 
 from kalamdb import PASSWORD, Server, SqlError
-from test_history import flush
+from test_history import flip_a_bit, flush
 from test_jobs import ended, job_of, wait_for
 from uploads import insert
 
@@ -195,6 +195,16 @@ class TestBackups(MistakeTest):
             return False
 
         wait_for(is_refused)  # a compaction may have read the file already, and replaces it
+
+    def test_a_damaged_manifest_or_format_file_does_not_spoil_the_backup(self):
+        pathlib.Path(self.data + "/FORMAT").write_text("damaged")
+        self.assertEqual(self.backup()["status"], "completed")
+        (copy,) = glob.glob(self.elsewhere + "/copy-*")
+        self.assertTrue(pathlib.Path(copy + "/FORMAT").read_text().startswith("kalamdb-data"))
+        (manifest,) = glob.glob(self.data + "/rocksdb/MANIFEST-*")
+        flip_a_bit(manifest)
+        self.assertRegex(self.backup()["message"], "MANIFEST.* is damaged")
+        self.assertEqual(glob.glob(self.elsewhere + "/copy-*"), [copy])
 
     def test_a_second_restore_keeps_what_the_first_has_replaced(self):
         self.backup()
