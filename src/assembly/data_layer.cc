@@ -124,8 +124,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   storage_options.store = store.get();
   if (runtime_.node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
-        data.root(),
-        [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
+        data, [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
   }
   storage_options.replicas = file_replicas.get();
   storage_options.shared_directories = runtime_.config.cluster.shared_directories;

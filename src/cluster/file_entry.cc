@@ -65,6 +65,13 @@ Status WritePiece(const std::filesystem::path& path, const FileChange& change, b
 
 }  // namespace
 
+Status CheckStorageIsMounted(const storage::DataDirectory& data) {
+  const std::string mark = data.Path(storage::part::kLocalStorage, kStorageMark);
+  KDB_ASSIGN_OR_RETURN(const bool is_there, FileExists(mark));
+  return is_there ? Status()
+                  : StorageError(fmt::format("{} is missing: is its disk mounted?", mark));
+}
+
 bool IsInside(std::string_view path) {
   return !path.empty() && path.front() != '/' &&
          path.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos &&
@@ -91,6 +98,7 @@ Result<std::vector<FileChange>> ParseFileEntry(std::string_view entry) {
 
 Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const std::vector<FileChange> changes, ParseFileEntry(entry));
+  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data));
   const std::filesystem::path base = data.root();
   std::filesystem::path top;  // storage or exports; one entry concerns one of them
   bool new_names = false;
@@ -107,10 +115,11 @@ Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data
 
 Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
                              const StopToken* stop) {
+  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
   const auto kind = durable ? FileChange::Kind::kWriteDurably : FileChange::Kind::kWrite;
   std::string entry, piece(kFileEntryBytes, '\0');
   for (const std::string& path : paths) {
-    std::ifstream file(directory_ + "/" + path, std::ios::binary);
+    std::ifstream file(data_.root() + "/" + path, std::ios::binary);
     for (uint64_t offset = 0; !file.eof(); offset += piece.size()) {
       file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
       if (file.bad() || (!file && !file.eof())) {
@@ -127,6 +136,7 @@ Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
 }
 
 Status FileEntryWriter::Remove(const std::string& path) {
+  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
   std::string entry;
   KDB_RETURN_IF_ERROR(AppendChange(&entry, {FileChange::Kind::kRemove, path}));
   return agree_(std::move(entry));

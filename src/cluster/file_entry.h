@@ -17,6 +17,11 @@
 
 namespace kalamdb::cluster {
 
+// An empty file in the storage `local`, whose absence shows that the files there are lost.
+inline constexpr std::string_view kStorageMark = ".member";
+// kStorage: the mark is missing. What a node wrote there now would vanish when the disk is back.
+Status CheckStorageIsMounted(const storage::DataDirectory& data);
+
 // Whether a path that another node has named stays below the directory that it is relative to.
 bool IsInside(std::string_view path);
 
@@ -37,14 +42,14 @@ Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data
 class FileEntryWriter final : public cold::FileReplicas {
  public:
   // `agree` returns when an entry is committed.
-  FileEntryWriter(std::string directory, std::function<Status(std::string entry)> agree)
-      : directory_(std::move(directory)), agree_(std::move(agree)) {}
+  FileEntryWriter(storage::DataDirectory data, std::function<Status(std::string entry)> agree)
+      : data_(std::move(data)), agree_(std::move(agree)) {}
 
   Status Copy(std::span<const std::string> paths, bool durable, const StopToken* stop) override;
   Status Remove(const std::string& path) override;
 
  private:
-  const std::string directory_;
+  const storage::DataDirectory data_;
   const std::function<Status(std::string entry)> agree_;
 };
 

@@ -6,6 +6,7 @@
 
 #include "base/durable_file.h"
 #include "base/local_files.h"
+#include "cluster/file_entry.h"
 #include "cluster/store_copy.h"
 #include "storage/format_file.h"
 
@@ -15,8 +16,6 @@ namespace {
 namespace part = storage::part;
 
 constexpr uint64_t kFirstTerm = 1;
-// An empty file in the storage `local`, whose absence shows that the files there are lost.
-constexpr std::string_view kStorageMark = ".member";
 
 // The directory alone may be a mount point, or the place of the server's log files.
 Result<bool> HasStoredLog(const storage::DataDirectory& data) {

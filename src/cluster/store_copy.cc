@@ -2,9 +2,11 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <charconv>
+#include <deque>
 #include <filesystem>
 #include <fstream>
 
@@ -14,6 +16,7 @@
 #include "base/percent.h"
 #include "base/secret_file.h"
 #include "client/http_client.h"
+#include "cluster/copy_repair.h"
 #include "cluster/file_entry.h"
 #include "cluster/node.h"
 #include "cluster/peer_link.h"
@@ -27,6 +30,10 @@ namespace part = storage::part;
 using std::chrono::milliseconds;
 
 constexpr int kRetryMillis = 300;
+// After a damaged copy. The next one is probably damaged too, and costs the leader as much.
+constexpr int kDamageRetryMillis = 10'000;
+// In the place of a copy's number: the files of the storage `local` as they are now.
+constexpr std::string_view kCurrentFiles = "current/storage/";
 // Enough copies for nodes that join at the same time, and for one that has given up.
 constexpr uint64_t kKeptCopies = 4;
 
@@ -57,6 +64,31 @@ Status ReplacePart(const fs::path& from, const fs::path& to) {
   KDB_RETURN_IF_ERROR(SyncFileSystem(to));
   fs::rename(from, from.string() + ".moved", error);
   return error ? FileError("move", from, error) : Status();
+}
+
+// Hard links do not reach across file systems, so a part on another one is really copied. That may
+// take half of the free space at most: a leader whose disk is full leaves the cluster.
+Status CheckRoomForCopy(const storage::DataDirectory& data, const fs::path& to) {
+  struct stat target {};
+  if (stat(to.c_str(), &target) != 0) return ErrnoError("read", to);
+  uint64_t needed = 0;
+  for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
+    struct stat about {};
+    const std::string path = data.Path(one);
+    if (stat(path.c_str(), &about) != 0 || about.st_dev == target.st_dev || !S_ISDIR(about.st_mode))
+      continue;
+    KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(path));
+    for (const fs::path& file : files) {
+      if (stat(file.c_str(), &about) == 0) needed += static_cast<uint64_t>(about.st_size);
+    }
+  }
+  std::error_code error;
+  const uint64_t free = fs::space(to, error).available;
+  if (error || needed <= free / 2) return {};
+  return StorageError(
+      fmt::format("a copy for another node needs {} MiB in {}, and may take half of the {} MiB "
+                  "that are free there",
+                  needed >> 20, data.Path(part::kTemporary), free >> 20));
 }
 
 // Closes itself.
@@ -120,11 +152,12 @@ std::string NameParameter(const std::string& name) {
 class Fetch {
  public:
   Fetch(const NodeOptions& options, const ReplicaState& before, std::string directory,
-        int interrupt_fd)
+        int interrupt_fd, Logger* log)
       : options_(options),
         before_(before),
         directory_(std::move(directory)),
-        interrupt_fd_(interrupt_fd) {}
+        interrupt_fd_(interrupt_fd),
+        log_(log) {}
 
   Status FromLeader() {
     KDB_ASSIGN_OR_RETURN(const std::string address, FindLeader(options_, before_, interrupt_fd_));
@@ -164,12 +197,34 @@ class Fetch {
         return {ErrorCode::kUnavailable, "the leader's list of files is damaged"};
       }
       const std::string name(line.substr(blank + 1));
-      KDB_RETURN_IF_ERROR(FetchFile(http, name, size));
       copy = name.substr(0, name.find('/'));
+      KDB_RETURN_IF_ERROR(
+          FetchFile(http, name, size, fs::path(directory_) / name.substr(name.find('/') + 1)));
     }
     // The copy keeps files of the leader alive. If this request is lost, later copies remove it.
     (void)Ask(http, "POST", kCopyPath, copy).ok();
-    return {};
+    return CheckAndRepair();
+  }
+
+  // A file that the copy lacks is taken from this node's old data, or else from any other node.
+  Status CheckAndRepair() {
+    std::vector<FileSource> sources;
+    sources.emplace_back([this](const std::string& path, uint64_t, const std::string& to) {
+      // No link, because the next source would write into the old file.
+      const Status copied = CopyTree(options_.data.Path(part::kLocalStorage, path), to, {});
+      return copied.ok() ? copied : NotFound(copied.message());
+    });
+    std::deque<client::HttpClient> peers;
+    for (const Peer& peer : options_.peers) {
+      KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
+      client::HttpClient* const http = &peers.emplace_back(endpoint, QuestionTimeouts());
+      http->SetInterrupt(interrupt_fd_);
+      sources.emplace_back(
+          [this, http](const std::string& path, uint64_t size, const std::string& to) {
+            return FetchFile(http, std::string(kCurrentFiles) + path, size, to);
+          });
+    }
+    return CheckAndRepairCopy(storage::DataDirectory(directory_), sources, log_);
   }
 
   Result<std::string> Ask(client::HttpClient* http, const char* method, std::string path,
@@ -177,9 +232,8 @@ class Fetch {
     return AskNode(options_, http, method, std::move(path), std::move(body));
   }
 
-  Status FetchFile(client::HttpClient* http, const std::string& name, uint64_t size) {
-    // Behind the number of the copy.
-    const fs::path path = fs::path(directory_) / name.substr(name.find('/') + 1);
+  Status FetchFile(client::HttpClient* http, const std::string& name, uint64_t size,
+                   const fs::path& path) {
     std::error_code error;
     fs::create_directories(path.parent_path(), error);
     const File file(path);
@@ -203,6 +257,7 @@ class Fetch {
   const ReplicaState& before_;
   const std::string directory_;
   const int interrupt_fd_;
+  Logger* const log_;
 };
 
 }  // namespace
@@ -233,17 +288,9 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
   fs::remove_all(all / fmt::to_string(number_ - kKeptCopies), error);
   fs::create_directories(directory, error);
   if (error) return FileError("make", directory, error);
-  // OWNER is copied too, so that all nodes claim storages with one id (cold::Storages::Claim).
-  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_.Path(part::kOwner)).status());
-  // In this order: the log goes back to something that the store has.
-  node_->HoldLog();
-  const storage::DataDirectory copy(directory);
-  KDB_RETURN_IF_ERROR(node_->CheckpointLog(copy.Path(part::kLog)));
-  KDB_RETURN_IF_ERROR(store_->Checkpoint(copy.Path(part::kStore)));
-  for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
-    KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data_.Path(one)));
-    if (!has_part || fs::exists(copy.Path(one), error)) continue;
-    KDB_RETURN_IF_ERROR(CopyTree(data_.Path(one), copy.Path(one), kLinks));
+  if (Status made = MakeCopy(storage::DataDirectory(directory)); !made.ok()) {
+    fs::remove_all(directory, error);  // the disk may be full
+    return made;
   }
   std::string files;
   KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(directory));
@@ -259,6 +306,26 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
     return Status(ErrorCode::kUnavailable, "the leader has not stored the new member yet");
   }
   return files;
+}
+
+Status CopySource::MakeCopy(const storage::DataDirectory& copy) {
+  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
+  KDB_RETURN_IF_ERROR(CheckRoomForCopy(data_, copy.root()));
+  // OWNER is copied too, so that all nodes claim storages with one id (cold::Storages::Claim).
+  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_.Path(part::kOwner)).status());
+  // In this order: the log goes back to something that the store has.
+  node_->HoldLog();
+  // No file that the checkpoint names is deleted while this snapshot is read.
+  const storage::SnapshotPtr reader = store_->GetSnapshot();
+  KDB_RETURN_IF_ERROR(node_->CheckpointLog(copy.Path(part::kLog)));
+  KDB_RETURN_IF_ERROR(store_->Checkpoint(copy.Path(part::kStore)));
+  std::error_code error;
+  for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
+    KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data_.Path(one)));
+    if (!has_part || fs::exists(copy.Path(one), error)) continue;
+    KDB_RETURN_IF_ERROR(CopyTree(data_.Path(one), copy.Path(one), kLinks));
+  }
+  return {};
 }
 
 void CopySource::End(uint64_t number) {
@@ -278,8 +345,11 @@ Result<bool> CopySource::RemoveAbandoned() {
 
 Result<std::string> CopySource::Read(std::string_view name, uint64_t from) const {
   if (!IsInside(name)) return NotFound("no such file");
-  node_->HoldLog();
-  const std::string path = fmt::format("{}/{}", copies_path_, name);
+  const bool current = name.starts_with(kCurrentFiles);
+  if (!current) node_->HoldLog();
+  const std::string path = current
+                               ? data_.Path(part::kLocalStorage, name.substr(kCurrentFiles.size()))
+                               : fmt::format("{}/{}", copies_path_, name);
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return NotFound("no such file");
   std::string piece(kMaxCopiedPiece, '\0');
@@ -295,7 +365,7 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
   const storage::DataDirectory copy(options.data.Path(part::kStagedCopy));
   std::string said;
   for (;;) {
-    Fetch fetch(options, before, copy.root(), interrupt_fd);
+    Fetch fetch(options, before, copy.root(), interrupt_fd, log);
     Status fetched = fetch.FromLeader();
     // Without this member there may be no majority, and so no leader. A node without a log does not
     // know which entries it has acknowledged.
@@ -311,7 +381,8 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
       said = now;
     }
     pollfd interrupt = {interrupt_fd, POLLIN, 0};
-    if (poll(&interrupt, 1, kRetryMillis) > 0) {
+    if (poll(&interrupt, 1,
+             fetched.code() == ErrorCode::kCorruption ? kDamageRetryMillis : kRetryMillis) > 0) {
       return InvalidOperation("the server ends before it has joined the cluster");
     }
   }

@@ -43,10 +43,13 @@ class CopySource {
   void End(uint64_t number);
   // Removes the copies of nodes that never came to End. False: a node may still read one.
   Result<bool> RemoveAbandoned();
-  // At most kMaxCopiedPiece bytes of a file. kNotFound: it is no file of the copy.
+  // At most kMaxCopiedPiece bytes of a file of a copy, or of "current/storage/<path>", with which
+  // another node repairs its copy (cluster/copy_repair.h). kNotFound: there is no such file.
   Result<std::string> Read(std::string_view name, uint64_t from) const;
 
  private:
+  Status MakeCopy(const storage::DataDirectory& copy);
+
   Node* const node_;
   storage::HotStore* const store_;
   const storage::DataDirectory data_;
