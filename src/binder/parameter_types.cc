@@ -34,6 +34,13 @@ bool TakesCount(const sql::Expr& call, size_t argument) {
                                              "trunc", "lag", "lead", "nth_value"});
 }
 
+// What a function wants as this argument, whatever the others are.
+DataType OwnType(const sql::Expr& call, size_t argument) {
+  if (TakesCount(call, argument)) return DataType::Of(TypeKind::kInt);
+  if (call.name == "to_timestamp" && call.args.size() == 1) return DataType::Of(TypeKind::kDouble);
+  return expr::FixedArgument(call.name, call.args.size(), argument).value_or(kUnknown);
+}
+
 // The type for operands whose common type is `common`, in a place that expects `expected`.
 DataType InPlace(const DataType& common, const DataType& expected) {
   if (common.kind == TypeKind::kNull) return expected;
@@ -266,6 +273,9 @@ class Inference {
           Visit(arg, expected.kind == TypeKind::kList ? expected.element() : kUnknown);
         }
         return;
+      case ExprKind::kIndex:
+        Visit(e.args[0]);
+        return Visit(e.args[1], DataType::Of(TypeKind::kInt));
       default:
         for (const sql::ExprPtr& arg : e.args) Visit(arg);
     }
@@ -284,12 +294,20 @@ class Inference {
       const DataType list = TypeOf(*e.args[1]);
       return Visit(e.args[0], list.kind == TypeKind::kList ? list.element() : kUnknown);
     }
+    if (op == "||") {
+      // As a text, the backslashes and zeros of binary data would be read as escapes and errors.
+      const DataType common = CommonType(e.args);
+      const DataType joined = common.kind == TypeKind::kNull ? expected : common;
+      const bool is_bytes = joined.kind == TypeKind::kBytes;
+      for (const sql::ExprPtr& arg : e.args) Visit(arg, is_bytes ? joined : text);
+      return;
+    }
     if (op.find("like") != std::string_view::npos || op.find('~') != std::string_view::npos ||
-        op.find("similar") != std::string_view::npos || op == "||" || op == "->" || op == "->>") {
+        op.find("similar") != std::string_view::npos || IsOneOf(op, {"->", "->>", "?"})) {
       for (const sql::ExprPtr& arg : e.args) Visit(arg, text);
       return;
     }
-    if ((op == "?|" || op == "?&") && e.args.size() == 2) {
+    if (IsOneOf(op, {"?|", "?&", "#>", "#>>"}) && e.args.size() == 2) {
       Visit(e.args[0]);
       return Visit(e.args[1], DataType::ListOf(text));
     }
@@ -297,16 +315,24 @@ class Inference {
     DataType common = CommonType(e.args);
     const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
     if (computes) common = InPlace(common, expected);
+    // What multiplies or divides an interval is a number, whatever the result is added to.
+    const auto is_interval = [](const sql::ExprPtr& arg) {
+      return arg != nullptr && arg->kind == ExprKind::kInterval;
+    };
+    if (IsOneOf(op, {"*", "/"}) &&
+        (IsInstant(common.kind) || std::ranges::any_of(e.args, is_interval)))
+      common = DataType::Of(TypeKind::kDouble);
     for (const sql::ExprPtr& arg : e.args) Visit(arg, common);
   }
 
   void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
-    if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least"})) {
+    if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least", "nvl", "mod"})) {
       common = InPlace(CommonType(e.args), expected);
     }
     for (size_t i = 0; i < e.args.size(); ++i) {
-      Visit(e.args[i], TakesCount(e, i) ? DataType::Of(TypeKind::kInt) : common);
+      const DataType own = OwnType(e, i);
+      Visit(e.args[i], own.kind != TypeKind::kNull ? own : common);
     }
     for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
     Visit(e.filter, DataType::Of(TypeKind::kBoolean));

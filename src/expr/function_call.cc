@@ -109,8 +109,7 @@ char Letter(std::string_view params, size_t i) {
 }
 
 int TotalDistance(const Overload& overload, std::span<const ExprPtr> args) {
-  const int count = static_cast<int>(args.size());
-  if (overload.repeats() ? count < overload.min_args() : count != overload.min_args()) return -1;
+  if (!overload.Takes(args.size())) return -1;
   int total = 0;
   for (size_t i = 0; i < args.size(); ++i) {
     const int d = Distance(Letter(overload.params, i), *args[i]);
@@ -260,6 +259,21 @@ std::optional<DataType> FixedResult(std::string_view name) {
   Overload any{};
   any.result = result;
   return ResultType(any, {});
+}
+
+std::optional<DataType> FixedArgument(std::string_view name, size_t count, size_t argument) {
+  std::string letters;
+  ForEachOverload([&](const Overload& o) {
+    if (o.name == name && o.Takes(count)) letters += Letter(o.params, argument);
+  });
+  const auto all_among = [&](std::string_view some) {
+    return !letters.empty() && letters.find_first_not_of(some) == std::string::npos;
+  };
+  if (all_among("bx")) return DataType::Of(TypeKind::kBytes);
+  if (all_among("i")) return DataType::Of(TypeKind::kBigInt);
+  if (all_among("d")) return DataType::Of(TypeKind::kDouble);
+  if (all_among("o")) return DataType::Of(TypeKind::kBoolean);
+  return std::nullopt;
 }
 
 Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args) {

@@ -76,6 +76,10 @@ std::string_view DuckdbSpelling(const FunctionInfo& function, int args);
 // arguments.
 std::optional<DataType> FixedResult(std::string_view name);
 
+// The type that all overloads of a function with `count` arguments want as `argument` (from 0), if
+// that is BYTES, a number or BOOLEAN.
+std::optional<DataType> FixedArgument(std::string_view name, size_t count, size_t argument);
+
 // Whether `name` is a REGEXP_ function that takes a number as `argument` (from 0) of `count`.
 bool RegexTakesNumber(std::string_view name, size_t count, size_t argument);
 

@@ -10,6 +10,7 @@
 #include <array>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "expr/node.h"
 
@@ -91,6 +92,10 @@ struct Overload {
     return static_cast<int>(params.size()) - (repeats() ? 2 : 0);
   }
   [[nodiscard]] int max_args() const { return repeats() ? -1 : min_args(); }  // -1: any number
+  [[nodiscard]] bool Takes(size_t count) const {
+    return repeats() ? std::cmp_greater_equal(count, min_args())
+                     : std::cmp_equal(count, min_args());
+  }
 };
 
 std::span<const Overload> TextFunctions();

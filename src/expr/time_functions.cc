@@ -222,6 +222,16 @@ Datum ToTimestamp(const ScalarCall& call, Args a) {
   if (IsInteger(a[0].kind)) return call.Int(a[0].i * kSecond);
   return call.Int(std::llround(seconds * 1e6));
 }
+// Drivers send numbers as texts without a type.
+Datum TextToTimestamp(const ScalarCall& call, Args a) {
+  if (double seconds = 0; ParseDouble(a[0].text(), &seconds)) {
+    const Datum number = Datum::Real(TypeKind::kDouble, seconds);
+    return ToTimestamp(call, {&number, 1});
+  }
+  const Result<Datum> instant = CastDatum(a[0], call.type, call.frame.arena);
+  if (!instant.ok()) call.frame.Fail(instant.status());
+  return instant.ok() ? *instant : call.Null();
+}
 // The value is TIMESTAMP already: text was read as one.
 Datum Same(const ScalarCall& call, Args a) { return call.Int(a[0].i); }
 Datum DateOf(const ScalarCall& call, Args a) { return call.Int(FloorDiv(a[0].i, kDay)); }
@@ -370,6 +380,7 @@ constexpr Overload kTimeFunctions[] = {
     {"extract", "tT", 'd', kPlain, TimePart},
     {"to_timestamp", "d", 'z', kPlain, ToTimestamp},
     {"to_timestamp", "s", 'z', kPlain, Same},
+    {"to_timestamp", "j", 'z', kPlain, TextToTimestamp},
     {"to_timestamp", "tt", 'z', kPlain, TimeByPattern},
     {"to_date", "s", 'D', kPlain, DateOf},
     {"to_date", "tt", 'D', kPlain, TimeByPattern},

@@ -110,7 +110,10 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
       bool local = false;
       if (argument(0).empty() || !ParseBool(argument(2), &local))
         return Fail(InvalidSql("set_config takes a name, a value and a boolean"));
-      if (!Change({argument(0), argument(1), local})) return;
+      const Argument& value = call.arguments[1];
+      const bool resets =
+          value.parameter == 0 ? !value.text : portal->values[value.parameter - 1].null();
+      if (!Change({argument(0), resets ? std::nullopt : std::optional(argument(1)), local})) return;
     }
     Result<std::string> value = settings_->Get(argument(0));
     if (!value.ok()) return Fail(value.status());
@@ -207,6 +210,11 @@ void Session::Run(const DeclareCursor& s, const PortalPtr& portal) {
 void Session::Run(const FetchRows& s, const PortalPtr& portal) {
   const PortalPtr cursor = FindPortal(s.cursor);
   if (cursor == nullptr) return;
+  const Statement& query = cursor->prepared->statement;
+  if (!cursor->ran && query.own == nullptr && query.tag == "SELECT") {
+    cursor->ran = true;
+    return RunKeeping(cursor, query.sql, [this, s, portal] { Run(s, portal); });
+  }
   if (cursor->rows == nullptr) return Fail(InvalidOperation("the portal has no rows to fetch"));
   for (size_t i = 0; !s.moves && i < cursor->rows->columns.size(); ++i) {
     if (IsBinary(portal->formats, i) != IsBinary(cursor->formats, i))

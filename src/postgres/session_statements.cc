@@ -374,9 +374,11 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
     return {};
   };
   const auto switched_on = [&] {
-    if (cursor->Accept("FALSE") || cursor->Accept("OFF")) return false;
-    if (!cursor->Accept("TRUE")) cursor->Accept("ON");
-    return true;
+    bool on = true;
+    TokenCursor ahead = *cursor;
+    if (cursor->AtEnd() || !ParseBool(ValueOf(&ahead), &on)) return true;
+    cursor->Skip();
+    return on;
   };
   cursor->Accept("WITH");
   const bool listed = cursor->AcceptSymbol('(');

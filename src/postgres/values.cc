@@ -412,6 +412,13 @@ std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string
 }
 
 bool HasOffset(std::string_view text) {
+  if (text.starts_with('{')) {
+    // Its elements are not parsed here, because an I/O thread asks.
+    constexpr size_t kLookedAt = 4096;
+    text = text.substr(0, kLookedAt);
+    return text.find_first_not_of("0123456789+-:. Tt{}\",NULBC") == text.npos &&
+           text.find_first_of("+-", text.find_first_of(" :")) != text.npos;
+  }
   const size_t at = OffsetAt(text);
   int64_t micros = 0;
   return at != text.npos &&

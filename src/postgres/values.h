@@ -33,8 +33,8 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
 
 inline constexpr std::string_view kInvalidText = R"(invalid byte sequence for encoding "UTF8")";
 
-// Whether the text is a date or a time with an offset that matters. Drivers append their own zone
-// to all of them, and rely on columns without a zone to drop it.
+// Whether the text is a date or a time with an offset that matters, or may be an array of such.
+// Drivers append their own zone to all of them, and rely on columns without a zone to drop it.
 bool HasOffset(std::string_view text);
 // Strips the offset from the text of a DATE, TIME or TIMESTAMP. Other kinds keep their text.
 // The result may point into `buffer`.

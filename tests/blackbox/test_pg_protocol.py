@@ -634,6 +634,41 @@ class TestValues(PgTest):
         self.db.pgconn.prepare(b"behind", b"INSERT INTO starred SELECT s.*, $1 FROM (SELECT 1, 2) s(a, b)")
         self.assertNotEqual(self.db.pgconn.describe_prepared(b"behind").param_type(0), psycopg.postgres.types["int4"].oid)
 
+    def test_parameters_of_operators_and_functions_have_the_types_of_postgresql(self):
+        self.db.execute("CREATE TABLE operands (i INT PRIMARY KEY, y BYTEA, j JSONB, z TIMESTAMPTZ, s TEXT)")
+        for expression, name in (("y || $1", "bytea"), ("$1 || y", "bytea"), ("s || $1", "text"), ("encode($1, 'hex')", "bytea"), ("j ? $1", "text"),
+                                 ("j #> $1", "text[]"), ("j #>> $1", "text[]"), ("z < now() - $1 * interval '1 day'", "float8"),
+                                 ("z < now() - interval '1 day' / $1", "float8"), ("to_timestamp($1)", "float8"), ("power(i, $1)", "float8"),
+                                 ("mod(i, $1)", "int4"), ("(ARRAY[1, 2])[$1]", "int4")):
+            self.assertEqual(self.db.pgconn.prepare(b"", b"SELECT %s FROM operands" % expression.encode()).error_message, b"")
+            described = self.db.pgconn.describe_prepared(b"")
+            self.assertEqual(described.error_message, b"", expression)
+            wanted = psycopg.postgres.types[name.rstrip("[]")]
+            self.assertEqual(described.param_type(0), wanted.array_oid if name.endswith("[]") else wanted.oid, expression)
+
+    def test_bytes_without_a_type_are_appended_as_they_are(self):
+        self.db.execute("CREATE TABLE appended (id INT PRIMARY KEY, y BYTEA); INSERT INTO appended VALUES (1, '')")
+        sent = b"\\x41\x00\xff"
+        self.assertEqual(self.db.pgconn.exec_params(b"UPDATE appended SET y = y || $1", [sent], None, [1]).error_message, b"")
+        self.assertEqual(self.value("SELECT y FROM appended"), sent)
+
+    def test_seconds_without_a_type_become_a_timestamp(self):
+        for sent in ("1700000000", "2023-11-14 22:13:20"):
+            self.assertEqual(self.value("SELECT to_timestamp(%s)::timestamp::text", [sent]), "2023-11-14 22:13:20")
+
+    def test_the_elements_of_an_array_drop_their_zone_too(self):
+        self.db.execute("CREATE TABLE listed (t TIMESTAMP, z TIMESTAMPTZ); INSERT INTO listed VALUES ('2020-03-02 01:30', '2020-03-01 20:00')")
+        sent = '{"2020-01-01T00:00:00.000+00:00","2020-03-02T01:30:00.000+05:30"}'
+        self.assertEqual(self.rows("SELECT t = ANY(%s), t <> ALL(%s), z = ANY(%s) FROM listed", [sent] * 3), [(True, False, True)])
+
+    def test_copy_takes_every_spelling_of_a_boolean(self):
+        for value, lines in (("1", 2), ("'true'", 2), ("on", 2), ("0", 1), ("'false'", 1), ("off", 1)):
+            self.assertEqual(self.server.psql("-c", "COPY (SELECT 1) TO STDOUT (HEADER %s, FORMAT csv)" % value).count("\n"), lines, value)
+
+    def test_set_config_with_null_resets(self):
+        self.db.execute("SET statement_timeout = 7000")
+        self.assertEqual(self.value("SELECT set_config('statement_timeout', NULL, false)"), "0")
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
