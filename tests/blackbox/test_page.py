@@ -55,6 +55,22 @@ class Page(unittest.TestCase):
             self.assertEqual(root.rows("SELECT b, ok, note FROM blobs"), [[[0, 254], True, None]])
             self.assertEqual(root.value("SELECT v FROM instants"), "found")
 
+    def test_no_write_reaches_another_user_namespace_or_row(self):
+        with Server(extra=GENEROUS) as server:
+            root = server.login()
+            root.sql("CREATE USER TABLE notes (id INT PRIMARY KEY, v TEXT); CREATE NAMESPACE staging")
+            for user in ("ann", "bob"):
+                root.sql("CREATE USER %s WITH PASSWORD '%s' ROLE user" % (user, PASSWORD))
+                root.sql("EXECUTE AS USER '{0}' (INSERT INTO notes VALUES (1, 'of {0}'))".format(user))
+            for table in ("default.t", "staging.t"):
+                root.sql("CREATE TABLE {0} (id INT PRIMARY KEY); INSERT INTO {0} VALUES (1)".format(table))
+            root.sql("CREATE TABLE far (at TIMESTAMP PRIMARY KEY); INSERT INTO far VALUES ('9999-12-31 23:59:59.000001')")
+            done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "state.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
+                                  env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
+            self.assertEqual(json.loads(done.stdout), [])
+            self.assertEqual(root.value("EXECUTE AS USER 'bob' (SELECT v FROM notes)"), "of bob")
+            self.assertEqual([root.rows("SELECT id FROM %s.t" % ns) for ns in ("default", "staging")], [[[1]], []])
+
     def test_the_example_of_notes(self):
         with open(os.path.join(npm.ROOT, "examples", "notes", "index.html")) as page:
             text = page.read()

@@ -40,6 +40,7 @@ const views: View[] = [
 export function App() {
   const [state, setState] = useState<'asking' | 'setup' | 'login' | 'inside'>('asking');
   const [refusal, setRefusal] = useState('');
+  const [user, setUser] = useState<string>();
   useEffect(() => {
     const enter = async () => {
       if (await needsSetup()) return setState('setup');
@@ -54,7 +55,10 @@ export function App() {
     });
     // The tabs of a browser share one login.
     addEventListener('storage', () => { if (db.user && !login.mayBe()) db.logout().catch(() => {}); });
-    return db.onUser(user => { if (!user) setState('login'); });
+    return db.onUser(now => {
+      setUser(now?.id);
+      setState(now ? 'inside' : 'login');
+    });
   }, []);
   if (state === 'asking') return <main class="entrance"><h1>KalamDB</h1></main>;  // as index.html has it
   if (state === 'setup') return <Setup done={() => setState('login')} />;
@@ -63,7 +67,8 @@ export function App() {
     login.note(false);
     db.logout().catch(error => setRefusal(messageOf(error)));
   };
-  return <Router base="/ui"><Frame leave={leave} /></Router>;
+  // Another tab may log in as somebody else. An open dialog would then write to that user's row of the same key.
+  return <Router base="/ui"><Frame key={user} leave={leave} /></Router>;
 }
 
 function Frame({leave}: {leave: () => void}) {

@@ -29,10 +29,10 @@ const WORDS = `SELECT FROM WHERE GROUP ORDER BY HAVING LIMIT OFFSET DISTINCT AS 
 /** Completes tables by any part of their names, columns, and the words that one needs every day. */
 async function support() {
   const columns = await db.sql('SELECT table_schema, table_name, column_name FROM information_schema.columns ORDER BY ordinal_position');
-  const known: Record<string, Record<string, string[]>> = {};
+  const known: Record<string, Record<string, string[]>> = Object.create(null);  // a table may be called `constructor`
   const names = new Map<string, Completion>();
   for (const {table_schema: space, table_name: table, column_name: column} of columns) {
-    ((known[space] ??= {})[table] ??= []).push(column);
+    ((known[space] ??= Object.create(null))[table] ??= []).push(column);
     if (space === 'system' || space === 'information_schema') continue;
     names.set(`${space}.${table}`, {label: `${space}.${table}`, type: 'type', boost: 10});
     names.set(column, {label: column, type: 'property'});

@@ -83,11 +83,14 @@ interface GridProps {
   sort?: (column: string) => void;
   open?: (row: Row) => void;
   actions?: (row: Row) => ComponentChildren;
+  /** The columns that tell rows with actions apart; else the first. A focused button stays with its row when others come and go. */
+  identity?: string[];
   /** What stands in a cell in the place of its text; null: the text. */
   cell?: (column: Column, value: unknown) => ComponentChildren;
 }
 
-export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, actions, cell}: GridProps) {
+export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, actions, identity, cell}: GridProps) {
+  if (actions) keyOf ??= row => (identity ?? [columns[0].name]).map(name => row[name]).join('\n');
   const direction = (column: Column) =>
     order?.by !== column.name ? undefined : order.descending ? 'descending' : 'ascending';
   return (
@@ -130,15 +133,15 @@ export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, a
 }
 
 /** A titled table of what a statement answers, kept up to date. */
-export function Listing({title, sql, seconds = 5, actions}: {
-  title: string; sql: string; seconds?: number; actions?: (row: Row, again: () => void) => ComponentChildren;
+export function Listing({title, sql, seconds = 5, actions, identity}: {
+  title: string; sql: string; seconds?: number; identity?: string[]; actions?: (row: Row, again: () => void) => ComponentChildren;
 }) {
   const [rows, problem, again] = useRows(sql, seconds);
   return (
     <section>
       <h2>{title}</h2>
       <Problem text={problem} />
-      {rows && <Grid caption={title} columns={visible(rows.columns)} rows={rows} actions={actions && (row => actions(row, again))} />}
+      {rows && <Grid caption={title} columns={visible(rows.columns)} rows={rows} identity={identity} actions={actions && (row => actions(row, again))} />}
     </section>
   );
 }

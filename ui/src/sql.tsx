@@ -21,8 +21,8 @@ const past = {
   }
 };
 
-/** The text of the editor while another view is open. It may hold a password, so it is not stored. */
-let draft: {user?: string; text: string} | undefined;
+/** The text of the editor and its namespace while another view is open. It may hold a password, so it is not stored. */
+let draft: {user?: string; text: string; namespace?: string} | undefined;
 
 /** Without the system columns that came with `*`. */
 const asked = (columns: Column[]) => ['_seq', '_deleted'].every(each => columns.some(({name}) => name === each)) && visible(columns).length > 0 ? visible(columns) : columns;
@@ -37,7 +37,7 @@ export function Sql() {
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
   const running = useRef(false);  // as `busy`, for the key of the editor, which keeps its first `run`
-  const namespace = useRef<string>();  // of the last USE; each run is a request of its own
+  const namespace = useRef(draft?.user === db.user?.id ? draft?.namespace : undefined);  // of the last USE; each run is a request of its own
 
   const clear = () => {
     stop.current?.();
@@ -81,7 +81,7 @@ export function Sql() {
     editor.current.write('');  // has the keyboard from now on
     return () => {
       stop.current?.();
-      draft = {user, text: editor.current!.text()};
+      draft = {user, text: editor.current!.text(), namespace: namespace.current};
       editor.current!.destroy();
     };
   }, []);
@@ -99,6 +99,7 @@ export function Sql() {
           <option value="">History</option>
           {past.read().map(text => <option key={text} value={text}>{text.slice(0, 100)}</option>)}
         </select>
+        <span class="state">Namespace: {namespace.current ?? 'default'}</span>
         <span class="state" role="status">{busy ? 'Running …' : outcome ? `${outcome.millis.toFixed(1)} ms` : followed ? `${followed.length} rows, live` : ''}</span>
       </p>
       <Problem text={problem} />

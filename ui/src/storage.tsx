@@ -35,7 +35,7 @@ export function Storage() {
   return (
     <>
       <h1>Storage</h1>
-      <Listing title="Tables" seconds={15} actions={flush}
+      <Listing title="Tables" seconds={15} actions={flush} identity={['namespace_id', 'table_name']}
                sql="SELECT namespace_id, table_name, table_type, logical_rows, deleted_rows, stored_bytes, storage_id FROM system.tables ORDER BY namespace_id, table_name" />
       <Listing title="Storages" seconds={15} sql="SELECT storage_id, storage_type, base_directory, description FROM system.storages ORDER BY storage_id" actions={check} />
       <Backup />

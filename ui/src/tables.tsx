@@ -153,7 +153,9 @@ const LINE_BREAK = /\r\n?|\n/g;
 function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
   const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row?.[column.name] == null ? null : shown(column, row[column.name])])), []);
   const [texts, setTexts] = useState<Record<string, string | null>>(before);
-  const editable = row === null || keys.length > 0;
+  // JavaScript rounds the microseconds of a far timestamp, and such a key may name the neighbour.
+  const isRounded = ({name, data_type: type}: Column) => (type === 'Timestamp' || type === 'DateTime') && keys.includes(name) && !Number.isSafeInteger(row![name]);
+  const editable = row === null || (keys.length > 0 && !columns.some(isRounded));
   const [files, setFiles] = useState<Record<string, File | undefined>>({});
   // Not just truthy: every object has a `constructor`.
   const uploaded = columns.filter(column => files[column.name] instanceof File);

@@ -25,7 +25,7 @@ function Messages({topic}: {topic: string}) {
   const [partitions] = useRows(`SELECT partition_id, next_offset FROM system.topic_partitions WHERE topic_id = ${quote(topic)} ORDER BY partition_id`, 2);
   const end = partitions?.[Number(partition)]?.next_offset;
   const first = /^\d+$/.test(from) ? from : Math.max(0, Number(end) - PAGE);
-  const [messages, problem] = useRows(end === undefined ? null : `CONSUME FROM ${quote(topic)} PARTITION ${partition} FROM ${first} LIMIT ${PAGE}`, 2, false);
+  const [messages, problem] = useRows(end === undefined ? null : `CONSUME FROM ${quote(topic)} PARTITION ${partition} FROM ${first} LIMIT ${PAGE}`, 2, false, String(partition));
   const rows = messages?.map(message => ({...message, time: Number(message.timestamp_ms) * 1000, content: payloadOf(message)}));
   return (
     <section>
@@ -74,7 +74,7 @@ export function Topics() {
       <Problem text={problem} />
       {rows && <Grid caption="Topics" columns={topicColumns} rows={rows} actions={actions} />}
       {topic && <Messages key={topic} topic={topic} />}
-      <Listing title="Consumer groups" seconds={2} actions={groupActions}
+      <Listing title="Consumer groups" seconds={2} actions={groupActions} identity={['topic_id', 'group_id', 'partition_id']}
                sql="SELECT * FROM system.consumer_groups ORDER BY topic_id, group_id, partition_id LIMIT 1000" />
     </>
   );
