@@ -223,7 +223,16 @@ void Logger::AppendToFile(std::string_view line) {
       if (console_) Show(STDERR_FILENO, warning);
     }
   }
-  WriteAll(fd_, line);  // a log that cannot be written must not stop the server
+  if (lost_lines_ != 0) {
+    // The first of them may have been written in part.
+    const std::string gap =
+        '\n' +
+        FormatLine(LogLevel::kWarn, "server",
+                   fmt::format("lines that could not be written to this file: {}", lost_lines_));
+    if (WriteAll(fd_, gap)) lost_lines_ = 0;
+  }
+  // A log that cannot be written must not stop the server.
+  if (lost_lines_ != 0 || !WriteAll(fd_, line)) ++lost_lines_;
   bytes_ += line.size();
 }
 

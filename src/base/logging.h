@@ -109,7 +109,8 @@ class Logger {
   const Clock* clock_ = nullptr;
   std::vector<Repeats> repeats_;  // at most one for each place in the code that calls Repeated
   int fd_ = -1;
-  uint64_t bytes_ = 0;  // of the file, as far as this process knows
+  uint64_t bytes_ = 0;       // of the file, as far as this process knows
+  uint64_t lost_lines_ = 0;  // since the last line that the file took whole
 };
 
 }  // namespace kalamdb

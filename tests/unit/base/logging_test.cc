@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 
+#include <csignal>
 #include <filesystem>
 #include <fstream>
 
@@ -53,6 +54,24 @@ TEST(Logger, WritesToANewFileWhenItsOwnWasMovedAway) {
     log->Info("test", "replaced: {}", replaced);
     EXPECT_TRUE(Read(path).ends_with(fmt::format("replaced: {}\n", replaced)));
   }
+}
+
+TEST(Logger, SaysHowManyLinesAFullDiskHasCost) {
+  const TempDir directory;
+  const auto log = Logger::Open(SmallFiles(directory, 2)).Take();
+  rlimit before{};
+  ASSERT_EQ(getrlimit(RLIMIT_FSIZE, &before), 0);
+  const auto handler = std::signal(SIGXFSZ, SIG_IGN);
+  const rlimit full{10, before.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_FSIZE, &full), 0);
+  for (int i = 0; i < 3; ++i) log->Info("test", "lost");
+  setrlimit(RLIMIT_FSIZE, &before);
+  std::signal(SIGXFSZ, handler);
+  log->Info("test", "kept");
+  const std::string text = Read(directory.path() + "/server.log");
+  EXPECT_EQ(text.find('\n'), 10u);
+  EXPECT_NE(text.find("could not be written to this file: 3\n"), std::string::npos);
+  EXPECT_TRUE(text.ends_with("kept\n"));
 }
 
 TEST(Logger, LosesNoFileWhileItCannotBeginANewOne) {
