@@ -43,8 +43,18 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
       *to = argv[++i];
       return {};
     };
+    // An empty path, as of a variable that is not set, must not start the server on other data.
+    const auto set_config = [&](std::string_view path) -> Status {
+      if (path.empty()) return InvalidOperation("the path of the configuration is empty");
+      if (!out.config_path.empty())
+        return InvalidOperation(fmt::format("one configuration file is enough: {}", path));
+      out.config_path = path;
+      return {};
+    };
     if (arg == "--config") {
-      KDB_RETURN_IF_ERROR(value(&out.config_path));
+      std::string path;
+      KDB_RETURN_IF_ERROR(value(&path));
+      KDB_RETURN_IF_ERROR(set_config(path));
     } else if (arg == "--ready-file") {
       KDB_RETURN_IF_ERROR(value(&out.ready_file));
     } else if (arg == "--accept-lost-writes") {
@@ -58,13 +68,11 @@ Result<CommandLine> ParseCommandLine(int argc, char** argv) {
     } else if (arg == "--help" || arg == "-h") {
       out.show_help = true;
     } else if (arg.starts_with("--config=")) {
-      out.config_path = arg.substr(9);
+      KDB_RETURN_IF_ERROR(set_config(arg.substr(9)));
     } else if (arg.starts_with("-")) {
       return InvalidOperation(fmt::format("unknown option {}", arg));
-    } else if (out.config_path.empty()) {
-      out.config_path = arg;
     } else {
-      return InvalidOperation(fmt::format("one configuration file is enough: {}", arg));
+      KDB_RETURN_IF_ERROR(set_config(arg));
     }
   }
   if (out.config_path.empty()) {

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <utility>
 
 #include "base/characters.h"
 #include "base/whole_number.h"
@@ -373,6 +374,8 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
     column->unique = true;
     column->unique_name = std::move(*name);
   } else if (cursor->Accept("DEFAULT")) {
+    if (std::exchange(column->default_given, true))
+      return InvalidSql(fmt::format("Column '{}' has DEFAULT more than once", spec.name));
     Result<ColumnDefault> value = ParseDefault(cursor, spec);
     if (!value.ok()) return value.status();
     spec.default_value = std::move(*value);

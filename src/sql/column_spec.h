@@ -42,6 +42,7 @@ Identity AcceptGenerated(TokenCursor* cursor);
 struct ParsedColumn {
   ColumnSpec spec;
   bool nullability_given = false;
+  bool default_given = false;
   std::vector<std::string> without_effect;
   bool unique = false;
   std::string unique_name;  // empty: one is made

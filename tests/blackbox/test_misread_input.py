@@ -1,7 +1,8 @@
 """Input that could pass for something other than its sender means is refused, or taken as it is meant."""
+import subprocess
 import unittest
 
-from kalamdb import Live
+from kalamdb import BINARIES, Live
 from pgwire import PgTest
 
 
@@ -46,9 +47,14 @@ class MisreadInput(PgTest):
     def test_an_option_is_given_once(self):
         for sql in ("CREATE TABLE t (id INT) WITH (ACCESS_LEVEL = 'DBA', access_level = 'PUBLIC')",
                     "CREATE TABLE t (id INT PRIMARY KEY, p INT REFERENCES t ON DELETE RESTRICT ON DELETE CASCADE)",
+                    "CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 1 DEFAULT 2)",
                     "ACK default.jobs GROUP g UPTO OFFSET 1 UPTO OFFSET 7", "CONSUME FROM default.jobs GROUP a GROUP b",
                     "CREATE STORAGE s TYPE filesystem PATH 'a' PATH 'b'", "ALTER TABLE t SET TBLPROPERTIES (access_level = 'DBA', access_level = 'PUBLIC')"):
             self.assertIn("more than once", self.root.error(sql).message)
+
+    def test_the_server_takes_one_configuration_that_has_a_name(self):
+        for options, said in ((["--config", ""], "is empty"), (["--config="], "is empty"), ([""], "is empty"), (["a.toml", "--config", "b.toml"], "is enough")):
+            self.assertIn(said, subprocess.run([BINARIES + "/kalamdb-server", *options], capture_output=True, text=True, cwd="/").stderr)
 
     def test_a_storage_of_the_file_system_has_no_url(self):
         for clause in ("PATH 's3://bucket/x'", "BUCKET 'b'", "PATH '~/x'"):
