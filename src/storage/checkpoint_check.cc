@@ -5,11 +5,9 @@
 #include <rocksdb/table.h>
 
 #include <filesystem>
-#include <fstream>
 
-#include "base/durable_file.h"
 #include "base/local_files.h"
-#include "storage/log_scan.h"
+#include "storage/log_ledger.h"
 
 namespace kalamdb::storage {
 namespace {
@@ -27,17 +25,12 @@ Status VerifyTableFile(const std::string& path) {
           fmt::format("check a file of the store: {}", s.ToString())};
 }
 
-// The manifest has the format of a log, and is copied up to the end of a record. A log may be copied
+// The manifest is copied up to the end of a record. A log may be copied
 // in the middle of a write.
 Status VerifyRecords(const std::string& path, bool may_be_torn) {
-  std::ifstream file(path, std::ios::binary);
-  const auto next_block = [&](std::string* block) {
-    block->resize(kLogBlockBytes);
-    file.read(block->data(), kLogBlockBytes);
-    block->resize(static_cast<size_t>(file.gcount()));
-    return file || file.eof() ? Status() : ErrnoError("read", path);
-  };
-  KDB_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(next_block));
+  KDB_ASSIGN_OR_RETURN(const auto found, ScanLogFile(rocksdb::FileSystem::Default().get(), path));
+  if (!found) return StorageError(fmt::format("'{}' has vanished", path));
+  const LogScan& scan = *found;
   if (may_be_torn ? !scan.continues : scan.intact == scan.size) return {};
   return Corruption(
       fmt::format("check a file of the store: '{}' is damaged at byte {}", path, scan.intact));

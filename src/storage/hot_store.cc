@@ -19,6 +19,7 @@
 #include "storage/kept_directory.h"
 #include "storage/last_level_filter.h"
 #include "storage/log_scan.h"
+#include "storage/manifest_guard.h"
 #include "storage/read_failures.h"
 #include "storage/rocksdb_options.h"
 
@@ -157,14 +158,18 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   cache = rocksdb::NewLRUCache(cache_options);
 
   rocksdb::DBOptions db_options = MakeDbOptions(options);
-  ledger = std::make_shared<LogLedger>(db_options.env->GetFileSystem(), path, health.get());
+  ledger = std::make_shared<LogLedger>(GuardManifests(db_options.env->GetFileSystem(), path), path,
+                                       health.get());
   env = rocksdb::NewCompositeEnv(KeepDirectoryOpen(ledger, path));
   db_options.env = env.get();
   db_options.listeners.push_back(health);
   rocksdb::FileLock* lock = nullptr;
   KDB_RETURN_IF_ERROR(OpeningStatus(env->LockFile(path + "/LOCK", &lock), path));
-  const Status logs = ledger->CheckAndTrim(options.log);
+  const Status manifest = CheckManifest(ledger.get(), path);
+  const Status logs = manifest.ok() ? ledger->CheckAndTrim(options.log) : Status();
   (void)env->UnlockFile(lock);
+  // Also with accept_lost_writes: RocksDB would delete table files that are intact.
+  KDB_RETURN_IF_ERROR(manifest);
   if (!logs.ok()) {
     if (logs.code() != ErrorCode::kCorruption || !options.accept_lost_writes) return logs;
     if (options.log != nullptr) {

@@ -303,32 +303,40 @@ Result<std::map<uint64_t, uint64_t>> LogLedger::ReadLedger() {
   return logs;
 }
 
+Result<std::optional<LogScan>> ScanLogFile(rocksdb::FileSystem* files, const std::string& path) {
+  std::unique_ptr<rocksdb::FSSequentialFile> file;
+  const IOStatus opened = files->NewSequentialFile(path, {}, &file, nullptr);
+  if (opened.IsPathNotFound() || opened.IsNotFound()) return std::optional<LogScan>();
+  if (!opened.ok()) return ReadError(path, opened);
+  const auto next_block = [&](std::string* block) -> Status {
+    block->resize(kLogBlockBytes);
+    size_t filled = 0;
+    while (filled < kLogBlockBytes) {
+      rocksdb::Slice read;
+      const IOStatus s =
+          file->Read(kLogBlockBytes - filled, {}, &read, block->data() + filled, nullptr);
+      if (!s.ok()) return ReadError(path, s);
+      if (read.empty()) break;
+      if (read.data() != block->data() + filled) {
+        std::memmove(block->data() + filled, read.data(), read.size());
+      }
+      filled += read.size();
+    }
+    block->resize(filled);
+    return {};
+  };
+  KDB_ASSIGN_OR_RETURN(const LogScan scan, ScanLog(next_block));
+  return std::optional(scan);
+}
+
 Result<LogScan> LogLedger::CheckLog(uint64_t number, uint64_t synced) {
   const std::string path = PathOf(number);
-  std::unique_ptr<rocksdb::FSSequentialFile> file;
-  const IOStatus opened = target()->NewSequentialFile(path, {}, &file, nullptr);
-  if (opened.IsPathNotFound() || opened.IsNotFound()) {
+  KDB_ASSIGN_OR_RETURN(const std::optional<LogScan> found, ScanLogFile(target(), path));
+  if (!found) {
     return Corruption(fmt::format(
         "the write-ahead log '{}' is missing, and may have held writes that were answered", path));
   }
-  if (!opened.ok()) return ReadError(path, opened);
-  KDB_ASSIGN_OR_RETURN(const LogScan scan, ScanLog([&](std::string* block) -> Status {
-                         block->resize(kLogBlockBytes);
-                         size_t filled = 0;
-                         while (filled < kLogBlockBytes) {
-                           rocksdb::Slice read;
-                           const IOStatus s = file->Read(kLogBlockBytes - filled, {}, &read,
-                                                         block->data() + filled, nullptr);
-                           if (!s.ok()) return ReadError(path, s);
-                           if (read.empty()) break;
-                           if (read.data() != block->data() + filled) {
-                             std::memmove(block->data() + filled, read.data(), read.size());
-                           }
-                           filled += read.size();
-                         }
-                         block->resize(filled);
-                         return {};
-                       }));
+  const LogScan& scan = *found;
   if (scan.intact >= synced && !scan.continues) return scan;
   if (scan.size < synced) {
     return Corruption(fmt::format(

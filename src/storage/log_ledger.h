@@ -18,6 +18,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
 #include "base/status.h"
@@ -25,6 +26,9 @@
 #include "storage/store_health.h"
 
 namespace kalamdb::storage {
+
+// Reads a write-ahead log, or a manifest, which has the same format. None: there is no such file.
+Result<std::optional<LogScan>> ScanLogFile(rocksdb::FileSystem* files, const std::string& path);
 
 // The file system that RocksDB works with; passes everything on. Thread-safe.
 class LogLedger final : public rocksdb::FileSystemWrapper {
