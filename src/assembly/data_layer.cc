@@ -104,9 +104,10 @@ Status DataLayer::OpenFiles() {
   }
   KDB_RETURN_IF_ERROR(opened.status());
   store = opened.Take();
-  KDB_RETURN_IF_ERROR(
-      cold::CheckLocalStorageIsThere(*store, data.Path(storage::part::kLocalStorage)));
-  return MakeDirectory(data.Path(storage::part::kLocalStorage));  // last: see CheckStoreIsThere
+  const std::string local = data.Path(storage::part::kLocalStorage);
+  // A backup leaves out the files that are on their way in or out, which its store still names.
+  if (!restored) KDB_RETURN_IF_ERROR(cold::CheckLocalStorageIsThere(*store, local));
+  return cold::MarkLocalStorage(local);  // last: see CheckStoreIsThere
 }
 
 Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObserver* observer) {
@@ -124,7 +125,8 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   storage_options.store = store.get();
   if (runtime_.node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
-        data, [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
+        data.root(),
+        [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
   }
   storage_options.replicas = file_replicas.get();
   storage_options.shared_directories = runtime_.config.cluster.shared_directories;

@@ -115,11 +115,10 @@ Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data
 
 Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
                              const StopToken* stop) {
-  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
   const auto kind = durable ? FileChange::Kind::kWriteDurably : FileChange::Kind::kWrite;
   std::string entry, piece(kFileEntryBytes, '\0');
   for (const std::string& path : paths) {
-    std::ifstream file(data_.root() + "/" + path, std::ios::binary);
+    std::ifstream file(directory_ + "/" + path, std::ios::binary);
     for (uint64_t offset = 0; !file.eof(); offset += piece.size()) {
       file.read(piece.data(), static_cast<std::streamsize>(piece.size()));
       if (file.bad() || (!file && !file.eof())) {
@@ -136,7 +135,6 @@ Status FileEntryWriter::Copy(std::span<const std::string> paths, bool durable,
 }
 
 Status FileEntryWriter::Remove(const std::string& path) {
-  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
   std::string entry;
   KDB_RETURN_IF_ERROR(AppendChange(&entry, {FileChange::Kind::kRemove, path}));
   return agree_(std::move(entry));

@@ -42,14 +42,14 @@ Status ApplyFileEntry(std::string_view entry, const storage::DataDirectory& data
 class FileEntryWriter final : public cold::FileReplicas {
  public:
   // `agree` returns when an entry is committed.
-  FileEntryWriter(storage::DataDirectory data, std::function<Status(std::string entry)> agree)
-      : data_(std::move(data)), agree_(std::move(agree)) {}
+  FileEntryWriter(std::string directory, std::function<Status(std::string entry)> agree)
+      : directory_(std::move(directory)), agree_(std::move(agree)) {}
 
   Status Copy(std::span<const std::string> paths, bool durable, const StopToken* stop) override;
   Status Remove(const std::string& path) override;
 
  private:
-  const storage::DataDirectory data_;
+  const std::string directory_;
   const std::function<Status(std::string entry)> agree_;
 };
 

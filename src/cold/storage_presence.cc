@@ -2,10 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
+#include "base/durable_file.h"
 #include "base/local_files.h"
 #include "catalog/catalog.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
+#include "cold/storage_health.h"
+#include "cold/storage_ownership.h"
 #include "cold/upload_record.h"
 #include "storage/prefix_walk.h"
 
@@ -41,15 +46,33 @@ Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_vi
   return files;
 }
 
-Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory) {
+Result<bool> LooksUnmounted(const std::string& directory) {
   KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(directory));
-  if (exists) return {};
+  if (!exists) return true;
+  KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(directory));
+  return std::ranges::all_of(entries, [](const std::filesystem::path& entry) {
+    return IsLostAndFound(entry) || entry.filename() == kHealthDirectory;
+  });
+}
+
+Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory) {
+  KDB_ASSIGN_OR_RETURN(const bool empty, LooksUnmounted(directory));
+  if (!empty) return {};
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(store, catalog::kLocalStorage));
   if (!needed) return {};
   return InvalidOperation(fmt::format(
-      "{} is missing, and flushed rows or uploaded files are in it. Put it back or restore a "
-      "backup; to start without them, create it empty",
-      directory));
+      "{} is missing or empty, and flushed rows or uploaded files are in it. Mount it, put it back "
+      "or restore a backup; to start without them, create an empty file {} there",
+      directory, kOwnerMark));
+}
+
+Status MarkLocalStorage(const std::string& directory) {
+  KDB_RETURN_IF_ERROR(MakeDirectory(directory));
+  const std::filesystem::path mark = std::filesystem::path(directory) / kOwnerMark;
+  KDB_ASSIGN_OR_RETURN(const bool marked, FileExists(mark));
+  if (marked) return {};
+  KDB_RETURN_IF_ERROR(WriteSmallFile(mark, ""));
+  return SyncPath(directory);
 }
 
 }  // namespace kalamdb::cold

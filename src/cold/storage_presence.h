@@ -15,8 +15,13 @@ Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view stora
 // The old and begun files that the FileCollector has still to delete in this storage.
 Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id);
 
-// For the storage 'local', at the start. Fails if `directory` does not exist, although the store
+// Whether the directory is missing, or holds nothing but what a bare mount point may hold.
+Result<bool> LooksUnmounted(const std::string& directory);
+
+// For the storage 'local', at the start. Fails if `directory` looks unmounted, although the store
 // names files in it.
 Status CheckLocalStorageIsThere(const storage::HotStore& store, const std::string& directory);
+// Creates the directory, and an empty mark in it so that it does not look unmounted without files.
+Status MarkLocalStorage(const std::string& directory);
 
 }  // namespace kalamdb::cold

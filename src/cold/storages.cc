@@ -27,6 +27,13 @@ std::string CacheName(const std::string& storage_id, const std::string& path) {
   return storage_id + "/" + path;
 }
 
+Status Unmounted(std::string_view storage_id, std::string_view sign) {
+  return StorageError(
+      fmt::format("the directory of the storage '{}' {}: mount it again. If its files are lost for "
+                  "good, create an empty file {} there",
+                  storage_id, sign, kOwnerMark));
+}
+
 }  // namespace
 
 bool InDirectory(const catalog::StorageInfo& storage) {
@@ -331,29 +338,24 @@ Status Storages::Claim(const catalog::StorageInfo& storage, const StopToken* sto
 }
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
-  if (storage.id == catalog::kLocalStorage) return {};
   // After a restore the files may be on their way to a new directory.
   if (!InDirectory(storage) || restored_.pending() || options_.store == nullptr) return {};
-  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(storage.base_directory));
-  std::vector<fs::path> entries;
-  if (exists) {
-    KDB_ASSIGN_OR_RETURN(entries, ListDirectory(storage.base_directory));
-  }
-  for (const fs::path& entry : entries) {
-    if (!IsLostAndFound(entry) && entry.filename() != kHealthDirectory) return {};
-  }
+  KDB_ASSIGN_OR_RETURN(const bool empty, LooksUnmounted(storage.base_directory));
+  if (!empty) return {};
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
   KDB_ASSIGN_OR_RETURN(const size_t leftovers, CountLeftoverFiles(*options_.store, storage.id));
   if (!needed && leftovers == 0) return {};
-  return StorageError(
-      fmt::format("the directory of the storage '{}' is empty: mount it "
-                  "again. If its files are lost for good, create an empty file {} there",
-                  storage.id, kOwnerMark));
+  return Unmounted(storage.id, "is empty");
 }
 
 Result<std::shared_ptr<FileStore>> Storages::OpenOwn(const catalog::StorageInfo& storage,
                                                      const StopToken* stop) {
-  if (storage.id != catalog::kLocalStorage) {
+  if (storage.id == catalog::kLocalStorage) {
+    KDB_ASSIGN_OR_RETURN(const bool marked,
+                         FileExists(options_.data.Path(part::kLocalStorage, kOwnerMark)));
+    // Each start leaves the mark there (MarkLocalStorage).
+    if (!marked && options_.store != nullptr) return Unmounted(storage.id, "has lost its mark");
+  } else {
     std::unique_lock lock(mutex_);
     const auto known = claimed_.find(storage.id);
     const bool claimed = known != claimed_.end() && known->second == storage.updated_millis;

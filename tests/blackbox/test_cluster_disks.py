@@ -22,10 +22,10 @@ def contents(node):
 
 @contextlib.contextmanager
 def unmounted_storage(node):
-    """Leaves an empty directory in the place of the node's storage."""
+    """Leaves a mount point with a stray directory in the place of the node's storage."""
     storage = node.directory + "/data/storage"
     os.rename(storage, storage + ".away")
-    os.mkdir(storage)
+    os.makedirs(storage + "/default")
     yield
     shutil.rmtree(storage)
     os.rename(storage + ".away", storage)
@@ -95,7 +95,7 @@ class TestDisks(ClusterTest):
         shutil.rmtree(self.follower.directory + "/data/rocksdb")
         with unmounted_storage(self.leader):
             starting = self.start_until_it_logs("is its disk mounted?")
-            with self.assertRaisesRegex(Exception, "is its disk mounted"):
+            with self.assertRaisesRegex(Exception, "mount it again"):
                 uploads.insert(self.root, "default.photos", 2)
         starting.join()
         self.assertEqual(contents(self.follower), self.good)

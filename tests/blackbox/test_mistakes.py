@@ -54,6 +54,35 @@ class TestStore(MistakeTest):
         self.root = self.server.start().login()
         self.assertEqual(self.ids(), [1])
 
+    def test_a_manifest_that_has_lost_its_end_deletes_no_table_file(self):
+        self.root.sql("INSERT INTO t VALUES (2)")
+        self.restart()
+        self.server.stop()
+        manifest = pathlib.Path(self.data, "rocksdb", pathlib.Path(self.data, "rocksdb", "CURRENT").read_text().strip())
+        good, tables = manifest.read_bytes(), glob.glob(self.data + "/rocksdb/*.sst")
+        second = 7 + int.from_bytes(good[4:6], "little")
+        too_long = good[:second + 5] + bytes([good[second + 5] ^ 0x20]) + good[second + 6:]
+        for bad in (too_long, good[:-3], good[:second]):
+            manifest.write_bytes(bad)
+            self.assertRaisesRegex(RuntimeError, "manifest .* is damaged or cut", self.server.start)
+            self.assertEqual(glob.glob(self.data + "/rocksdb/*.sst"), tables)
+        manifest.write_bytes(good + b"the half of a record that was never synced")
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1, 2])
+
+    def test_an_unmounted_local_storage_gets_no_files_and_stops_the_start(self):
+        shutil.move(self.data + "/storage", self.elsewhere + "/storage")
+        os.mkdir(self.data + "/storage")
+        self.root.sql("INSERT INTO t VALUES (2)")
+        job = job_of(self.root.sql("STORAGE FLUSH TABLE default.t"))
+        wait_for(lambda: "mount it again" in (self.root.value("SELECT message FROM system.jobs WHERE job_id = $1", [job]) or ""))
+        self.server.stop()
+        self.assertRaisesRegex(RuntimeError, "missing or empty", self.server.start)
+        os.rmdir(self.data + "/storage")
+        shutil.move(self.elsewhere + "/storage", self.data + "/storage")
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1, 2])
+
 
 class TestStorages(MistakeTest):
     def setUp(self):
