@@ -6,9 +6,11 @@
 #include <unistd.h>
 
 #include <charconv>
+#include <condition_variable>
 #include <deque>
 #include <filesystem>
 #include <fstream>
+#include <thread>
 
 #include "base/descriptors.h"
 #include "base/durable_file.h"
@@ -32,6 +34,7 @@ using std::chrono::milliseconds;
 constexpr int kRetryMillis = 300;
 // After a damaged copy. The next one is probably damaged too, and costs the leader as much.
 constexpr int kDamageRetryMillis = 10'000;
+constexpr std::chrono::seconds kHoldLogPeriod(10);
 // In the place of a copy's number: the files of the storage `local` as they are now.
 constexpr std::string_view kCurrentFiles = "current/storage/";
 // Enough copies for nodes that join at the same time, and for one that has given up.
@@ -203,7 +206,23 @@ class Fetch {
     }
     // The copy keeps files of the leader alive. If this request is lost, later copies remove it.
     (void)Ask(http, "POST", kCopyPath, copy).ok();
+    client::HttpClient asker(http->endpoint(), QuestionTimeouts());
+    const std::jthread holder(
+        [&](const std::stop_token& done) { HoldLogUntil(done, &asker, copy); });
     return CheckAndRepair();
+  }
+
+  // The other node keeps its log for this one only while it is asked for files of the copy, and
+  // the check of a large copy takes longer than that lasts.
+  void HoldLogUntil(const std::stop_token& done, client::HttpClient* http,
+                    const std::string& copy) try {
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any pause;
+    while (!pause.wait_for(lock, done, kHoldLogPeriod, [&] { return done.stop_requested(); }))
+      (void)Ask(http, "GET", fmt::format("{}?from=0&name={}/FORMAT", kCopyPath, copy), {}).ok();
+  } catch (const std::exception&) {
+    // At worst this node copies again.
   }
 
   // A file that the copy lacks is taken from this node's old data, or else from any other node.
@@ -219,10 +238,13 @@ class Fetch {
       KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
       client::HttpClient* const http = &peers.emplace_back(endpoint, QuestionTimeouts());
       http->SetInterrupt(interrupt_fd_);
-      sources.emplace_back(
-          [this, http](const std::string& path, uint64_t size, const std::string& to) {
-            return FetchFile(http, std::string(kCurrentFiles) + path, size, to);
-          });
+      sources.emplace_back([this, http, last = Status()](const std::string& path, uint64_t size,
+                                                         const std::string& to) mutable {
+        // A node that hangs would cost a timeout for each file.
+        if (last.code() != ErrorCode::kTimeout)
+          last = FetchFile(http, std::string(kCurrentFiles) + path, size, to);
+        return last;
+      });
     }
     return CheckAndRepairCopy(storage::DataDirectory(directory_), sources, log_);
   }
