@@ -1,6 +1,7 @@
 #include "binder/parameter_types.h"
 
 #include <algorithm>
+#include <map>
 
 #include "base/ascii.h"
 #include "binder/binder.h"
@@ -27,7 +28,7 @@ constexpr int kMostNestedViews = 4;
 bool TakesCount(const sql::Expr& call, size_t argument) {
   const std::string_view function = call.name;
   if (expr::RegexTakesNumber(function, call.args.size(), argument)) return true;
-  if (IsOneOf(function, {"generate_series", "ntile", "chr", "make_date"})) return true;
+  if (IsOneOf(function, {"ntile", "chr", "make_date"})) return true;
   if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
   if (function == "split_part") return argument == 2;
   return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
@@ -58,14 +59,20 @@ class Inference {
     const size_t scopes = tables_.size();
     const size_t commons = common_.size();
     EnterWith(select);
-    if (select.left != nullptr) Visit(*select.left, written_into);
-    if (select.right != nullptr) Visit(*select.right, written_into);
-    for (const sql::TableRefPtr& from : select.from) Enter(from.get());
-    for (const auto& row : select.values) {
-      for (size_t i = 0; i < row.size(); ++i) {
-        Visit(row[i], i < written_into.size() ? written_into[i] : kUnknown);
-      }
+    if (select.left != nullptr && select.right != nullptr) {
+      const std::vector<DataType> both = ColumnTypes(select, written_into);
+      Visit(*select.left, both);
+      Visit(*select.right, both);
     }
+    for (const sql::TableRefPtr& from : select.from) Enter(from.get());
+    // Each row of an INSERT is converted by itself. Elsewhere the rows give each other their types.
+    const bool alone = select.values.empty() || !written_into.empty();
+    const std::vector<DataType> of_values = alone ? written_into : ColumnTypes(select, {});
+    for (const auto& row : select.values) {
+      for (size_t i = 0; i < row.size(); ++i)
+        Visit(row[i], i < of_values.size() ? of_values[i] : kUnknown);
+    }
+    for (const sql::Window& window : select.windows) Visit(window);
     for (size_t i = 0, placed = written_into.size(); i < select.items.size(); ++i) {
       // The columns behind a star have unknown positions.
       if (select.items[i].expr->kind == ExprKind::kStar) placed = 0;
@@ -129,6 +136,10 @@ class Inference {
       }
       return kUnknown;
     }
+    void Rename(const std::vector<std::string>& aliases) {
+      for (size_t i = 0; i < aliases.size() && i < columns.size(); ++i)
+        columns[i].first = aliases[i];
+    }
   };
 
   bool Spend(size_t steps) { return (steps_left_ -= static_cast<int64_t>(steps)) > 0; }
@@ -164,7 +175,6 @@ class Inference {
     Inference inner(sources_, (*view)->default_ns, &no_parameters);
     inner.steps_left_ = steps_left_;
     inner.views_ = views_ + 1;
-    inner.EnterWith(**select);
     Table table = inner.Columns(alias, **select, (*view)->columns);
     steps_left_ = inner.steps_left_;
     return table;
@@ -172,14 +182,36 @@ class Inference {
 
   Table Columns(const std::string& name, const sql::Select& select,
                 const std::vector<std::string>& aliases) {
+    auto known = outputs_.find(&select);
+    if (known == outputs_.end()) known = outputs_.emplace(&select, OutputOf(select)).first;
+    Table table{name, {}};
+    if (Spend(1 + known->second.columns.size())) table.columns = known->second.columns;
+    table.Rename(aliases);
+    return table;
+  }
+
+  Table OutputOf(const sql::Select& select) {
     Table table;
-    table.name = name;
     if (!Spend(1 + select.items.size())) return table;
-    const sql::Select* plain = &select;
-    while (plain->left != nullptr) plain = plain->left.get();
+    const size_t commons = common_.size();
+    EnterWith(select);
+    if (select.left != nullptr && select.right != nullptr) {
+      table = Columns("", *select.left, {});
+      const Table right = Columns("", *select.right, {});
+      for (size_t i = 0; i < table.columns.size() && i < right.columns.size(); ++i)
+        table.columns[i].second = Wider(table.columns[i].second, right.columns[i].second);
+    }
+    for (const auto& row : select.values) {
+      for (size_t i = 0; i < row.size() && Spend(1); ++i) {
+        if (i == table.columns.size())
+          table.columns.emplace_back("column" + std::to_string(i + 1), kUnknown);
+        if (row[i] != nullptr)
+          table.columns[i].second = Wider(table.columns[i].second, TypeOf(*row[i]));
+      }
+    }
     const size_t scopes = tables_.size();
-    for (const sql::TableRefPtr& from : plain->from) Enter(from.get());
-    for (const sql::SelectItem& item : plain->items) {
+    for (const sql::TableRefPtr& from : select.from) Enter(from.get());
+    for (const sql::SelectItem& item : select.items) {
       if (item.expr->kind == ExprKind::kStar) {
         for (size_t i = scopes; i < tables_.size() && Spend(1 + tables_[i].columns.size()); ++i) {
           table.columns.insert(table.columns.end(), tables_[i].columns.begin(),
@@ -192,15 +224,24 @@ class Inference {
           TypeOf(*item.expr));
     }
     tables_.resize(scopes);
-    for (size_t i = 0; i < aliases.size() && i < table.columns.size(); ++i) {
-      table.columns[i].first = aliases[i];
-    }
+    common_.resize(commons);
     return table;
+  }
+
+  // What the branches of a set operation, or the rows of VALUES, have in common.
+  std::vector<DataType> ColumnTypes(const sql::Select& select, std::vector<DataType> expected) {
+    const Table table = Columns("", select, {});
+    expected.resize(std::max(expected.size(), table.columns.size()));
+    for (size_t i = 0; i < table.columns.size(); ++i)
+      expected[i] = InPlace(table.columns[i].second, expected[i]);
+    return expected;
   }
 
   void EnterWith(const sql::Select& select) {
     for (const sql::CommonTable& with : select.with) {
       if (with.query == nullptr) continue;
+      const bool recurses = select.recursive && with.query->left != nullptr;
+      if (recurses) common_.push_back(Columns(with.name, *with.query->left, with.column_aliases));
       Visit(*with.query);
       common_.push_back(Columns(with.name, *with.query, with.column_aliases));
     }
@@ -211,6 +252,7 @@ class Inference {
     switch (ref->kind) {
       case sql::TableRef::Kind::kTable:
         tables_.push_back(Named(ref->schema, ref->table, ref->alias));
+        tables_.back().Rename(ref->column_aliases);
         break;
       case sql::TableRef::Kind::kSubquery:
       case sql::TableRef::Kind::kValues:
@@ -223,14 +265,27 @@ class Inference {
         Enter(ref->right.get());
         Visit(ref->on, DataType::Of(TypeKind::kBoolean));
         break;
-      case sql::TableRef::Kind::kFunction:
+      case sql::TableRef::Kind::kFunction: {
+        if (ref->function == nullptr) break;
         Visit(ref->function);
+        const std::string& name = ref->alias.empty() ? ref->function->name : ref->alias;
+        tables_.push_back({name, {{name, TypeOf(*ref->function)}}});
+        tables_.back().Rename(ref->column_aliases);
         break;
+      }
     }
   }
 
   void Visit(const std::vector<sql::Assignment>& set, const Table& table) {
     for (const sql::Assignment& a : set) Visit(a.value, table.Find(a.column));
+  }
+
+  void Visit(const sql::Window& window) {
+    for (const sql::ExprPtr& e : window.partition_by) Visit(e);
+    for (const sql::OrderItem& item : window.order_by) Visit(item.expr);
+    const bool counts = window.mode != sql::Window::Mode::kRange;
+    for (const sql::FrameBound* bound : {&window.start, &window.end})
+      Visit(bound->offset, counts ? DataType::Of(TypeKind::kBigInt) : kUnknown);
   }
 
   // `expected`: what an expression here has to be, as far as that is known.
@@ -257,8 +312,9 @@ class Inference {
         const DataType when =
             e.operand != nullptr ? TypeOf(*e.operand) : DataType::Of(TypeKind::kBoolean);
         Visit(e.operand);
-        for (size_t i = 0; i < e.args.size(); ++i) Visit(e.args[i], i % 2 == 0 ? when : expected);
-        return Visit(e.else_, expected);
+        const DataType result = InPlace(TypeOf(e), expected);
+        for (size_t i = 0; i < e.args.size(); ++i) Visit(e.args[i], i % 2 == 0 ? when : result);
+        return Visit(e.else_, result);
       }
       case ExprKind::kSubquery:
         if (e.subquery == nullptr) return;
@@ -268,14 +324,19 @@ class Inference {
           Visit(e.args[0], rows.columns.empty() ? kUnknown : rows.columns[0].second);
         }
         return;
-      case ExprKind::kArray:
-        for (const sql::ExprPtr& arg : e.args) {
-          Visit(arg, expected.kind == TypeKind::kList ? expected.element() : kUnknown);
-        }
+      case ExprKind::kArray: {
+        const DataType element =
+            expected.kind == TypeKind::kList ? expected.element() : CommonType(e.args);
+        for (const sql::ExprPtr& arg : e.args) Visit(arg, element);
         return;
-      case ExprKind::kIndex:
+      }
+      case ExprKind::kIndex: {
         Visit(e.args[0]);
-        return Visit(e.args[1], DataType::Of(TypeKind::kInt));
+        const sql::Expr* base = &e;
+        while (base->kind == ExprKind::kIndex && Spend(1)) base = base->args[0].get();
+        const bool may_be_key = TypeOf(*base).kind == TypeKind::kJson;
+        return Visit(e.args[1], may_be_key ? kUnknown : DataType::Of(TypeKind::kInt));
+      }
       default:
         for (const sql::ExprPtr& arg : e.args) Visit(arg);
     }
@@ -311,10 +372,22 @@ class Inference {
       Visit(e.args[0]);
       return Visit(e.args[1], DataType::ListOf(text));
     }
+    if (op.find("between") != std::string_view::npos && e.args.size() == 3 &&
+        IsInstant(CommonType(e.args).kind)) {
+      // Each bound is a comparison of its own: now() at one end gives the other no zone.
+      const auto with = [&](size_t bound) {
+        return InPlace(Wider(TypeOf(*e.args[0]), TypeOf(*e.args[bound])), CommonType(e.args));
+      };
+      Visit(e.args[0], with(1));
+      Visit(e.args[1], with(1));
+      Visit(e.args[2], with(2));
+      return;
+    }
     // The operands with a known type set that of the others. Otherwise arithmetic uses `expected`.
     DataType common = CommonType(e.args);
     const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
     if (computes) common = InPlace(common, expected);
+    if (op == "^" && common.kind != TypeKind::kDecimal) common = DataType::Of(TypeKind::kDouble);
     // What multiplies or divides an interval is a number, whatever the result is added to.
     const auto is_interval = [](const sql::ExprPtr& arg) {
       return arg != nullptr && arg->kind == ExprKind::kInterval;
@@ -330,12 +403,26 @@ class Inference {
     if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least", "nvl", "mod"})) {
       common = InPlace(CommonType(e.args), expected);
     }
+    if (e.name == "generate_series") common = TypeOfSeries(e);
     for (size_t i = 0; i < e.args.size(); ++i) {
+      if (i == 2 && IsInstant(common.kind) && e.name == "generate_series") common = kUnknown;
+      if (i == 2 && IsOneOf(e.name, {"lag", "lead"})) common = TypeOf(*e.args[0]);
       const DataType own = OwnType(e, i);
       Visit(e.args[i], own.kind != TypeKind::kNull ? own : common);
     }
     for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
     Visit(e.filter, DataType::Of(TypeKind::kBoolean));
+    if (e.over != nullptr) Visit(*e.over);
+  }
+
+  DataType TypeOfSeries(const sql::Expr& call) {
+    DataType bounds;
+    for (size_t i = 0; i < 2 && i < call.args.size(); ++i)
+      bounds = Wider(bounds, TypeOf(*call.args[i]));
+    if (call.args.size() == 3 &&
+        (IsInstant(bounds.kind) || call.args[2]->kind == ExprKind::kInterval))
+      return bounds.kind == TypeKind::kTimestamp ? bounds : MarkedType(TypeMark::kZoned);
+    return bounds.kind == TypeKind::kNull ? DataType::Of(TypeKind::kInt) : bounds;
   }
 
   // As far as the names tell; kNull: not known.
@@ -361,6 +448,13 @@ class Inference {
         for (size_t i = 1; i < e.args.size(); i += 2) common = Wider(common, TypeOf(*e.args[i]));
         return common;
       }
+      case ExprKind::kArray: {
+        const DataType element = CommonType(e.args);
+        const bool known = element.kind != TypeKind::kNull && element.kind != TypeKind::kList;
+        return known ? DataType::ListOf(element == kFraction ? DataType::Of(TypeKind::kDouble)
+                                                             : element)
+                     : kUnknown;
+      }
       case ExprKind::kExtract:
         return DataType::Of(TypeKind::kDouble);
       case ExprKind::kOperator:
@@ -382,7 +476,7 @@ class Inference {
     for (const sql::ExprPtr& operand : operands) {
       if (operand == nullptr) continue;
       common = Wider(common, TypeOf(*operand));
-      const bool may_widen = common.kind == TypeKind::kNull || common.kind == TypeKind::kDate;
+      const bool may_widen = common.kind == TypeKind::kNull || IsInstant(common.kind);
       if (!may_widen && !IsNumeric(common.kind)) break;
     }
     return common;
@@ -391,6 +485,7 @@ class Inference {
   static DataType Wider(const DataType& a, const DataType& b) {
     if (a.kind == TypeKind::kNull) return b;
     if (a.kind == TypeKind::kDate && IsDateTimeKind(b.kind)) return b;
+    if (IsDateTimeKind(a.kind) && MarkOf(b) == TypeMark::kZoned) return b;
     if (a == kFraction && b.kind != TypeKind::kNull && !IsNumeric(b.kind)) return b;
     if (!IsNumeric(a.kind) || !IsNumeric(b.kind)) return a;
     if (a != kFraction && b != kFraction) return expr::PromoteNumeric(a, b);
@@ -424,12 +519,13 @@ class Inference {
   DataType TypeOfCall(const sql::Expr& e) {
     if (e.name == "count") return DataType::Of(TypeKind::kBigInt);
     if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
+    if (e.name == "generate_series") return TypeOfSeries(e);
     const auto of_argument = [&](size_t i) {
       return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknown;
     };
-    if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs"}))
+    if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs", "mod"}))
       return CommonType(e.args);
-    if (e.name == "date_trunc") {
+    if (IsOneOf(e.name, {"date_trunc", "date_bin"})) {
       const DataType moment = of_argument(1);
       return moment.kind == TypeKind::kDate ? DataType::Of(TypeKind::kDateTime) : moment;
     }
@@ -442,7 +538,13 @@ class Inference {
       const bool exact = number == TypeKind::kDecimal || IsInteger(number);
       return DataType::Of(exact ? TypeKind::kDecimal : TypeKind::kDouble);
     }
-    return kUnknown;
+    if (e.name == "unnest") {
+      const DataType list = of_argument(0);
+      return list.kind == TypeKind::kList ? list.element() : kUnknown;
+    }
+    const expr::ResultRule rule = expr::ResultRuleOf(e.name);
+    if (rule.of_argument()) return e.within_group ? kUnknown : of_argument(0);
+    return rule.kind == TypeKind::kList ? kUnknown : rule.type().value_or(kUnknown);
   }
 
   DataType TypeOfColumn(const std::vector<std::string>& path) {
@@ -463,6 +565,8 @@ class Inference {
   std::vector<DataType>& types_;
   std::vector<Table> tables_;  // that names may mean, the nearest last
   std::vector<Table> common_;  // of WITH
+  // Without this, each level of nested queries would look at all below it again.
+  std::map<const sql::Select*, Table> outputs_;
 };
 
 }  // namespace

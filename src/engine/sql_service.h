@@ -52,6 +52,8 @@ struct SqlRequest {
 
   // Describe the statement instead of running it: Answer::Takes, and Begin if it returns rows.
   bool describes = false;
+  // With `describes`: only Answer::Takes. The statement is not planned.
+  bool skips_columns = false;
   // Types that the client has declared for the first parameters; kNull: not declared.
   std::vector<DataType> declared;
 };

@@ -91,6 +91,9 @@ class Session {
     Columns columns;
     Signature told;  // of the columns, as the client has last heard them
     MemoryShare memory, columns_memory;
+    // For a client that has not asked for the types: that of each parameter whose place wants a
+    // date or a time without a zone, else 0. Empty until a value with an offset comes.
+    std::vector<int32_t> zoneless;
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
   // A statement with all that it needs to run; also a cursor.
@@ -184,8 +187,11 @@ class Session {
   PortalPtr FindPortal(std::string_view name);
   bool Keep(const std::string& name, const PreparedPtr& prepared);
   bool Keep(const std::string& name, const PortalPtr& portal);
-  // Parses again the values whose types were unknown before Describe.
+  // Fills Prepared::zoneless, and then parses the values of the portal again that need it.
+  void DropOffsets(const PortalPtr& portal);
   static Status Retype(Portal* portal);
+  // For the engine; without SQL if the session answers the statement itself.
+  static engine::SqlRequest DescribingRequest(const Prepared& prepared);
   void ClosePortals();  // that end with their transaction
   // Closes the newer portals, because their rows may be rolled back.
   void ClosePortalsAfter(uint64_t number);

@@ -38,7 +38,7 @@ bool Session::Keep(const std::string& name, const PreparedPtr& prepared) {
     return false;
   }
   const size_t bytes = sizeof(Prepared) + name.size() + prepared->statement.memory_bytes() +
-                       prepared->types.size() * sizeof(int32_t);
+                       2 * prepared->types.size() * sizeof(int32_t);  // and `zoneless`
   if ((!name.empty() || bytes > kShortMessage) && !Hold(&prepared->memory, bytes)) return false;
   prepared_.insert_or_assign(name, prepared);
   return true;
@@ -109,29 +109,43 @@ bool Session::OnBind(std::string_view body) {
   Read<PortalPtr>(body, read, [this, name](const PortalPtr& portal) {
     if (!Keep(name, portal)) return;
     MessageWriter(&host_->out(), '2');
+    if (!portal->prepared->zoneless.empty()) return;
     for (size_t i = 0; i < portal->values.size(); ++i) {
-      const Value& value = portal->values[i];
-      if (portal->prepared->types[i] != 0 || value.null() || !HasOffset(value.datum().text()))
-        continue;
-      return Describe(portal->prepared, [this, portal] {
-        const auto typed = std::make_shared<Status>();
-        Await([this, typed] {
-          if (!typed->ok()) Fail(*typed);
-        });
-        host_->Compute(0, [portal, typed] { *typed = Retype(portal.get()); });
-      });
+      if (portal->prepared->types[i] == 0 && HasOffset(portal->values[i]))
+        return DropOffsets(portal);
     }
   });
   return true;
 }
 
+// The other parameters stay without a type: an inferred one may be wrong, and a statement must not
+// depend on the time zone of its client.
+void Session::DropOffsets(const PortalPtr& portal) {
+  engine::SqlRequest request = DescribingRequest(*portal->prepared);
+  if (request.sql.empty() || !CheckBlock(portal->prepared->statement)) return;
+  request.skips_columns = true;
+  Submit(std::move(request), {.before = portal->prepared->statement.before},
+         [this, portal](Outcome& outcome) {
+           outcome.parameters.resize(portal->values.size());
+           for (const DataType& type : outcome.parameters) {
+             const bool zoneless = IsZoneless(type.kind == TypeKind::kList ? type.element() : type);
+             portal->prepared->zoneless.push_back(zoneless ? WireTypeOf(type).oid : 0);
+           }
+           const auto typed = std::make_shared<Status>();
+           Await([this, typed] {
+             if (!typed->ok()) Fail(*typed);
+           });
+           host_->Compute(0, [portal, typed] { *typed = Retype(portal.get()); });
+         });
+}
+
 Status Session::Retype(Portal* portal) {
-  for (size_t i = 0; i < portal->values.size(); ++i) {
-    if (portal->types[i].kind != TypeKind::kNull) continue;
+  const std::vector<int32_t>& zoneless = portal->prepared->zoneless;
+  for (size_t i = 0; i < zoneless.size(); ++i) {
     Value& value = portal->values[i];
+    if (zoneless[i] == 0 || portal->prepared->types[i] != 0 || !HasOffset(value)) continue;
     KDB_ASSIGN_OR_RETURN(Parameter parameter,
-                         ReadParameter(value.null() ? Bind::Value() : value.datum().text(), false,
-                                       portal->prepared->types[i]));
+                         ReadParameter(value.datum().text(), false, zoneless[i]));
     value = std::move(parameter.value);
     portal->types[i] = parameter.type;
   }
@@ -163,6 +177,7 @@ Result<Session::PortalPtr> Session::BindValues(const PreparedPtr& prepared, cons
     portal->values.push_back(std::move(parameter.value));
     portal->types.push_back(parameter.type);
   }
+  KDB_RETURN_IF_ERROR(Retype(portal.get()));
   return portal;
 }
 
@@ -226,6 +241,17 @@ void Session::SendRowDescription(const Columns& columns, const std::vector<int16
   MessageWriter(&host_->out(), 'n');
 }
 
+engine::SqlRequest Session::DescribingRequest(const Prepared& prepared) {
+  const Statement& statement = prepared.statement;
+  engine::SqlRequest request;
+  if (statement.own == nullptr) request.sql = statement.sql;
+  if (const auto* cursor = std::get_if<DeclareCursor>(statement.own.get()))
+    request.sql = cursor->sql;
+  request.describes = true;
+  for (const int32_t type : prepared.types) request.declared.push_back(TypeOfOid(type));
+  return request;
+}
+
 void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) {
   const Statement& statement = prepared->statement;
   if (!CheckBlock(statement)) return;
@@ -242,16 +268,11 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) 
     prepared->described = true;
     then();
   };
-  engine::SqlRequest request;
-  if (statement.own == nullptr) request.sql = statement.sql;
-  if (const auto* cursor = std::get_if<DeclareCursor>(statement.own.get()))
-    request.sql = cursor->sql;
+  engine::SqlRequest request = DescribingRequest(*prepared);
   if (request.sql.empty()) {
     Outcome nothing;
     return learn(nothing);
   }
-  request.describes = true;
-  for (const int32_t type : prepared->types) request.declared.push_back(TypeOfOid(type));
   Submit(std::move(request), {.before = statement.before}, learn);
 }
 

@@ -312,6 +312,8 @@ void FitDecimal(std::string_view number, DataType* type) {
                             static_cast<uint8_t>(scale));
 }
 
+constexpr auto kZonelessKinds = KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp);
+
 // Where the +05:30 behind a date or a time begins; npos: it has none.
 size_t OffsetAt(std::string_view text) {
   constexpr size_t kLongest = 64;
@@ -404,14 +406,20 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
 }
 
 std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer) {
-  if (!KindIn(kind, KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp))) return text;
+  if (!KindIn(kind, kZonelessKinds)) return text;
   text = Trim(text);
   const std::string_view local = Trim(text.substr(0, OffsetAt(text)));
   if (local.size() == text.size() || !RemoveEra(&text)) return local;
   return buffer->assign(local).append(" BC");
 }
 
-bool HasOffset(std::string_view text) {
+bool IsZoneless(const DataType& type) {
+  return KindIn(type.kind, kZonelessKinds) && MarkOf(type) != TypeMark::kZoned;
+}
+
+bool HasOffset(const Value& untyped) {
+  if (untyped.null()) return false;
+  std::string_view text = untyped.datum().text();
   if (text.starts_with('{')) {
     // Its elements are not parsed here, because an I/O thread asks.
     constexpr size_t kLookedAt = 4096;

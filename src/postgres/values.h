@@ -35,7 +35,9 @@ inline constexpr std::string_view kInvalidText = R"(invalid byte sequence for en
 
 // Whether the text is a date or a time with an offset that matters, or may be an array of such.
 // Drivers append their own zone to all of them, and rely on columns without a zone to drop it.
-bool HasOffset(std::string_view text);
+bool HasOffset(const Value& untyped);
+// Whether it is a date or a time without a zone.
+bool IsZoneless(const DataType& type);
 // Strips the offset from the text of a DATE, TIME or TIMESTAMP. Other kinds keep their text.
 // The result may point into `buffer`.
 std::string_view WithoutOffset(std::string_view text, TypeKind kind, std::string* buffer);

@@ -639,7 +639,18 @@ class TestValues(PgTest):
         for expression, name in (("y || $1", "bytea"), ("$1 || y", "bytea"), ("s || $1", "text"), ("encode($1, 'hex')", "bytea"), ("j ? $1", "text"),
                                  ("j #> $1", "text[]"), ("j #>> $1", "text[]"), ("z < now() - $1 * interval '1 day'", "float8"),
                                  ("z < now() - interval '1 day' / $1", "float8"), ("to_timestamp($1)", "float8"), ("power(i, $1)", "float8"),
-                                 ("mod(i, $1)", "int4"), ("(ARRAY[1, 2])[$1]", "int4")):
+                                 ("mod(i, $1)", "int4"), ("(ARRAY[1, 2])[$1]", "int4"), ("j[$1]", "text"), ("(j -> 'a')['b'][$1]", "text"), ("(string_to_array(s, ' '))[$1]", "int4"),
+                                 ("z::timestamp BETWEEN $1 AND now()", "timestamp"), ("date_bin('1 hour', z) = $1", "timestamptz"),
+                                 ("(SELECT max(i) FROM (%s) u)" % " UNION ALL ".join(["SELECT i FROM operands WHERE i = $1"] * 150), "int4"),
+                                 ("(SELECT 1 UNION SELECT * FROM " * 10 + "(SELECT i FROM operands WHERE i = $1)" + " x)" * 10, "int4"),
+                                 ("i ^ $1", "float8"), ("mod(i, 2) = $1", "int4"),
+                                 ("coalesce(z::timestamp, now()) < $1", "timestamptz"), ("sum(CASE WHEN i > 0 THEN $1 ELSE 0 END)", "int4"),
+                                 ("$1 IN (SELECT i UNION SELECT i::float8)", "float8"), ("stddev(i) > $1", "float8"), ("ARRAY[i, $1]", "int4"),
+                                 ("lag(i, 1, $1) OVER ()", "int4"), ("sum(i) OVER (ORDER BY i ROWS $1 PRECEDING)", "int8"),
+                                 ("(SELECT 1 FROM (SELECT row_number() OVER () k) x WHERE k <= $1)", "int8"),
+                                 ("(SELECT max(n) FROM (VALUES (1), ($1)) v(n))", "int4"), ("(SELECT max(g) FROM generate_series(1, 9) g WHERE g > $1)", "int4"),
+                                 ("(SELECT count(*) FROM generate_series($1, now(), interval '1 day'))", "timestamptz"),
+                                 ("(WITH RECURSIVE r(k) AS (SELECT 1 UNION ALL SELECT k + 1 FROM r WHERE k < $1) SELECT max(k) FROM r)", "int4")):
             self.assertEqual(self.db.pgconn.prepare(b"", b"SELECT %s FROM operands" % expression.encode()).error_message, b"")
             described = self.db.pgconn.describe_prepared(b"")
             self.assertEqual(described.error_message, b"", expression)
@@ -660,6 +671,13 @@ class TestValues(PgTest):
         self.db.execute("CREATE TABLE listed (t TIMESTAMP, z TIMESTAMPTZ); INSERT INTO listed VALUES ('2020-03-02 01:30', '2020-03-01 20:00')")
         sent = '{"2020-01-01T00:00:00.000+00:00","2020-03-02T01:30:00.000+05:30"}'
         self.assertEqual(self.rows("SELECT t = ANY(%s), t <> ALL(%s), z = ANY(%s) FROM listed", [sent] * 3), [(True, False, True)])
+
+    def test_an_offset_changes_no_other_parameter(self):
+        self.db.execute("CREATE TABLE offsets (t TIMESTAMP, s TEXT); INSERT INTO offsets VALUES ('2020-03-02 01:30', 'hello 10')")
+        query = "SELECT substring(s FROM %s), (t + %s)::text, t = %s, coalesce(t, now()) = %s FROM offsets"
+        for _ in range(2):
+            self.assertEqual(self.db.execute(query, ["1", "1 day"] + ["2020-03-02T01:30:00+05:30"] * 2, prepare=True).fetchall(),
+                             [("1", "2020-03-03 01:30:00", True, False)])
 
     def test_copy_takes_every_spelling_of_a_boolean(self):
         for value, lines in (("1", 2), ("'true'", 2), ("on", 2), ("0", 1), ("'false'", 1), ("off", 1)):
