@@ -6,6 +6,7 @@
 #include "routes/auth_answers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
+#include "server/event_stream.h"
 #include "server/http_connection.h"
 #include "server/server_context.h"
 #include "server/websocket_upgrade.h"
@@ -94,6 +95,10 @@ class EventsRoute final : public SocketRoute {
     live::SubscribeRequest subscription;
     ReadSubscription(x->head, &subscription);  // Admit has found it good
     x->connection->BecomeEventStream(*x, subscription);
+  }
+  [[nodiscard]] Response RefuseSocket(Response refusal) const override {
+    if (refusal.status != 503) return refusal;
+    return EventStream::TryAgain(refusal.content_type == kTextType ? refusal.body : "Try again");
   }
 };
 

@@ -56,10 +56,19 @@ void EventStream::Queue(live::ServerMessage&& message) {
   queue_.Append(end);
 }
 
-LiveConnection::Phase EventStream::QueueEnd(int code, std::string_view reason) {
+std::string EventStream::CloseMessage(int code, std::string_view reason) {
   std::string message = fmt::format(R"({{"type":"close","code":{},"reason":)", code);
   AppendJsonString(&message, reason);
-  message += '}';
+  return message + '}';
+}
+
+Response EventStream::TryAgain(std::string_view reason) {
+  return {200, kEventsType, fmt::format("data: {}\n\n", CloseMessage(1013, reason)),
+          std::string(kEventsHeaders)};
+}
+
+LiveConnection::Phase EventStream::QueueEnd(int code, std::string_view reason) {
+  const std::string message = CloseMessage(code, reason);
   const std::unique_ptr<Heads> heads = std::move(heads_);
   // A browser connects again after a stream has ended, but never after a refusal.
   const bool is_temporary = code == 1001 || code == 1013;

@@ -5,9 +5,14 @@
 #include <string>
 
 #include "server/live_connection.h"
+#include "server/response.h"
 #include "server/route.h"
 
 namespace kalamdb::server {
+
+inline constexpr std::string_view kEventsType = "text/event-stream";
+inline constexpr std::string_view kEventsHeaders =
+    "cache-control: no-store\r\nx-accel-buffering: no\r\n";
 
 class EventStream final : public LiveConnection {
  public:
@@ -20,7 +25,12 @@ class EventStream final : public LiveConnection {
                     const Exchange& exchange, const live::SubscribeRequest& subscription,
                     Heads heads);
 
+  // The whole answer for a stream that cannot begin for the moment. A browser connects again after
+  // it, but never after a 503.
+  static Response TryAgain(std::string_view reason);
+
  private:
+  static std::string CloseMessage(int code, std::string_view reason);
   EventStream(IoLoop* loop, net::Transport transport, const IpAddress& peer,
               const IpAddress& client, Heads heads);
 

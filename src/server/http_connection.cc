@@ -20,13 +20,14 @@ constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
 std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
   if (x->context->deps.sessions == nullptr) return Protect(*x).value_or(Response::Empty(404));
   // An address that is banned is told nothing about its tokens.
-  if (auto refusal = RefuseLive(x->context, x->head, x->client)) return refusal;
+  if (auto refusal = RefuseLive(x->context, x->head, x->client))
+    return x->route->RefuseSocket(*std::move(refusal));
   std::optional<Response> refusal = x->route->Admit(x);
   if (!refusal && (x->head.chunked || x->head.content_length != 0))
     refusal = x->route->RefuseBody(*x, BodyFault::kTooLarge);
   if (refusal) {
     ReleaseLiveSlot(x->context, x->client);
-    return refusal;
+    return x->route->RefuseSocket(*std::move(refusal));
   }
   x->body = rest;
   x->route->Handle(x);
@@ -297,8 +298,7 @@ void HttpConnection::BecomeEventStream(const Exchange& exchange,
   answer_.keep_alive = false;
   RecordStatus(200);
   EventStream::Heads heads;
-  WriteHead(&heads.events, 200, "text/event-stream",
-            "cache-control: no-store\r\nx-accel-buffering: no\r\n", 0, true);
+  WriteHead(&heads.events, 200, kEventsType, kEventsHeaders, 0, true);
   WriteHead(&heads.refusal, 400, kJsonType, {}, 0, true);
   EventStream::Begin(loop_, HandOver(), peer_, exchange, subscription, std::move(heads));
 }

@@ -121,6 +121,8 @@ class Route {
   // No worker takes the request. `status` is 429 if the client itself has too much waiting, else
   // 503. By default the body is the envelope of SQL.
   [[nodiscard]] virtual Response RefuseWork(const Exchange& exchange, int status) const;
+  // For a route that takes the socket: what its client gets in the place of a refusal.
+  [[nodiscard]] virtual Response RefuseSocket(Response refusal) const { return refusal; }
 
   const RouteTraits traits;
 };

@@ -2,7 +2,7 @@
 import contextlib
 import unittest
 
-from kalamdb import Server
+from kalamdb import Live, Server
 
 
 class TestEvents(unittest.TestCase):
@@ -33,6 +33,14 @@ class TestEvents(unittest.TestCase):
         position, = self.ids(None, "initial_data_batch", "&last_rows=0")
         self.root.sql("INSERT INTO t VALUES (7, '\"missed\"')")
         self.assertEqual(self.ids(position, "missed", "&last_rows=0"), [self.seq(7)])
+
+    def test_a_full_server_lets_a_browser_try_again(self):
+        with Server(performance="max_connections = 1\n") as server:
+            token = server.login().token
+            with contextlib.closing(Live(server, token)):
+                status, headers, body = server.request("GET", "/v1/api/live?sql=SELECT+1", headers={"Authorization": "Bearer " + token})
+        self.assertEqual((status, headers["content-type"]), (200, "text/event-stream"))
+        self.assertEqual(body, b'data: {"type":"close","code":1013,"reason":"Too many live connections"}\n\n')
 
     def test_no_value_becomes_the_id(self):
         self.root.sql("""INSERT INTO t VALUES (2, '{"_seq":"999999999999999999"}')""")
