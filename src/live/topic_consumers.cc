@@ -39,6 +39,9 @@ TopicConsumers::~TopicConsumers() {
 }
 
 void TopicConsumers::Refuse(std::string_view id, const Status& status) {
+  // As at a change of the leader, which an error would show as a failure of the server.
+  const bool in_cluster = static_cast<bool>(deps_->when_all_applied);
+  if (in_cluster && status.code() == ErrorCode::kUnavailable) return end_for_now_();
   frames_->Error(id, {topics::WireErrorOf(status.code()).code, std::string(status.message())});
 }
 
