@@ -159,6 +159,11 @@ Status StoredLog::Append(uint64_t first, std::span<const LogEntry> entries) {
   state_.last = index - 1;
   written_ += batch.bytes();
   MarkIfDue(state_.last);
+  // A write-ahead log that loses its end looks like one after a crash. The node must not fall back
+  // to a time when it was the only voter: it would lead at once, and overwrite the others' entries.
+  // The entries are durable already, so the caller need not learn of a failure here.
+  if (std::ranges::count(entries, EntryKind::kMembers, &LogEntry::kind) != 0)
+    (void)store_->FlushMemtables().ok();
   return {};
 }
 

@@ -40,6 +40,16 @@ class TestLosses(ClusterTest):
         damaged.start()
         self.assert_all_have_the_rows()
 
+    def test_the_first_node_does_not_lead_alone_after_its_log_has_lost_its_end(self):
+        first, *others = self.serve()
+        first.kill()
+        self.at(self.cluster.leader(without=first)).sql("DELETE FROM t WHERE id = 0; INSERT INTO t VALUES (100, 0)")
+        for path in glob.glob(first.directory + "/data/log/*.log"):
+            os.truncate(path, 0)
+        first.start()
+        self.assertEqual(int(self.at(first).value("SELECT max(id) FROM t")), 100)
+        self.assert_all_have_the_rows()
+
     def test_a_node_that_is_left_behind_finds_the_leader_by_its_log(self):
         away, leader, _ = self.serve()
         self.cluster.hand_to(leader)
