@@ -123,6 +123,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   cold::StorageOptions storage_options;
   storage_options.data = data;
   storage_options.store = store.get();
+  storage_options.log = runtime_.log;
   if (runtime_.node != nullptr) {
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
         data.root(),

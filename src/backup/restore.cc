@@ -129,6 +129,12 @@ Status AdoptRestored(const DataDirectory& data) {
   static_assert(part::kAll[0] == part::kFormat);
   KDB_ASSIGN_OR_RETURN(const bool begins, FileExists(staged.Path(part::kFormat)));
   KDB_ASSIGN_OR_RETURN(const bool has_data, FileExists(data.Path(part::kFormat)));
+  KDB_ASSIGN_OR_RETURN(const bool has_store, FileExists(staged.Path(part::kStore, "CURRENT")));
+  if (begins && !has_store) {
+    return InvalidOperation(
+        fmt::format("the staged restore is incomplete; delete {} to go on with the present data",
+                    staged.root()));
+  }
   if (begins && has_data) {
     // It may hold the only copy of what was written before an earlier restore.
     fs::remove(before.root(), error);  // only if it is empty

@@ -9,9 +9,11 @@
 
 #include "base/local_files.h"
 #include "cold/bucket_settings.h"
+#include "cold/checksum.h"
 #include "cold/directory_store.h"
 #include "cold/storage_health.h"
 #include "cold/storage_presence.h"
+#include "cold/upload_record.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -385,10 +387,46 @@ void Storages::Forget(const catalog::StorageInfo& storage) {
   fs::remove(options_.data.Path(part::kMounts, storage.id), error);
 }
 
+Status Storages::DropDamagedRestored(const std::string& storage_id, const StopToken* stop) {
+  const auto check = [&](const std::string& id, const std::string& path,
+                         const auto& is_intact) -> Status {
+    if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
+    const auto base = id == storage_id ? restored_.DirectoryWith(id, path) : std::nullopt;
+    if (!base) return {};
+    KDB_ASSIGN_OR_RETURN(const bool intact, is_intact(*base + path));
+    if (intact) return {};
+    if (options_.log != nullptr) {
+      options_.log->Error("restore",
+                          "the restored copy of {} is damaged and is left out. If the storage '{}' "
+                          "lacks that file, restore again",
+                          path, id);
+    }
+    // Not RestoredFiles::Remove, which is for files that the storage must lose too.
+    return DirectoryStore(*base).Remove(path, stop);
+  };
+  KDB_RETURN_IF_ERROR(ForEachSegment(
+      *options_.store, nullptr, "", [&](std::string_view, const Segment& segment) -> Result<bool> {
+        KDB_RETURN_IF_ERROR(
+            check(segment.storage_id, segment.path, [&](const std::string& file) -> Result<bool> {
+              KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(file));
+              return checksum == segment.checksum;
+            }));
+        return true;
+      }));
+  return ForEachUpload(*options_.store, nullptr, "", [&](const Upload& upload) {
+    return check(upload.storage_id, upload.path, [&](const std::string& file) -> Result<bool> {
+      KDB_ASSIGN_OR_RETURN(const Digest hash, Sha256OfFile(file));
+      return CheckUploadHash(upload, hash).ok();
+    });
+  });
+}
+
 Status Storages::ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop) {
   const auto open = [this, stop](const std::string& id) -> Result<std::shared_ptr<FileStore>> {
     KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage, Find(id));
-    return OpenOwn(storage, stop);
+    KDB_ASSIGN_OR_RETURN(std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
+    KDB_RETURN_IF_ERROR(DropDamagedRestored(id, stop));
+    return files;
   };
   return restored_.Return(open, last_step, stop);
 }

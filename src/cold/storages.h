@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/logging.h"
 #include "catalog/catalog.h"
 #include "cold/checked_files.h"
 #include "cold/file_cache.h"
@@ -42,6 +43,7 @@ struct StorageOptions {
   FileReplicas* replicas = nullptr;  // outlives the storages; null: this server is alone
   // In a cluster: directories other than that of `local` are the same on all nodes.
   bool shared_directories = false;
+  Logger* log = nullptr;  // may be null
 };
 
 // Thread-safe. Calls block; a call to an object store lasts as long as that store takes to answer.
@@ -117,6 +119,8 @@ class Storages {
   Status ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop);
 
  private:
+  // Deletes the backup's copies that are damaged, so that they replace no good file of the storage.
+  Status DropDamagedRestored(const std::string& storage_id, const StopToken* stop);
   struct Opened {
     int64_t updated_millis = 0;  // of the record
     std::shared_ptr<FileStore> files;

@@ -7,6 +7,7 @@ import shutil
 import tempfile
 import unittest
 
+from clusters import log_of
 from kalamdb import PASSWORD, Server, SqlError
 from test_history import flip_a_bit, flush
 from test_jobs import ended, job_of, wait_for
@@ -91,6 +92,20 @@ class TestStorages(MistakeTest):
         self.root.sql("CREATE TABLE u (id INT PRIMARY KEY) WITH (STORAGE_ID = 'far'); INSERT INTO u VALUES (1)")
         flush(self.root, "default.u")
 
+    def test_a_restored_file_that_is_damaged_does_not_replace_the_good_one(self):
+        backup = self.enterContext(tempfile.TemporaryDirectory())
+        for statement in ("BACKUP DATABASE TO '%s'", "RESTORE DATABASE FROM '%s'"):
+            run_job(self.root, statement % backup)
+        (staged,) = map(pathlib.Path, glob.glob(self.data + "/restore/restored/**/*.parquet", recursive=True))
+        good = staged.read_bytes()
+        staged.unlink()  # it is a link to the storage's file
+        staged.write_bytes(good)
+        flip_a_bit(staged)
+        self.restart()
+        wait_for(lambda: os.path.exists(self.data + "/restored/.returned"))
+        self.assertEqual(self.ids("u"), [1])
+        self.assertIn("parquet is damaged and is left out", log_of(self.server))
+
     def test_a_server_that_does_not_own_a_directory_changes_no_file_there(self):
         self.server.stop()
         other = Server()
@@ -153,6 +168,16 @@ class TestBackups(MistakeTest):
         os.symlink("BACKUP", self.elsewhere + "/BACKUP")
         self.assertEqual(self.backup()["status"], "failed")
         self.assertEqual(files_of(self.elsewhere + "/copy-1"), before)
+
+    def test_a_staged_restore_without_its_store_moves_nothing(self):
+        self.backup()
+        self.restore()
+        self.server.stop()
+        shutil.rmtree(self.data + "/restore/rocksdb")
+        self.assertRaisesRegex(RuntimeError, "staged restore is incomplete", self.server.start)
+        shutil.rmtree(self.data + "/restore")
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1])
 
     def test_a_backup_that_lacks_any_file_is_not_restored(self):
         self.backup()
