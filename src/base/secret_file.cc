@@ -29,7 +29,9 @@ Result<std::string> ReadOrCreateSecret(const std::string& path) {
   const Status read = size < 0 ? ErrnoError("read", path) : Status();
   ::close(fd);
   KDB_RETURN_IF_ERROR(read);
-  if (size != static_cast<ssize_t>(text.size()) || text.back() != '\n') {
+  // HMAC pads its key with zeros, so a key of zeros would be the empty key.
+  if (size != static_cast<ssize_t>(text.size()) || text.back() != '\n' ||
+      text.find('\0') != text.npos) {
     return StorageError(fmt::format("{} is damaged: it must have {} hex digits", path, kDigits));
   }
   text.pop_back();

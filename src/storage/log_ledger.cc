@@ -283,6 +283,7 @@ Result<std::map<uint64_t, uint64_t>> LogLedger::ReadLedger() {
   if (!s.ok()) return ReadError(path, s);
   std::string_view rest(read.data(), read.size());
   const Status damaged = Corruption(fmt::format("'{}' is damaged", path));
+  if (rest.empty()) return damaged;
   for (bool title = true; !rest.empty(); title = false) {
     const size_t end = rest.find('\n');
     if (end == std::string_view::npos) return damaged;

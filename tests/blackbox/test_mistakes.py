@@ -55,6 +55,15 @@ class TestStore(MistakeTest):
         self.root = self.server.start().login()
         self.assertEqual(self.ids(), [1])
 
+    def test_an_empty_ledger_is_damage(self):
+        self.server.stop()
+        os.truncate(self.data + "/rocksdb/WAL_LEDGER", 0)
+        self.assertRaisesRegex(RuntimeError, "WAL_LEDGER' is damaged", self.server.start)
+
+    def test_a_secret_of_zeros_is_damage(self):
+        pathlib.Path(self.data, "OWNER").write_bytes(bytes(64) + b"\n")
+        self.assertIn("OWNER is damaged", run_job(self.root, "BACKUP DATABASE TO '%s'" % self.elsewhere)["message"])
+
     def test_a_manifest_that_has_lost_its_end_deletes_no_table_file(self):
         self.root.sql("INSERT INTO t VALUES (2)")
         self.restart()
