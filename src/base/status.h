@@ -53,6 +53,7 @@ enum class ErrorCode : unsigned char {
   // --- the caller tries again. A client sees only kRetry, as a conflict, when attempts run out
   kRetry,           // the command was prepared against something that changed: prepare it again
   kPostponed,       // the commit thread runs the command again later; no sender sees this
+  kDecideOutside,   // the writer cannot decide this command: decide it first, and submit it again
   kNeedsAnalytics,  // the row engine cannot answer this; the analytical engine can
   kNeedsPool,       // too slow or too large for this thread: run it again on a worker
 };

@@ -66,6 +66,7 @@ std::string_view WithheldAs(const Status& status, Role reader) {
     case ErrorCode::kInternal:
     case ErrorCode::kNeedsAnalytics:
     case ErrorCode::kPostponed:
+    case ErrorCode::kDecideOutside:
     case ErrorCode::kNeedsPool:
     case ErrorCode::kOk:
       return "SQL request failed";

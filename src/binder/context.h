@@ -82,8 +82,8 @@ struct RunContext {
   uint64_t max_write_bytes = kMaxWriteBytes;
   // Rows and index entries that the statement may change; 0: any number.
   uint64_t max_writes = 0;
-  // The writer cannot evaluate this statement's expressions, policies or cascades (kNeedsPool):
-  // decide here, on `view`, what it would have decided.
+  // The writer cannot evaluate this statement's expressions, policies or cascades
+  // (kDecideOutside): decide here, on `view`, what it would have decided.
   bool decide_before_submit = false;
   // The writer has sent this statement back before. Its generated keys may already be in use, so
   // this time each key is looked up in `view`.

@@ -265,7 +265,7 @@ Status WritePostings(const IndexInfo& index, std::string_view prefix, std::strin
                      const NumberRow& number_row, storage::WriteBatch* writes) {
   KDB_RETURN_IF_ERROR(index.CheckBound());
   const ChangedWords changed(index, change, words);
-  if (!changed.complete()) return {ErrorCode::kNeedsPool, "a text has to be stemmed"};
+  if (!changed.complete()) return {ErrorCode::kDecideOutside, "a text has to be stemmed"};
   PostingReader before(changed.before()), after(changed.after());
   std::string number;
   if (index.numbered) {

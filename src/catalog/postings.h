@@ -108,7 +108,7 @@ struct PostingSides {
 using NumberRow = std::function<Result<std::string>(PostingSides)>;
 
 // Adds the postings that change to `writes`. `prefix` is storage::IndexPrefix, `key` the primary
-// key part. `number_row` is for a numbered index. kNeedsPool: `words` was prepared for other
+// key part. `number_row` is for a numbered index. kDecideOutside: `words` was prepared for other
 // values.
 Status WritePostings(const IndexInfo& index, std::string_view prefix, std::string_view key,
                      const RowChangeSides& change, std::string_view words,

@@ -9,7 +9,8 @@
 // On kRetry from Prepare (the table changed) plan again; on kRetry from the executor (a row
 // changed) prepare again on a new snapshot. The writer decides UPDATE and DELETE of fixed keys, and
 // ON CONFLICT. Every other write waits for it, so it evaluates only cheap expressions and returns
-// kNeedsPool for the rest. Such a statement is prepared again with context.decide_before_submit.
+// kDecideOutside for the rest. Such a statement is prepared again with
+// context.decide_before_submit.
 #pragma once
 
 #include <memory>

@@ -33,7 +33,7 @@ struct WriterContext {
   WorkMeter* run_work = nullptr;
   MemoryBudget* memory = nullptr;
   std::shared_ptr<const RowRules> rules;
-  mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kNeedsPool
+  mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kDecideOutside
 
   WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
                 const Sources& sources, const RunContext& context, size_t found_rows = 0)
@@ -48,7 +48,7 @@ struct WriterContext {
         memory(context.decide_before_submit ? sources.memory : nullptr),
         rules(std::move(its_rules)),
         writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
-                    ErrorCode::kNeedsPool, "too much work to write") {}
+                    ErrorCode::kDecideOutside, "too much work to write") {}
   [[nodiscard]] expr::EvalFrame Frame(Arena* arena) const;
 };
 

@@ -29,8 +29,8 @@ Status NeedsWorker() { return {ErrorCode::kNeedsPool, ""}; }
 
 // Not errors: the statement starts again where it may take longer.
 bool BelongsOnWorker(ErrorCode code) {
-  return code == ErrorCode::kNeedsPool || code == ErrorCode::kRetry ||
-         code == ErrorCode::kNeedsAnalytics;
+  return code == ErrorCode::kNeedsPool || code == ErrorCode::kDecideOutside ||
+         code == ErrorCode::kRetry || code == ErrorCode::kNeedsAnalytics;
 }
 
 bool ExceedsInlineRows(const std::vector<shard::RowCommand>& rows) {
@@ -119,7 +119,7 @@ void CommitWrite(const CallPtr& call, query::PreparedDml&& prepared) {
   call->Commit(std::move(command), [call, prepared = std::move(prepared)] {
     const Status& outcome = call->committed.status;
     if (BelongsOnWorker(outcome.code())) {
-      call->findings.decide_before_submit = outcome.code() == ErrorCode::kNeedsPool;
+      call->findings.decide_before_submit = outcome.code() == ErrorCode::kDecideOutside;
       return RunOnWorker(call);  // selects its rows again, where it may wait
     }
     if (!outcome.ok()) return call->FailAt(0, outcome);

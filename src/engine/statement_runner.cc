@@ -94,7 +94,7 @@ Result<StatementResult> Attempts::Write(StatementRows& rows) {
     last = outcome.status;
     if (last.code() == ErrorCode::kRetry) {
       workers::WorkerPool::AwaitShare();
-    } else if (last.code() == ErrorCode::kNeedsPool && !context_.decide_before_submit) {
+    } else if (last.code() == ErrorCode::kDecideOutside && !context_.decide_before_submit) {
       context_.decide_before_submit = true;
     } else {
       return last;

@@ -55,10 +55,10 @@ class Mutation {
   virtual ~Mutation() = default;
   // `current`: the newest version, null when there is none or it is a tombstone. `row`: what the
   // write carries; for kInsert and kUpdate it is the encoded row afterwards. Asked once. An error
-  // refuses the whole command: kRetry, kNeedsPool when deciding is too much work for the writer.
+  // refuses the whole command: kRetry, or kDecideOutside if it is too much for the writer.
   virtual Result<Action> Decide(const RowView* current, std::string* row) = 0;
   // Whether Decide reads the values of the row, and not only its version. The writer has no values
-  // of a cold row, and then answers kNeedsPool. A mutation that reads no values may be asked again.
+  // of a cold row, and answers kDecideOutside. A mutation that reads no values may be asked again.
   [[nodiscard]] virtual bool reads_row() const { return true; }
   // The memory that the mutation holds while its command is queued.
   [[nodiscard]] virtual size_t bytes() const { return 0; }

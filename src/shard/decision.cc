@@ -79,7 +79,7 @@ Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* 
       [[fallthrough]];
     case WriteOp::kMutate: {
       if (live && IsColdHeader(newest->bytes()) && w->mutation->reads_row()) {
-        return Status(ErrorCode::kNeedsPool, "a row is in a segment");
+        return Status(ErrorCode::kDecideOutside, "a row is in a segment");
       }
       brings_values = !w->mutation->reads_row();
       KDB_ASSIGN_OR_RETURN(action, w->mutation->Decide(live ? newest : nullptr, &w->row));

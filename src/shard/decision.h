@@ -14,7 +14,7 @@ namespace kalamdb::shard {
 // Handles the row operations that statements ask for. `newest` is null if there is no version; it
 // may be a tombstone, or the header of a cold row. The result after a tombstone can be kInsert, but
 // never kUpdate or kDelete. On success `w->row` has the values of the next version, also for a
-// delete. Errors are those of CommandOutcome, and kNeedsPool if the values of a cold row are
+// delete. Errors are those of CommandOutcome, and kDecideOutside if the values of a cold row are
 // needed; `w->row` is then unusable.
 Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* w,
                                      const RowView* newest);

@@ -71,7 +71,7 @@ Status Postpone(Command* command, ReferrerSearch* search) {
     // Such a mutation may have replaced the row of its write, and can be asked only once.
     const auto decides = [](const RowWrite& w) { return w.mutation && w.mutation->reads_row(); };
     if (std::ranges::any_of(rows.writes, decides)) {
-      return {ErrorCode::kNeedsPool, "many rows that referred to a key were deleted"};
+      return {ErrorCode::kDecideOutside, "many rows that referred to a key were deleted"};
     }
     // The abandoned run has raised the count of writes, so the next one must start from the new count.
     if (rows.watched != 0) rows.watched = rows.table->watch.WatchAndCount();

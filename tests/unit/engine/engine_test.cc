@@ -55,7 +55,7 @@ TEST_F(EngineTest, AnIoThreadAndAWorkerGiveTheSameAnswers) {
 
 TEST_F(EngineTest, AWriteThatIsSentBackMovesToAWorkerAndTakesEffectOnce) {
   Change("INSERT INTO t VALUES (1, 0)");
-  commits_.refusals = {ErrorCode::kRetry, ErrorCode::kNeedsPool, ErrorCode::kRetry};
+  commits_.refusals = {ErrorCode::kRetry, ErrorCode::kDecideOutside, ErrorCode::kRetry};
   const Reply reply = Ask("UPDATE t SET n = n + 1 WHERE id = 1");
   EXPECT_EQ(reply.results, Results{"changed 1"});
   EXPECT_TRUE(reply.on_worker);

@@ -210,7 +210,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
       command.rows = std::move(prepared.rows);
       if (between_) std::exchange(between_, nullptr)();
       outcome = executor_->Execute(std::move(command));
-      if (outcome.status.code() == ErrorCode::kNeedsPool) {
+      if (outcome.status.code() == ErrorCode::kDecideOutside) {
         decide_before_submit_ = true;
       } else if (outcome.status.code() != ErrorCode::kRetry) {
         break;

@@ -115,7 +115,7 @@ TEST_F(ReferrerSearchTest, AMutationIsAskedOnce) {
     ++asked;
     return Result<Mutation::Action>(Mutation::Action::kDelete);
   });
-  EXPECT_EQ(CodeOf(CommandOf(parents_, "u", {Mutate(1, mutation)})), ErrorCode::kNeedsPool);
+  EXPECT_EQ(CodeOf(CommandOf(parents_, "u", {Mutate(1, mutation)})), ErrorCode::kDecideOutside);
   EXPECT_EQ(asked, 1);
 }
 
