@@ -18,15 +18,17 @@ class Cascade {
  public:
   Cascade(const Sources& sources, const RunContext& context, WriteMemory* memory)
       : sources_(sources), context_(context), memory_(memory) {
-    context_.skips_policies = true;  // policies say what accounts may do, not what follows from it
+    // As in PostgreSQL, ON DELETE also reaches rows that policies hide from the account.
+    context_.skips_policies = true;
   }
 
   // Takes the rows of the statement itself.
   Status Begin(const shard::RowCommand& command) {
-    constexpr size_t kTogether = 256;
+    constexpr size_t kTogether = 256, kBytesTogether = 2 << 20;
     std::string prefix;
     AppendVisiblePrefix(*command.table, context_, &prefix);
     std::vector<storage::ColdRow> rows;
+    size_t bytes = 0;  // of `rows`
     const auto read = [&]() -> Status {
       for (size_t i = 0; i < rows.size(); ++i) {
         // The rows of one read are freed before the next.
@@ -35,6 +37,7 @@ class Cascade {
         pending_.push_back({command.table, rows[i].row});
       }
       rows.clear();
+      bytes = 0;
       return Follow();
     };
     std::map<std::string, Change>& own = parts_[command.table->id].changes;
@@ -45,7 +48,8 @@ class Cascade {
       KDB_ASSIGN_OR_RETURN(const bool found,
                            context_.view.GetHeader(row.key, &row.row, context_.work));
       if (!found) return {ErrorCode::kRetry, "a row was deleted"};
-      if (rows.size() == kTogether) KDB_RETURN_IF_ERROR(read());
+      bytes += row.row.size();
+      if (rows.size() == kTogether || bytes > kBytesTogether) KDB_RETURN_IF_ERROR(read());
     }
     return read();
   }

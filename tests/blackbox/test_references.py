@@ -1,9 +1,10 @@
 """FOREIGN KEYs while others write: no row ever names one that is not there."""
 import random
+import re
 import threading
 import unittest
 
-from kalamdb import Server, SqlError
+from kalamdb import GENEROUS, Server, SqlError
 
 WRITERS = 4
 TRIES = 400
@@ -43,6 +44,18 @@ class TestReferences(unittest.TestCase):
         self.root.sql("DELETE FROM f.p WHERE id = 3")
         self.root.sql("BEGIN; DELETE FROM f.p WHERE id = 1; DELETE FROM f.c WHERE id = 40000; COMMIT")
         self.assertEqual([self.root.value("SELECT COUNT(*) FROM f." + t) for t in "pcd"], ["0"] * 3)
+
+    def test_a_cascade_does_not_hold_all_its_large_parents_at_once(self):
+        with Server(extra=GENEROUS + "[execution]\nmax_write_bytes = 8000000\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE p (id INT PRIMARY KEY, v TEXT); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p ON DELETE CASCADE)")
+            for i in range(100):
+                root.sql("INSERT INTO p VALUES ($1, repeat('x', 1000000))", [i])
+            server.stop()
+            with self.assertRaisesRegex(SqlError, "writes more than"):
+                server.start().login().sql("DELETE FROM p WHERE id >= 0")
+            with open("/proc/%d/status" % server.process.pid) as status:
+                self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status.read())[1]) >> 10, 100, "MiB")
 
     def test_unique_values_change_places_while_somebody_deletes(self):
         self.root.sql("CREATE TABLE f.doors (id BIGINT PRIMARY KEY) WITH (TYPE = 'SHARED')")
