@@ -22,7 +22,6 @@ constexpr DataType kUnknown{};
 constexpr DataType kFraction{TypeKind::kDouble, 1};
 // Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
 constexpr int64_t kMostSteps = 200'000;
-constexpr int kMostNestedViews = 4;
 
 // Whether this argument of the function is a length, a position or the like.
 bool TakesCount(const sql::Expr& call, size_t argument) {
@@ -167,7 +166,7 @@ class Inference {
   // Without columns if there is no such view.
   Table OfView(const std::string& ns, const std::string& name, const std::string& alias) {
     const auto view = sources_.catalog->FindView(ns, name);
-    if (!view.ok() || !*view || views_ == kMostNestedViews || !Spend((*view)->text.size()))
+    if (!view.ok() || !*view || views_ == kMaxViewDepth || !Spend((*view)->text.size()))
       return {alias, {}};
     const Result<sql::SelectPtr> select = ParseView(**view);
     if (!select.ok()) return {alias, {}};

@@ -9,6 +9,9 @@
 
 namespace kalamdb::query {
 
+// How deeply views may be nested.
+inline constexpr int kMaxViewDepth = 16;
+
 struct View {
   catalog::ViewInfo info;
   sql::SelectPtr select;

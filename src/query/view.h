@@ -13,9 +13,6 @@
 
 namespace kalamdb::query {
 
-// How deeply views may be nested.
-inline constexpr int kMaxViewDepth = 16;
-
 // The tables and views that the view's query names, each with its namespace.
 Result<std::vector<sql::TableName>> RelationsReadBy(const catalog::ViewInfo& view);
 
