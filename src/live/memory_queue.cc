@@ -6,9 +6,9 @@ namespace kalamdb::live {
 
 namespace {
 
-// Only a few sessions go on at a time, because the first of them may fill it
-// again, and the others then read their rows in vain.
 constexpr int64_t kMemoryPollMillis = 10;
+// Only a few sessions go on at a time, because the first of them may use up the memory for unsent
+// bytes again, and the others then read their rows in vain.
 constexpr size_t kSessionsPerPoll = 16;
 constexpr int64_t kDropPauseMicros = 250'000;
 
