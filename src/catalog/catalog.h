@@ -109,7 +109,9 @@ class Catalog : public MetaListener {
   Result<size_t> CountTables(std::string_view ns);
   // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
-  Result<std::vector<ViewInfo>> ListViews();
+  // In order of namespace and name, until `visit` returns false or an error. One at a time, because
+  // their texts may be long.
+  Status ForEachView(const std::function<Result<bool>(const ViewInfo&)>& visit) const;
   Result<std::optional<TypeInfo>> FindType(std::string_view ns, std::string_view name) const;
   Result<std::vector<TypeInfo>> ListTypes() const;
   Result<std::optional<SequenceInfo>> FindSequence(std::string_view ns,

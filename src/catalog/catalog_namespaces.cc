@@ -89,10 +89,10 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
     outward.push_back(&table);
   }
   KDB_RETURN_IF_ERROR(ChangeReferrers(outward, 0, &change.batch));
-  KDB_ASSIGN_OR_RETURN(const std::vector<ViewInfo> views, ListViews());
-  for (const ViewInfo& view : views) {
+  KDB_RETURN_IF_ERROR(ForEachView([&](const ViewInfo& view) -> Result<bool> {
     if (view.ns == ns) change.batch.Delete(Family::kMeta, ViewKey(ns, view.name));
-  }
+    return true;
+  }));
   KDB_ASSIGN_OR_RETURN(const std::vector<TypeInfo> types, ListTypes());
   for (const TypeInfo& type : types) {
     if (type.ns == ns) change.batch.Delete(Family::kMeta, TypeKey(ns, type.name));

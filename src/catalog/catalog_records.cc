@@ -64,9 +64,14 @@ Result<std::optional<ViewInfo>> Catalog::FindView(std::string_view ns, std::stri
   return FindDecoded<ViewInfo>(*this, ViewKey(ns, name), DecodeView);
 }
 
-Result<std::vector<ViewInfo>> Catalog::ListViews() {
-  return ListDecoded<ViewInfo>(
-      *this, 'V', [](std::string_view, std::string_view record) { return DecodeView(record); });
+Status Catalog::ForEachView(const std::function<Result<bool>(const ViewInfo&)>& visit) const {
+  bool more = true;
+  return WalkRecords("V", [&](std::string_view, std::string_view record) -> Status {
+    if (!more) return {};
+    KDB_ASSIGN_OR_RETURN(const ViewInfo view, DecodeView(record));
+    KDB_ASSIGN_OR_RETURN(more, visit(view));
+    return {};
+  });
 }
 
 Result<TopicInfo> Catalog::FindTopic(std::string_view name) const {

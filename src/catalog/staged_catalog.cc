@@ -267,7 +267,10 @@ Status StagedCatalog::CheckConflicts() {
     for (const auto& one : *all) KDB_RETURN_IF_ERROR(CheckPlace(one.ns, one.name));
     return {};
   };
-  KDB_RETURN_IF_ERROR(check_places(ListViews()));
+  KDB_RETURN_IF_ERROR(ForEachView([this](const ViewInfo& view) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(CheckPlace(view.ns, view.name));
+    return true;
+  }));
   KDB_RETURN_IF_ERROR(check_places(ListTypes()));
   KDB_RETURN_IF_ERROR(check_places(ListSequences()));
   if (!concerns_all_tables) return {};

@@ -50,8 +50,11 @@ Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
 // The first kind of object that the namespace holds, for a message; empty if it holds nothing.
 Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
   KDB_ASSIGN_OR_RETURN(size_t tables, deps.sources.catalog->CountTables(ns));
-  KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
-  tables += static_cast<size_t>(std::ranges::count(views, ns, &catalog::ViewInfo::ns));
+  KDB_RETURN_IF_ERROR(
+      deps.sources.catalog->ForEachView([&](const catalog::ViewInfo& view) -> Result<bool> {
+        tables += view.ns == ns ? 1 : 0;
+        return true;
+      }));
   if (tables > 0) return fmt::format("{} table(s)", tables);
   KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
   if (std::ranges::count(sequences, ns, &catalog::SequenceInfo::ns) != 0) {

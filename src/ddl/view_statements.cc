@@ -101,17 +101,18 @@ Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropVie
 Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
                      const StopToken& stop, Report* report) {
   if (!IsAdmin(scope.role)) return {};
-  KDB_ASSIGN_OR_RETURN(const auto views, deps.sources.catalog->ListViews());
   std::map<std::pair<std::string, std::string>, std::vector<sql::TableName>> readers;
-  for (const catalog::ViewInfo& view : views) {
+  const auto note_reader = [&](const catalog::ViewInfo& view) -> Result<bool> {
     KDB_RETURN_IF_ERROR(stop.Check());
     const auto relations = query::RelationsReadBy(view);
-    if (relations.code() == ErrorCode::kCorruption) continue;  // it reads nothing any more
+    if (relations.code() == ErrorCode::kCorruption) return true;  // it reads nothing any more
     KDB_RETURN_IF_ERROR(relations.status());
     for (const sql::TableName& read : *relations) {
       readers[{read.schema, read.table}].push_back({view.ns, view.name});
     }
-  }
+    return true;
+  };
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachView(note_reader));
   while (!dropped.empty()) {
     KDB_RETURN_IF_ERROR(stop.Check());
     const auto of_it = readers.extract({dropped.back().schema, dropped.back().table});

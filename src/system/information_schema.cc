@@ -34,10 +34,10 @@ Status ForEachVisible(const ScanContext& context, bool with_columns,
   }
   // The names and texts of views reveal tables that not everybody may know about.
   if (more && !with_columns && context.catalog != nullptr && IsAdmin(context.role)) {
-    KDB_ASSIGN_OR_RETURN(const auto views, context.catalog->ListViews());
-    for (size_t i = 0; more && i < views.size(); ++i) {
-      more = visit({views[i].ns, views[i].name, true, nullptr, views[i].text});
-    }
+    KDB_RETURN_IF_ERROR(
+        context.catalog->ForEachView([&](const catalog::ViewInfo& view) -> Result<bool> {
+          return more = visit({view.ns, view.name, true, nullptr, view.text});
+        }));
   }
   if (!more) return {};
   ForEachTableSpec([&](const TableSpec& spec) {

@@ -101,18 +101,18 @@ Status ForEachPgRelation(const ScanContext& context,
     }
     // The names and texts of views reveal tables that not everybody may know about.
     if (more && IsAdmin(context.role)) {
-      KDB_ASSIGN_OR_RETURN(const auto views, catalog->ListViews());
-      for (size_t i = 0; more && i < views.size(); ++i) {
+      const auto show = [&](const catalog::ViewInfo& view) -> Result<bool> {
         PgRelation r;
-        r.oid = PgNamedOid(views[i].ns, views[i].name);
-        r.ns = views[i].ns;
-        r.name = views[i].name;
+        r.oid = PgNamedOid(view.ns, view.name);
+        r.ns = view.ns;
+        r.name = view.name;
         r.kind = 'v';
-        r.view = &views[i];
-        r.owner = views[i].created_by;
-        r.definition = views[i].text;
-        more = visit(r);
-      }
+        r.view = &view;
+        r.owner = view.created_by;
+        r.definition = view.text;
+        return more = visit(r);
+      };
+      KDB_RETURN_IF_ERROR(catalog->ForEachView(show));
     }
   }
   if (!more) return {};

@@ -236,6 +236,11 @@ class Server(Address):
                     out[k] = int(v.split()[0])
         return out["VmRSS"], out["RssAnon"] + out["VmSwap"]
 
+    def peak_mebibytes(self):
+        """Of resident memory since the start."""
+        with open("/proc/%d/status" % self.process.pid) as f:
+            return next(int(line.split()[1]) for line in f if line.startswith("VmHWM")) / 1024
+
 
 class SqlError(Exception):
     """`error`: that member of an answer, an object or a text."""

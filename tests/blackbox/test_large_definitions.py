@@ -17,6 +17,17 @@ class LargeDefinitions(unittest.TestCase):
             self.assertLess(server.cpu_seconds() - before, 0.3)
             self.assertEqual(root.rows("SELECT v, v || v FROM t WHERE id < 3"), [["1", "11"]] * 2)
 
+    def test_views_are_read_one_at_a_time(self):
+        with Server() as server:
+            root = server.login()
+            for i in range(800):
+                root.sql("CREATE VIEW w%d AS SELECT '%s' c" % (i, "x" * 64000))
+            server.stop()
+            root = server.start().login()
+            root.sql("CREATE NAMESPACE n; DROP NAMESPACE n")
+            self.assertEqual(root.rows("SELECT table_name FROM information_schema.tables WHERE table_name = 'w799'"), [["w799"]])
+            self.assertLess(server.peak_mebibytes(), 45)
+
     def test_types_do_not_change_for_ever(self):
         with Server() as server:
             root = server.login()

@@ -1,6 +1,5 @@
 """FOREIGN KEYs while others write: no row ever names one that is not there."""
 import random
-import re
 import threading
 import unittest
 
@@ -54,8 +53,7 @@ class TestReferences(unittest.TestCase):
             server.stop()
             with self.assertRaisesRegex(SqlError, "writes more than"):
                 server.start().login().sql("DELETE FROM p WHERE id >= 0")
-            with open("/proc/%d/status" % server.process.pid) as status:
-                self.assertLess(int(re.search(r"VmHWM:\s*(\d+)", status.read())[1]) >> 10, 100, "MiB")
+            self.assertLess(server.peak_mebibytes(), 100)
 
     def test_unique_values_change_places_while_somebody_deletes(self):
         self.root.sql("CREATE TABLE f.doors (id BIGINT PRIMARY KEY) WITH (TYPE = 'SHARED')")
