@@ -493,6 +493,10 @@ class Inference {
   }
 
   DataType TypeOfOperator(const sql::Expr& e) {
+    if (e.name.starts_with("is ") ||
+        IsOneOf(e.name, {"=", "<>", "<", "<=", ">", ">=", "and", "or", "not", "in", "between",
+                         "any", "all", "like", "ilike"}))
+      return DataType::Of(TypeKind::kBoolean);
     if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
     if (e.args.size() != 2 || e.args[0] == nullptr || e.args[1] == nullptr) {
       return CommonType(e.args);

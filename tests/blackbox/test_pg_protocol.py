@@ -639,7 +639,7 @@ class TestValues(PgTest):
         for expression, name in (("y || $1", "bytea"), ("$1 || y", "bytea"), ("s || $1", "text"), ("encode($1, 'hex')", "bytea"), ("j ? $1", "text"),
                                  ("j #> $1", "text[]"), ("j #>> $1", "text[]"), ("z < now() - $1 * interval '1 day'", "float8"),
                                  ("z < now() - interval '1 day' / $1", "float8"), ("to_timestamp($1)", "float8"), ("power(i, $1)", "float8"),
-                                 ("mod(i, $1)", "int4"), ("(ARRAY[1, 2])[$1]", "int4"), ("j[$1]", "text"), ("(j -> 'a')['b'][$1]", "text"), ("(string_to_array(s, ' '))[$1]", "int4"),
+                                 ("mod(i, $1)", "int4"), ("(ARRAY[1, 2])[$1]", "int4"), ("j[$1]", "text"), ("(i > 3) = $1", "bool"), ("(z IS NULL) = $1", "bool"), ("(j -> 'a')['b'][$1]", "text"), ("(string_to_array(s, ' '))[$1]", "int4"),
                                  ("z::timestamp BETWEEN $1 AND now()", "timestamp"), ("date_bin('1 hour', z) = $1", "timestamptz"),
                                  ("(SELECT max(i) FROM (%s) u)" % " UNION ALL ".join(["SELECT i FROM operands WHERE i = $1"] * 150), "int4"),
                                  ("(SELECT 1 UNION SELECT * FROM " * 10 + "(SELECT i FROM operands WHERE i = $1)" + " x)" * 10, "int4"),
