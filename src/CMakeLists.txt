@@ -93,7 +93,7 @@ kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
          SELDOM external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(binder DEPS sql shard catalog
-         SELDOM assigned_literals expr_text own_rows parameter_types stored_view)
+         SELDOM assigned_literals expr_text own_rows parameter_rules parameter_types stored_view)
 kdb_room(scan DEPS binder cold vectors)
 kdb_room(query DEPS scan SELDOM explanation grouping_plan row_explain view)
 kdb_room(dml DEPS query)

@@ -5,10 +5,11 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "binder/parameter_rules.h"
 #include "binder/stored_view.h"
 #include "expr/functions.h"
-#include "expr/node.h"
 #include "sql/lexer.h"
+#include "types/type_marks.h"
 
 namespace kalamdb::query {
 
@@ -16,37 +17,8 @@ namespace {
 
 using sql::ExprKind;
 
-constexpr DataType kUnknown{};
-// A written fraction such as 0.5, or arithmetic on such alone. It is a DOUBLE that leaves the numbers
-// beside it exact.
-constexpr DataType kFraction{TypeKind::kDouble, 1};
 // Nested queries are looked at several times. After so many nodes and columns the rest is TEXT.
 constexpr int64_t kMostSteps = 200'000;
-
-// Whether this argument of the function is a length, a position or the like.
-bool TakesCount(const sql::Expr& call, size_t argument) {
-  const std::string_view function = call.name;
-  if (expr::RegexTakesNumber(function, call.args.size(), argument)) return true;
-  if (IsOneOf(function, {"ntile", "chr", "make_date"})) return true;
-  if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
-  if (function == "split_part") return argument == 2;
-  return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
-                                             "trunc", "lag", "lead", "nth_value"});
-}
-
-// What a function wants as this argument, whatever the others are.
-DataType OwnType(const sql::Expr& call, size_t argument) {
-  if (TakesCount(call, argument)) return DataType::Of(TypeKind::kInt);
-  if (call.name == "to_timestamp" && call.args.size() == 1) return DataType::Of(TypeKind::kDouble);
-  return expr::FixedArgument(call.name, call.args.size(), argument).value_or(kUnknown);
-}
-
-// The type for operands whose common type is `common`, in a place that expects `expected`.
-DataType InPlace(const DataType& common, const DataType& expected) {
-  if (common.kind == TypeKind::kNull) return expected;
-  const bool exact = expected.kind == TypeKind::kDecimal || IsInteger(expected.kind);
-  return common == kFraction && exact ? DataType::Of(TypeKind::kDecimal) : common;
-}
 
 class Inference {
  public:
@@ -69,13 +41,13 @@ class Inference {
     const std::vector<DataType> of_values = alone ? written_into : ColumnTypes(select, {});
     for (const auto& row : select.values) {
       for (size_t i = 0; i < row.size(); ++i)
-        Visit(row[i], i < of_values.size() ? of_values[i] : kUnknown);
+        Visit(row[i], i < of_values.size() ? of_values[i] : kUnknownType);
     }
     for (const sql::Window& window : select.windows) Visit(window);
     for (size_t i = 0, placed = written_into.size(); i < select.items.size(); ++i) {
       // The columns behind a star have unknown positions.
       if (select.items[i].expr->kind == ExprKind::kStar) placed = 0;
-      Visit(select.items[i].expr, i < placed ? written_into[i] : kUnknown);
+      Visit(select.items[i].expr, i < placed ? written_into[i] : kUnknownType);
     }
     const DataType boolean = DataType::Of(TypeKind::kBoolean);
     Visit(select.where, boolean);
@@ -133,7 +105,7 @@ class Inference {
       for (const auto& [name, type] : columns) {
         if (name == column) return type;
       }
-      return kUnknown;
+      return kUnknownType;
     }
     void Rename(const std::vector<std::string>& aliases) {
       for (size_t i = 0; i < aliases.size() && i < columns.size(); ++i)
@@ -198,14 +170,14 @@ class Inference {
       table = Columns("", *select.left, {});
       const Table right = Columns("", *select.right, {});
       for (size_t i = 0; i < table.columns.size() && i < right.columns.size(); ++i)
-        table.columns[i].second = Wider(table.columns[i].second, right.columns[i].second);
+        table.columns[i].second = WiderType(table.columns[i].second, right.columns[i].second);
     }
     for (const auto& row : select.values) {
       for (size_t i = 0; i < row.size() && Spend(1); ++i) {
         if (i == table.columns.size())
-          table.columns.emplace_back("column" + std::to_string(i + 1), kUnknown);
+          table.columns.emplace_back("column" + std::to_string(i + 1), kUnknownType);
         if (row[i] != nullptr)
-          table.columns[i].second = Wider(table.columns[i].second, TypeOf(*row[i]));
+          table.columns[i].second = WiderType(table.columns[i].second, TypeOf(*row[i]));
       }
     }
     const size_t scopes = tables_.size();
@@ -232,7 +204,7 @@ class Inference {
     const Table table = Columns("", select, {});
     expected.resize(std::max(expected.size(), table.columns.size()));
     for (size_t i = 0; i < table.columns.size(); ++i)
-      expected[i] = InPlace(table.columns[i].second, expected[i]);
+      expected[i] = TypeInPlace(table.columns[i].second, expected[i]);
     return expected;
   }
 
@@ -284,11 +256,11 @@ class Inference {
     for (const sql::OrderItem& item : window.order_by) Visit(item.expr);
     const bool counts = window.mode != sql::Window::Mode::kRange;
     for (const sql::FrameBound* bound : {&window.start, &window.end})
-      Visit(bound->offset, counts ? DataType::Of(TypeKind::kBigInt) : kUnknown);
+      Visit(bound->offset, counts ? DataType::Of(TypeKind::kBigInt) : kUnknownType);
   }
 
   // `expected`: what an expression here has to be, as far as that is known.
-  void Visit(const sql::ExprPtr& e, const DataType& expected = kUnknown) {
+  void Visit(const sql::ExprPtr& e, const DataType& expected = kUnknownType) {
     if (e != nullptr) Visit(*e, expected);
   }
 
@@ -311,7 +283,7 @@ class Inference {
         const DataType when =
             e.operand != nullptr ? TypeOf(*e.operand) : DataType::Of(TypeKind::kBoolean);
         Visit(e.operand);
-        const DataType result = InPlace(TypeOf(e), expected);
+        const DataType result = TypeInPlace(TypeOf(e), expected);
         for (size_t i = 0; i < e.args.size(); ++i) Visit(e.args[i], i % 2 == 0 ? when : result);
         return Visit(e.else_, result);
       }
@@ -320,7 +292,7 @@ class Inference {
         Visit(*e.subquery);
         if (!e.args.empty()) {
           const Table rows = Columns("", *e.subquery, {});
-          Visit(e.args[0], rows.columns.empty() ? kUnknown : rows.columns[0].second);
+          Visit(e.args[0], rows.columns.empty() ? kUnknownType : rows.columns[0].second);
         }
         return;
       case ExprKind::kArray: {
@@ -334,7 +306,7 @@ class Inference {
         const sql::Expr* base = &e;
         while (base->kind == ExprKind::kIndex && Spend(1)) base = base->args[0].get();
         const bool may_be_key = TypeOf(*base).kind == TypeKind::kJson;
-        return Visit(e.args[1], may_be_key ? kUnknown : DataType::Of(TypeKind::kInt));
+        return Visit(e.args[1], may_be_key ? kUnknownType : DataType::Of(TypeKind::kInt));
       }
       default:
         for (const sql::ExprPtr& arg : e.args) Visit(arg);
@@ -350,9 +322,9 @@ class Inference {
     }
     if ((op == "any" || op == "all") && e.args.size() == 2) {
       const DataType element = TypeOf(*e.args[0]);
-      Visit(e.args[1], element.kind == TypeKind::kNull ? kUnknown : DataType::ListOf(element));
+      Visit(e.args[1], element.kind == TypeKind::kNull ? kUnknownType : DataType::ListOf(element));
       const DataType list = TypeOf(*e.args[1]);
-      return Visit(e.args[0], list.kind == TypeKind::kList ? list.element() : kUnknown);
+      return Visit(e.args[0], list.kind == TypeKind::kList ? list.element() : kUnknownType);
     }
     if (op == "||") {
       // As a text, the backslashes and zeros of binary data would be read as escapes and errors.
@@ -375,7 +347,8 @@ class Inference {
         IsInstant(CommonType(e.args).kind)) {
       // Each bound is a comparison of its own: now() at one end gives the other no zone.
       const auto with = [&](size_t bound) {
-        return InPlace(Wider(TypeOf(*e.args[0]), TypeOf(*e.args[bound])), CommonType(e.args));
+        return TypeInPlace(WiderType(TypeOf(*e.args[0]), TypeOf(*e.args[bound])),
+                           CommonType(e.args));
       };
       Visit(e.args[0], with(1));
       Visit(e.args[1], with(1));
@@ -385,7 +358,7 @@ class Inference {
     // The operands with a known type set that of the others. Otherwise arithmetic uses `expected`.
     DataType common = CommonType(e.args);
     const bool computes = IsOneOf(op, {"+", "-", "*", "/", "%", "^"});
-    if (computes) common = InPlace(common, expected);
+    if (computes) common = TypeInPlace(common, expected);
     if (op == "^" && common.kind != TypeKind::kDecimal) common = DataType::Of(TypeKind::kDouble);
     // What multiplies or divides an interval is a number, whatever the result is added to.
     const auto is_interval = [](const sql::ExprPtr& arg) {
@@ -400,13 +373,13 @@ class Inference {
   void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
     if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least", "nvl", "mod"})) {
-      common = InPlace(CommonType(e.args), expected);
+      common = TypeInPlace(CommonType(e.args), expected);
     }
     if (e.name == "generate_series") common = TypeOfSeries(e);
     for (size_t i = 0; i < e.args.size(); ++i) {
-      if (i == 2 && IsInstant(common.kind) && e.name == "generate_series") common = kUnknown;
+      if (i == 2 && IsInstant(common.kind) && e.name == "generate_series") common = kUnknownType;
       if (i == 2 && IsOneOf(e.name, {"lag", "lead"})) common = TypeOf(*e.args[0]);
-      const DataType own = OwnType(e, i);
+      const DataType own = TypeOfArgument(e, i);
       Visit(e.args[i], own.kind != TypeKind::kNull ? own : common);
     }
     for (const sql::OrderItem& item : e.order_by) Visit(item.expr);
@@ -417,7 +390,7 @@ class Inference {
   DataType TypeOfSeries(const sql::Expr& call) {
     DataType bounds;
     for (size_t i = 0; i < 2 && i < call.args.size(); ++i)
-      bounds = Wider(bounds, TypeOf(*call.args[i]));
+      bounds = WiderType(bounds, TypeOf(*call.args[i]));
     if (call.args.size() == 3 &&
         (IsInstant(bounds.kind) || call.args[2]->kind == ExprKind::kInterval))
       return bounds.kind == TypeKind::kTimestamp ? bounds : MarkedType(TypeMark::kZoned);
@@ -426,16 +399,16 @@ class Inference {
 
   // As far as the names tell; kNull: not known.
   DataType TypeOf(const sql::Expr& e) {
-    if (!Spend(1)) return kUnknown;
+    if (!Spend(1)) return kUnknownType;
     switch (e.kind) {
       case ExprKind::kLiteral:
-        if (IsFloating(e.value.datum().kind)) return kFraction;
+        if (IsFloating(e.value.datum().kind)) return kFractionType;
         return DataType::Of(e.value.datum().kind == TypeKind::kText ? TypeKind::kNull
                                                                     : e.value.datum().kind);
       case ExprKind::kParam:
         return e.number >= 1 && static_cast<size_t>(e.number) <= types_.size()
                    ? types_[static_cast<size_t>(e.number) - 1]
-                   : kUnknown;
+                   : kUnknownType;
       case ExprKind::kColumn:
         return TypeOfColumn(e.path);
       case ExprKind::kCast:
@@ -443,28 +416,29 @@ class Inference {
       case ExprKind::kCall:
         return TypeOfCall(e);
       case ExprKind::kCase: {
-        DataType common = e.else_ != nullptr ? TypeOf(*e.else_) : kUnknown;
-        for (size_t i = 1; i < e.args.size(); i += 2) common = Wider(common, TypeOf(*e.args[i]));
+        DataType common = e.else_ != nullptr ? TypeOf(*e.else_) : kUnknownType;
+        for (size_t i = 1; i < e.args.size(); i += 2)
+          common = WiderType(common, TypeOf(*e.args[i]));
         return common;
       }
       case ExprKind::kArray: {
         const DataType element = CommonType(e.args);
         const bool known = element.kind != TypeKind::kNull && element.kind != TypeKind::kList;
-        return known ? DataType::ListOf(element == kFraction ? DataType::Of(TypeKind::kDouble)
-                                                             : element)
-                     : kUnknown;
+        return known ? DataType::ListOf(element == kFractionType ? DataType::Of(TypeKind::kDouble)
+                                                                 : element)
+                     : kUnknownType;
       }
       case ExprKind::kExtract:
         return DataType::Of(TypeKind::kDouble);
       case ExprKind::kOperator:
         return TypeOfOperator(e);
       case ExprKind::kSubquery: {
-        if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknown;
+        if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknownType;
         const Table rows = Columns("", *e.subquery, {});
-        return rows.columns.empty() ? kUnknown : rows.columns[0].second;
+        return rows.columns.empty() ? kUnknownType : rows.columns[0].second;
       }
       default:
-        return kUnknown;
+        return kUnknownType;
     }
   }
 
@@ -474,22 +448,11 @@ class Inference {
     DataType common;
     for (const sql::ExprPtr& operand : operands) {
       if (operand == nullptr) continue;
-      common = Wider(common, TypeOf(*operand));
+      common = WiderType(common, TypeOf(*operand));
       const bool may_widen = common.kind == TypeKind::kNull || IsInstant(common.kind);
       if (!may_widen && !IsNumeric(common.kind)) break;
     }
     return common;
-  }
-
-  static DataType Wider(const DataType& a, const DataType& b) {
-    if (a.kind == TypeKind::kNull) return b;
-    if (a.kind == TypeKind::kDate && IsDateTimeKind(b.kind)) return b;
-    if (IsDateTimeKind(a.kind) && MarkOf(b) == TypeMark::kZoned) return b;
-    if (a == kFraction && b.kind != TypeKind::kNull && !IsNumeric(b.kind)) return b;
-    if (!IsNumeric(a.kind) || !IsNumeric(b.kind)) return a;
-    if (a != kFraction && b != kFraction) return expr::PromoteNumeric(a, b);
-    const DataType& other = a == kFraction ? b : a;
-    return IsInteger(other.kind) ? DataType::Of(TypeKind::kDecimal) : other;
   }
 
   DataType TypeOfOperator(const sql::Expr& e) {
@@ -502,16 +465,16 @@ class Inference {
       return CommonType(e.args);
     }
     const DataType left = TypeOf(*e.args[0]), right = TypeOf(*e.args[1]);
-    const DataType common = Wider(left, right);
+    const DataType common = WiderType(left, right);
     const auto either = [&](auto is) { return is(left.kind) || is(right.kind); };
     if (e.name == "||" && (IsNumeric(common.kind) || IsInstant(common.kind))) {
-      if (either([](TypeKind k) { return k == TypeKind::kList; })) return kUnknown;
+      if (either([](TypeKind k) { return k == TypeKind::kList; })) return kUnknownType;
       return DataType::Of(TypeKind::kText);
     }
     if (e.name == "^" && IsInteger(common.kind)) return DataType::Of(TypeKind::kDouble);
     if (!IsOneOf(e.name, {"+", "-"}) || !either(IsInstant)) return common;
     if (IsInstant(left.kind) && IsInstant(right.kind)) {
-      return common.kind == TypeKind::kDate ? DataType::Of(TypeKind::kInt) : kUnknown;
+      return common.kind == TypeKind::kDate ? DataType::Of(TypeKind::kInt) : kUnknownType;
     }
     const DataType& instant = IsInstant(left.kind) ? left : right;
     // Only days keep a date a date; a time or an interval makes it a timestamp.
@@ -524,7 +487,7 @@ class Inference {
     if (const std::optional<DataType> fixed = expr::FixedResult(e.name)) return *fixed;
     if (e.name == "generate_series") return TypeOfSeries(e);
     const auto of_argument = [&](size_t i) {
-      return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknown;
+      return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknownType;
     };
     if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs", "mod"}))
       return CommonType(e.args);
@@ -543,22 +506,22 @@ class Inference {
     }
     if (e.name == "unnest") {
       const DataType list = of_argument(0);
-      return list.kind == TypeKind::kList ? list.element() : kUnknown;
+      return list.kind == TypeKind::kList ? list.element() : kUnknownType;
     }
     const expr::ResultRule rule = expr::ResultRuleOf(e.name);
-    if (rule.of_argument()) return e.within_group ? kUnknown : of_argument(0);
-    return rule.kind == TypeKind::kList ? kUnknown : rule.type().value_or(kUnknown);
+    if (rule.of_argument()) return e.within_group ? kUnknownType : of_argument(0);
+    return rule.kind == TypeKind::kList ? kUnknownType : rule.type().value_or(kUnknownType);
   }
 
   DataType TypeOfColumn(const std::vector<std::string>& path) {
-    if (path.empty()) return kUnknown;
+    if (path.empty()) return kUnknownType;
     for (size_t i = tables_.size(); i-- > 0;) {
       const Table& table = tables_[i];
       if (!Spend(1 + table.columns.size() / 16)) break;
       if (path.size() > 1 && path[path.size() - 2] != table.name) continue;
       if (const DataType type = table.Find(path.back()); type.kind != TypeKind::kNull) return type;
     }
-    return kUnknown;
+    return kUnknownType;
   }
 
   int64_t steps_left_ = kMostSteps;
@@ -591,7 +554,7 @@ std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sour
   }
   for (DataType& type : types) {
     if (type.kind == TypeKind::kNull) type = DataType::Of(TypeKind::kText);
-    if (type == kFraction) type = DataType::Of(TypeKind::kDouble);
+    if (type == kFractionType) type = DataType::Of(TypeKind::kDouble);
   }
   return types;
 }
