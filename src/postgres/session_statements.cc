@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include "base/ascii.h"
 #include "postgres/statement.h"
 #include "postgres/words.h"
 #include "sql/column_spec.h"
 #include "sql/lexer.h"
 #include "sql/token_cursor.h"
+#include "types/convert.h"
 #include "types/pg_types.h"
 
 namespace kalamdb::postgres {
