@@ -144,8 +144,8 @@ class Backup {
   [[nodiscard]] bool FormerHas(const fs::path& name, const cold::Segment& segment) const {
     std::error_code missing;
     if (former_.empty() || fs::file_size(former_ / name, missing) != segment.bytes) return false;
-    const Result<uint32_t> checksum = Crc32OfFile((former_ / name).string());
-    return checksum.ok() && *checksum == segment.checksum;
+    const Result<bool> intact = cold::MatchesSegment(segment, former_ / name);
+    return intact.ok() && *intact;
   }
 
   Status CopySegments(const storage::Snapshot* snapshot) const {
@@ -166,8 +166,8 @@ class Backup {
             if (table.code() == ErrorCode::kTableNotFound) return true;
             return from.status();
           }
-          KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(**from));
-          if (checksum != segment.checksum) return cold::Storages::Damaged(segment);
+          KDB_ASSIGN_OR_RETURN(const bool intact, cold::MatchesSegment(segment, **from));
+          if (!intact) return cold::Storages::Damaged(segment);
           KDB_RETURN_IF_ERROR(CopyFile(**from, copy_ / name));
           return true;
         });

@@ -28,8 +28,8 @@ class CopyRepair {
         store_, nullptr, "",
         [&](std::string_view scope, const cold::Segment& segment) -> Result<bool> {
           const auto is_intact = [&](const std::string& file) {
-            const Result<uint32_t> checksum = Crc32OfFile(file);
-            return checksum.ok() && *checksum == segment.checksum;
+            const Result<bool> intact = cold::MatchesSegment(segment, file);
+            return intact.ok() && *intact;
           };
           if (segment.storage_id != catalog::kLocalStorage) return true;
           const auto table = catalog_.TableAt(LoadBigEndian32(scope.data()), *snapshot);

@@ -19,6 +19,11 @@ Status CheckUploadHash(const Upload& upload, const Digest& found) {
                                 upload.storage_id));
 }
 
+Result<bool> MatchesSegment(const Segment& segment, const std::string& path) {
+  KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(path));
+  return checksum == segment.checksum;
+}
+
 Status CheckUploadFile(const Upload& upload, const std::string& path) {
   KDB_ASSIGN_OR_RETURN(const Digest hash, Sha256OfFile(path));
   return CheckUploadHash(upload, hash);

@@ -7,11 +7,15 @@
 
 #include "base/sha256.h"
 #include "base/status.h"
+#include "cold/segment.h"
 #include "cold/upload_record.h"
 
 namespace kalamdb::cold {
 
 Result<Digest> Sha256OfFile(const std::string& path);
+
+// Whether the file at `path` has the checksum of the segment. An error: it cannot be read.
+Result<bool> MatchesSegment(const Segment& segment, const std::string& path);
 
 // kCorruption: the bytes are not the ones that were uploaded.
 Status CheckUploadHash(const Upload& upload, const Digest& found);

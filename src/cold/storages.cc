@@ -135,8 +135,8 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
     std::lock_guard lock(mutex_);
     if (checked_.Has(name)) return file;
   }
-  KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(**file));
-  if (checksum != segment.checksum) {
+  KDB_ASSIGN_OR_RETURN(const bool intact, MatchesSegment(segment, **file));
+  if (!intact) {
     cache_.Remove(name);  // the next copy may be a good one
     return Damaged(segment);
   }
@@ -166,10 +166,7 @@ Result<LocalFile> Storages::FindFile(const Segment& segment, const StopToken* st
   return cache_.Get(
       CacheName(storage.id, segment.path), segment.bytes,
       [&](const std::string& path) {
-        {
-          std::lock_guard lock(mutex_);  // another copy than the one that was checked
-          checked_.Remove(CacheName(storage.id, segment.path));
-        }
+        CheckAgain(segment);  // this is another copy than the one that was checked
         return files->Get(segment.path, path, segment.bytes, stop);
       },
       stop);
@@ -406,11 +403,9 @@ Status Storages::DropDamagedRestored(const std::string& storage_id, const StopTo
   };
   KDB_RETURN_IF_ERROR(ForEachSegment(
       *options_.store, nullptr, "", [&](std::string_view, const Segment& segment) -> Result<bool> {
-        KDB_RETURN_IF_ERROR(
-            check(segment.storage_id, segment.path, [&](const std::string& file) -> Result<bool> {
-              KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(file));
-              return checksum == segment.checksum;
-            }));
+        KDB_RETURN_IF_ERROR(check(segment.storage_id, segment.path, [&](const std::string& file) {
+          return MatchesSegment(segment, file);
+        }));
         return true;
       }));
   return ForEachUpload(*options_.store, nullptr, "", [&](const Upload& upload) {
