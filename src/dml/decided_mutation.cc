@@ -33,38 +33,30 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
     fixed.view = context.view.Fixed();
     return DecideMutations(sources, fixed, kind, command, memory);
   }
-  constexpr size_t kMostTogether = 256, kBytesTogether = 8 << 20;
   std::string prefix;
   AppendVisiblePrefix(*command->table, context, &prefix);
   std::vector<shard::RowWrite>& writes = command->writes;
   std::vector<shard::RowWrite> decided;
-  std::vector<storage::ColdRow> newest;  // of the mutations among the writes at hand
+  storage::RowBatch newest;  // of the mutations from `begin` to `end`
   const catalog::TableInfo& table = *command->table;
   std::optional<RowGate> gate;
   if (PoliciesApply(table, context)) gate.emplace(sources, table, context);
   const bool insert = kind == DmlKind::kInsert;
   StoredRow old(table), fresh(table);
   for (size_t begin = 0, end = 0; begin < writes.size(); begin = end) {
-    end = std::min(begin + kMostTogether, writes.size());
-    newest.clear();
-    size_t bytes = 0;
-    for (size_t i = begin; i < end; ++i) {
-      if (writes[i].op != shard::WriteOp::kMutate) continue;
-      storage::ColdRow& row = newest.emplace_back();
-      row.key.append(prefix).append(writes[i].key);
-      KDB_ASSIGN_OR_RETURN(const bool found,
-                           context.view.GetHeader(row.key, &row.row, context.work));
-      if (!found) row.row.clear();
-      bytes += row.row.size();
-      if (bytes > kBytesTogether) end = i + 1;
+    for (; end < writes.size() && !newest.full(); ++end) {
+      if (writes[end].op != shard::WriteOp::kMutate) continue;
+      std::string key = prefix + writes[end].key, row;
+      KDB_ASSIGN_OR_RETURN(const bool found, context.view.GetHeader(key, &row, context.work));
+      newest.Add(std::move(key), found ? std::move(row) : std::string());
     }
-    size_t next = 0;
     for (size_t i = begin; i < end; ++i) {
       shard::RowWrite& write = writes[i];
       const StoredRow* replaced = nullptr;
       if (write.op == shard::WriteOp::kMutate) {
-        KDB_RETURN_IF_ERROR(context.view.CompleteRow(newest, next, context.work));
-        const std::string& stored = newest[next++].row;
+        KDB_ASSIGN_OR_RETURN(const storage::ColdRow* read,
+                             context.view.Take(&newest, context.work));
+        const std::string& stored = read->row;
         RowView row;
         if (!stored.empty()) {
           KDB_ASSIGN_OR_RETURN(row, RowView::Parse(stored));

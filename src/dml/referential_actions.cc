@@ -24,32 +24,26 @@ class Cascade {
 
   // Takes the rows of the statement itself.
   Status Begin(const shard::RowCommand& command) {
-    constexpr size_t kTogether = 256, kBytesTogether = 2 << 20;
     std::string prefix;
     AppendVisiblePrefix(*command.table, context_, &prefix);
-    std::vector<storage::ColdRow> rows;
-    size_t bytes = 0;  // of `rows`
+    storage::RowBatch rows;
     const auto read = [&]() -> Status {
-      for (size_t i = 0; i < rows.size(); ++i) {
+      while (!rows.empty()) {
         // The rows of one read are freed before the next.
-        if (i != 0 && IsColdHeader(rows[i].row)) KDB_RETURN_IF_ERROR(Follow());
-        KDB_RETURN_IF_ERROR(context_.view.CompleteRow(rows, i, context_.work));
-        pending_.push_back({command.table, rows[i].row});
+        if (rows.next_is_cold()) KDB_RETURN_IF_ERROR(Follow());
+        KDB_ASSIGN_OR_RETURN(const storage::ColdRow* row, context_.view.Take(&rows, context_.work));
+        pending_.push_back({command.table, row->row});
       }
-      rows.clear();
-      bytes = 0;
       return Follow();
     };
     std::map<std::string, Change>& own = parts_[command.table->id].changes;
     for (const shard::RowWrite& write : command.writes) own[write.key].deleted = true;
     for (const shard::RowWrite& write : command.writes) {
-      storage::ColdRow& row = rows.emplace_back();
-      row.key.append(prefix).append(write.key);
-      KDB_ASSIGN_OR_RETURN(const bool found,
-                           context_.view.GetHeader(row.key, &row.row, context_.work));
+      std::string key = prefix + write.key, row;
+      KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &row, context_.work));
       if (!found) return {ErrorCode::kRetry, "a row was deleted"};
-      bytes += row.row.size();
-      if (rows.size() == kTogether || bytes > kBytesTogether) KDB_RETURN_IF_ERROR(read());
+      rows.Add(std::move(key), std::move(row));
+      if (rows.full()) KDB_RETURN_IF_ERROR(read());
     }
     return read();
   }

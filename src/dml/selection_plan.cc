@@ -132,28 +132,28 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
     KDB_ASSIGN_OR_RETURN(bool found, context_.view.GetHeader(key, &value_, context_.work));
     if (!found) return Status::Ok();
     if (!IsColdHeader(value_)) return Add(key, value_, cells[1].i, cells.subspan(2));
-    cold_.push_back({std::move(key), std::move(value_)});
-    cold_cells_.emplace_back(cells.begin() + 1, cells.end());
-    return cold_.size() < kTogether ? Status::Ok() : AddCold();
+    size_t cell_bytes = 0;
+    for (const Value& cell : cold_cells_.emplace_back(cells.begin() + 1, cells.end())) {
+      cell_bytes += sizeof cell + (cell.datum().has_bytes() ? cell.datum().text().size() : 0);
+    }
+    cold_.Add(std::move(key), std::move(value_), cell_bytes);
+    return cold_.full() ? AddCold() : Status::Ok();
   }
   // After the last row: adds the cold ones that were kept to be read together.
   Status AddCold() {
     std::vector<Datum> cells;
-    for (size_t i = 0; i < cold_.size(); ++i) {
-      KDB_RETURN_IF_ERROR(context_.view.CompleteRow(cold_, i, context_.work));
+    for (const std::vector<Value>& kept : cold_cells_) {
+      KDB_ASSIGN_OR_RETURN(const storage::ColdRow* row, context_.view.Take(&cold_, context_.work));
       cells.clear();
-      for (const Value& cell : cold_cells_[i]) cells.push_back(cell.datum());
+      for (const Value& cell : kept) cells.push_back(cell.datum());
       KDB_RETURN_IF_ERROR(
-          Add(cold_[i].key, cold_[i].row, cells[0].i, std::span<const Datum>(cells).subspan(1)));
+          Add(row->key, row->row, cells[0].i, std::span<const Datum>(cells).subspan(1)));
     }
-    cold_.clear();
     cold_cells_.clear();
     return {};
   }
 
  private:
-  static constexpr size_t kTogether = 256;
-
   Status Add(std::string_view key, std::string_view stored, int64_t seq,
              std::span<const Datum> selected) {
     KDB_RETURN_IF_ERROR(row_.Set(stored));
@@ -168,7 +168,7 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
   StoredRow row_;
   std::string prefix_, value_;
   std::unordered_set<std::string> seen_;  // keys, when there may be several of one
-  std::vector<storage::ColdRow> cold_;
+  storage::RowBatch cold_;
   std::vector<std::vector<Value>> cold_cells_;  // of each: its _seq and the selected values
 };
 

@@ -350,11 +350,11 @@ Result<bool> ScanCursor::NextKey() {
   while (true) {
     const std::string* key = nullptr;
     std::string_view row;
-    if (next_together_ < together_.size()) {
-      KDB_RETURN_IF_ERROR(context_.view.CompleteRow(together_, next_together_, frame_.work));
-      const storage::ColdRow& read = together_[next_together_++];
-      key = &read.key;
-      row = read.row;
+    if (!together_.empty()) {
+      KDB_ASSIGN_OR_RETURN(const storage::ColdRow* read,
+                           context_.view.Take(&together_, frame_.work));
+      key = &read->key;
+      row = read->row;
     } else {
       if (next_key_ == keys_.size()) return false;
       key = &keys_[next_key_++];
@@ -382,17 +382,11 @@ Result<bool> ScanCursor::NextKey() {
 }
 
 Status ScanCursor::ReadTogether(const std::string& first) {
-  constexpr size_t kTogether = 256, kBytesTogether = 2 << 20;
-  together_.clear();
-  next_together_ = 0;
-  together_.push_back({first, std::move(value_)});
-  size_t bytes = 0;  // rows that are not cold come whole
-  while (together_.size() < kTogether && bytes < kBytesTogether && next_key_ < keys_.size()) {
+  together_.Add(first, std::move(value_));
+  while (!together_.full() && next_key_ < keys_.size()) {
     const std::string& key = keys_[next_key_++];
     KDB_ASSIGN_OR_RETURN(const bool found, context_.view.GetHeader(key, &value_, frame_.work));
-    if (!found) continue;
-    bytes += value_.size();
-    together_.push_back({key, std::move(value_)});
+    if (found) together_.Add(key, std::move(value_));
   }
   return {};
 }

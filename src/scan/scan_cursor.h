@@ -89,8 +89,7 @@ class ScanCursor {
   size_t next_key_ = 0;
   std::string value_;  // what was read by key
   // Rows of the keys before next_key_ that were read together, because some are cold.
-  std::vector<storage::ColdRow> together_;
-  size_t next_together_ = 0;
+  storage::RowBatch together_;
 
   std::optional<storage::ViewWalk> walk_;  // all other paths
   std::string_view key_;

@@ -63,8 +63,6 @@ Result<bool> WalkRest::Arrange(std::vector<std::string>* keys, const storage::Re
     if (reverse_) std::ranges::reverse(*keys);
     return true;
   }
-  // Cold rows cost less together, and these bound the memory for it.
-  constexpr size_t kRowsTogether = 256, kBytesTogether = 1 << 20;
   constexpr size_t kMostPlaceBytes = 8 << 20;
   size_t place_bytes = 0;
   std::vector<std::pair<std::string, std::string>> placed;  // places and keys
@@ -73,20 +71,16 @@ Result<bool> WalkRest::Arrange(std::vector<std::string>* keys, const storage::Re
     place_bytes += place.size();
     placed.emplace_back(std::move(place), std::move(key));
   };
-  std::vector<storage::ColdRow> rows;
-  size_t bytes = 0;
+  storage::RowBatch rows;
   StoredRow row(table_);
   const auto add_rows = [&]() -> Status {
-    for (size_t i = 0; i < rows.size(); ++i) {
-      KDB_RETURN_IF_ERROR(view.CompleteRow(rows, i, work));
-      storage::ColdRow& one = rows[i];
-      KDB_RETURN_IF_ERROR(row.Set(one.row));
+    while (!rows.empty()) {
+      KDB_ASSIGN_OR_RETURN(storage::ColdRow* const one, view.Take(&rows, work));
+      KDB_RETURN_IF_ERROR(row.Set(one->row));
       KDB_ASSIGN_OR_RETURN(auto place,
-                           PlaceOf(std::string_view(one.key).substr(prefix_.size()), row));
-      if (place) add(std::move(*place), std::move(one.key));
+                           PlaceOf(std::string_view(one->key).substr(prefix_.size()), row));
+      if (place) add(std::move(*place), std::move(one->key));
     }
-    rows.clear();
-    bytes = 0;
     return {};
   };
   for (std::string& key : *keys) {
@@ -101,9 +95,8 @@ Result<bool> WalkRest::Arrange(std::vector<std::string>* keys, const storage::Re
       add(PlaceOfSeq(header.seq()), std::move(key));
       continue;
     }
-    bytes += stored.size();
-    rows.push_back({std::move(key), std::move(stored)});
-    if (rows.size() == kRowsTogether || bytes >= kBytesTogether) KDB_RETURN_IF_ERROR(add_rows());
+    rows.Add(std::move(key), std::move(stored));
+    if (rows.full()) KDB_RETURN_IF_ERROR(add_rows());
   }
   KDB_RETURN_IF_ERROR(add_rows());
   std::ranges::sort(placed);

@@ -7,7 +7,6 @@
 
 #include "base/status.h"
 #include "base/stop_token.h"
-#include "base/work_meter.h"
 
 namespace kalamdb::storage {
 
@@ -30,12 +29,5 @@ class ColdRows {
   // cold rows.
   virtual Result<bool> Has(const Snapshot* snapshot, std::string_view scope) const = 0;
 };
-
-// If `rows[at]` is a cold header, completes it, and as many of the following rows as fit into a few
-// MiB: many rows in one read cost little more than one. The rows before `at` then lose their values.
-// `source` may be null. If `work` has a budget, a cold row uses it up, because a thread that others
-// wait for must not read files; `work` may be null.
-Status CompleteRow(ColdRows* source, const Snapshot* snapshot, std::span<ColdRow> rows, size_t at,
-                   WorkMeter* work);
 
 }  // namespace kalamdb::storage

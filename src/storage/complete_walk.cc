@@ -5,23 +5,23 @@
 namespace kalamdb::storage {
 namespace {
 
-// The read-ahead grows with the walk, up to this many rows and about this many bytes.
+// The read-ahead grows with the walk, up to this many rows.
 constexpr size_t kMaxBatch = 8192;
-constexpr size_t kBatchBytes = 2 << 20;
 constexpr size_t kGrowth = 4;
 
 }  // namespace
 
-Result<bool> CompleteWalk::CompleteCurrent() {
-  KDB_RETURN_IF_ERROR(store_->CompleteRow(snapshot_.get(), ahead_->rows, ahead_->at, work_));
-  ahead_->bytes += ahead_->rows[ahead_->at].row.size();
+Result<bool> CompleteWalk::TakeAhead() {
+  KDB_ASSIGN_OR_RETURN(ahead_->row, ahead_->rows.Take(store_->cold_rows(), snapshot_.get(), work_));
+  ++ahead_->taken;
+  ahead_->bytes += ahead_->row->row.size();
   return true;
 }
 
 Result<bool> CompleteWalk::NextAhead() {
-  if (++ahead_->at < ahead_->rows.size()) return CompleteCurrent();
+  if (!ahead_->rows.empty()) return TakeAhead();
   if (ahead_->at_end) return false;
-  const size_t fitting = kBatchBytes / std::max<size_t>(ahead_->bytes / ahead_->rows.size(), 1);
+  const size_t fitting = RowBatch::kMostBytes / std::max<size_t>(ahead_->bytes / ahead_->taken, 1);
   batch_ = std::clamp(std::min(batch_ * kGrowth, fitting), size_t{16}, kMaxBatch);
   ahead_.reset();
   return Next();
@@ -33,15 +33,13 @@ Result<bool> CompleteWalk::ReadAhead() {
     (void)work_->Spend(UINT64_MAX);
     return work_->status();
   }
-  auto ahead = std::make_unique<Ahead>();
-  size_t bytes = 0;
+  auto ahead = std::make_unique<Ahead>(Ahead{RowBatch(batch_)});
   while (true) {
-    ColdRow& row = ahead->rows.emplace_back();
-    row.key.assign(walk_.prefix()).append(walk_.key());
-    row.row = walk_.row();
-    if (by_index_) ahead->entries.emplace_back(walk_.entry());
-    bytes += row.key.size() + row.row.size();
-    if (ahead->rows.size() >= batch_ || bytes >= kBatchBytes) break;
+    const std::string_view entry = by_index_ ? walk_.entry() : std::string_view();
+    ahead->rows.Add(std::string(walk_.prefix()).append(walk_.key()), std::string(walk_.row()),
+                    entry.size());
+    if (by_index_) ahead->entries.emplace_back(entry);
+    if (ahead->rows.full()) break;
     KDB_ASSIGN_OR_RETURN(const bool found, walk_.Next());
     if (!found) {
       ahead->at_end = true;
@@ -49,7 +47,7 @@ Result<bool> CompleteWalk::ReadAhead() {
     }
   }
   ahead_ = std::move(ahead);
-  return CompleteCurrent();
+  return TakeAhead();
 }
 
 }  // namespace kalamdb::storage

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/work_meter.h"
-#include "storage/cold_rows.h"
+#include "storage/row_batch.h"
 #include "storage/row_walk.h"
 
 namespace kalamdb::storage {
@@ -32,30 +32,30 @@ class CompleteWalk {
     return ReadAhead();
   }
   [[nodiscard]] std::string_view key() const {
-    return ahead_ == nullptr
-               ? walk_.key()
-               : std::string_view(ahead_->rows[ahead_->at].key).substr(walk_.prefix().size());
+    return ahead_ == nullptr ? walk_.key()
+                             : std::string_view(ahead_->row->key).substr(walk_.prefix().size());
   }
   // Of a walk by an index: as RowWalk::entry.
   [[nodiscard]] std::string_view entry() const {
-    return ahead_ == nullptr ? walk_.entry() : std::string_view(ahead_->entries[ahead_->at]);
+    return ahead_ == nullptr ? walk_.entry() : std::string_view(ahead_->entries[ahead_->taken - 1]);
   }
   [[nodiscard]] std::string_view row() const {
-    return ahead_ == nullptr ? walk_.row() : std::string_view(ahead_->rows[ahead_->at].row);
+    return ahead_ == nullptr ? walk_.row() : std::string_view(ahead_->row->row);
   }
   // Whether the row at hand was read together with cold rows.
   [[nodiscard]] bool among_cold_rows() const { return ahead_ != nullptr; }
 
  private:
   struct Ahead {
-    std::vector<ColdRow> rows;         // cold or not, in the order of the walk
-    std::vector<std::string> entries;  // of a walk by an index
-    size_t at = 0;                     // the one at hand
-    size_t bytes = 0;                  // of the whole rows up to it
-    bool at_end = false;               // nothing is behind them
+    RowBatch rows;                          // cold or not, in the order of the walk
+    std::vector<std::string> entries = {};  // of a walk by an index
+    const ColdRow* row = nullptr;           // the current one
+    size_t taken = 0;                       // rows, with the current one
+    size_t bytes = 0;                       // of those
+    bool at_end = false;                    // nothing is behind them
   };
 
-  Result<bool> CompleteCurrent();
+  Result<bool> TakeAhead();
   Result<bool> NextAhead();
   // Reads ahead, starting with the current row, which is cold.
   Result<bool> ReadAhead();

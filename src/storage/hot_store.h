@@ -135,11 +135,7 @@ class HotStore {
   Result<bool> HasColdRows(const Snapshot* snapshot, std::string_view scope) const {
     return cold_ != nullptr ? cold_->Has(snapshot, scope) : Result<bool>(false);
   }
-  // As storage::CompleteRow.
-  Status CompleteRow(const Snapshot* snapshot, std::span<ColdRow> rows, size_t at,
-                     WorkMeter* work) const {
-    return storage::CompleteRow(cold_, snapshot, rows, at, work);
-  }
+  [[nodiscard]] ColdRows* cold_rows() const { return cold_; }
   // What scans have learned; for RowWalk.
   [[nodiscard]] DeadRanges& dead_ranges() const;
   // Atomic. `sync`: on the disk when it returns (if the store syncs at all).

@@ -12,6 +12,7 @@
 #include "base/work_meter.h"
 #include "storage/complete_walk.h"
 #include "storage/hot_store.h"
+#include "storage/row_batch.h"
 #include "storage/staged_rows.h"
 
 namespace kalamdb::storage {
@@ -33,9 +34,10 @@ class ReadView {
                    Keep keep = Keep::kNo) const {
     KDB_ASSIGN_OR_RETURN(const bool found, GetHeader(key, row, work, keep));
     if (!found || !IsColdHeader(*row)) return found;
-    ColdRow cold{std::string(key), std::move(*row)};
-    KDB_RETURN_IF_ERROR(CompleteRow({&cold, 1}, 0, work));
-    *row = std::move(cold.row);
+    RowBatch batch;
+    batch.Add(std::string(key), std::move(*row));
+    KDB_ASSIGN_OR_RETURN(ColdRow* const whole, Take(&batch, work));
+    *row = std::move(whole->row);
     return true;
   }
   // Like Get, but returns only the header of a cold row, which shows its version.
@@ -60,9 +62,9 @@ class ReadView {
   [[nodiscard]] bool Replaces(std::string_view key) const {
     return staged_ != nullptr && staged_->Find(key) != nullptr;
   }
-  // For `rows` from GetHeader: see storage::CompleteRow. Call it before each row is used.
-  Status CompleteRow(std::span<ColdRow> rows, size_t at, WorkMeter* work) const {
-    return store_->CompleteRow(snapshot_.get(), rows, at, work);
+  // RowBatch::Take, for rows from GetHeader.
+  Result<ColdRow*> Take(RowBatch* batch, WorkMeter* work) const {
+    return batch->Take(store_->cold_rows(), snapshot_.get(), work);
   }
   // The moment of its reads; null: each reads the newest state.
   [[nodiscard]] const Snapshot* snapshot() const { return snapshot_.get(); }
