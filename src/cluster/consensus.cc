@@ -4,11 +4,7 @@
 #include <cstring>
 
 #include "cluster/message.h"
-
-// What a leader knows of each follower. This header is private to the library.
-extern "C" {
-#include <raft/src/progress.h>
-}
+#include "cluster/raft_corrections.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -48,101 +44,6 @@ void FreeEntries(const raft_entry* entries, unsigned n) {
     freed = entries[i].batch;
     raft_free(entries[i].batch);
   }
-}
-
-// Null: this replica does not lead, or there is no such member.
-raft_progress* ProgressOf(const raft& r, uint64_t member) {
-  if (r.state != RAFT_LEADER) return nullptr;
-  const std::span servers(r.configuration.servers, r.configuration.n);
-  const auto found = std::ranges::find(servers, member, &raft_server::id);
-  return found == servers.end() ? nullptr : &r.leader_state.progress[found - servers.begin()];
-}
-
-// The library probes a follower that was silent between two of its timers, however close they were.
-// It then sends entries only with heartbeats, until an answer raises the match. A follower that has
-// all entries cannot raise it, so the next write would wait for a heartbeat. This makes such an
-// answer count as progress: the step that takes it raises the match again.
-void LetConfirmationEndProbe(const raft& r, uint64_t from,
-                             const raft_append_entries_result& result) {
-  raft_progress* const progress = ProgressOf(r, from);
-  if (progress == nullptr || progress->state != PROGRESS__PROBE) return;
-  // Progress tells the target of a hand-over to begin its election, which it may do only once.
-  if (result.term != r.current_term || result.rejected != 0 || r.leader_state.transferee == from) {
-    return;
-  }
-  if (result.last_log_index != 0 && result.last_log_index == progress->match_index) {
-    --progress->match_index;
-  }
-}
-
-uint64_t LastPossibleMatch(const raft_append_entries_result& refusal) {
-  return std::min<uint64_t>(refusal.last_log_index, refusal.rejected - 1);
-}
-
-// The library ends the process on a second leader of its term and on terms that fall, and stores
-// members before it reads them.
-Status CheckAppend(const raft& r, const ReceivedMessage& received) {
-  const auto refuse = [&](std::string_view what) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("node {} {}", received.message.server_id, what));
-  };
-  if (r.state == RAFT_LEADER && received.message.append_entries.term == r.current_term) {
-    return refuse("claims to lead in the term of this node");
-  }
-  const raft_append_entries& append = received.message.append_entries;
-  uint64_t term = append.prev_log_term;
-  if (term > append.term) return refuse("has named an entry of a later term than its own");
-  for (const raft_entry& entry : received.entries) {
-    if (std::exchange(term, entry.term) > entry.term || entry.term > append.term)
-      return refuse("has sent entries whose terms are out of order");
-    const std::string_view data(static_cast<const char*>(entry.buf.base), entry.buf.len);
-    if (entry.type == RAFT_CHANGE && !DecodeMembers(data).ok()) {
-      return refuse("has sent a damaged list of members");
-    }
-  }
-  return {};
-}
-
-bool IsBare(const raft_append_entries& m) { return m.prev_log_index == 0 && m.n_entries == 0; }
-
-// Entries up to the base are committed, so that the leader has the same: the message is taken as if
-// it began there. The library would refuse it, for it does not know them any more.
-void SkipKnown(const LogBase& base, raft_append_entries* m) {
-  // The library accepts a BareHeartbeat as it is, and then tells the leader nothing about its log.
-  if (m->prev_log_index >= base.index || IsBare(*m)) return;
-  const auto known =
-      static_cast<unsigned>(std::min<uint64_t>(m->n_entries, base.index - m->prev_log_index));
-  if (known != 0 && known == m->n_entries) raft_free(m->entries->batch);
-  m->entries += known;
-  m->n_entries -= known;
-  m->prev_log_index = base.index;
-  m->prev_log_term = base.term;
-}
-
-// The last entry that the member may get now. A standby gets only committed entries, so a voter also
-// learns of its demotion only after the commit. A standby never campaigns, but a candidate with
-// another list of members may need its vote, and must not be refused for a shorter log.
-uint64_t LastEntryFor(const raft& r, uint64_t member) {
-  const std::span servers(r.configuration.servers, r.configuration.n);
-  const auto found = std::ranges::find(servers, member, &raft_server::id);
-  return found != servers.end() && found->role == RAFT_VOTER ? UINT64_MAX : r.commit_index;
-}
-
-// Corrects a message of the library before it leaves. False: it must not be sent.
-bool CorrectOutgoing(raft* r, raft_message* message) {
-  // The library answers a pre-vote with the asker's term. An asker whose term is lower would never
-  // learn that, and be refused for ever by a node that it refuses for a shorter log.
-  if (message->type == RAFT_REQUEST_VOTE_RESULT && !message->request_vote_result.vote_granted) {
-    message->request_vote_result.term =
-        std::max(message->request_vote_result.term, r->current_term);
-  }
-  // The library tells a successor to campaign at its first progress, and only once. The successor
-  // ignores that unless it has all entries.
-  if (message->type != RAFT_TIMEOUT_NOW) return true;
-  const raft_progress* const to = ProgressOf(*r, message->server_id);
-  if (to == nullptr || to->match_index == message->timeout_now.last_log_index) return true;
-  r->leader_state.transferring = false;
-  return false;
 }
 
 }  // namespace
@@ -352,9 +253,7 @@ Result<std::vector<LogEntry>> Consensus::TakeEntries(const raft_message& message
     }));
   }
   // The library counts entries, not bytes, and believes that all of them are sent.
-  if (raft_progress* const to = ProgressOf(*raft_, message.server_id); to && out.size() < count) {
-    to->next_index = std::min<uint64_t>(to->next_index, first + out.size());
-  }
+  if (out.size() < count) SendAgainFrom(raft_.get(), message.server_id, first + out.size());
   return out;
 }
 
@@ -397,7 +296,7 @@ Status Consensus::ReceiveOne(ReceivedMessage* received, int64_t now) {
       return {};
     }
     if (result.rejected == 0 && result.last_log_index >= match(from)) refusing_since_.erase(from);
-    LetConfirmationEndProbe(*raft_, from, result);
+    LetConfirmationEndProbe(raft_.get(), from, result);
   }
   if (received->message.type == RAFT_APPEND_ENTRIES) {
     KDB_RETURN_IF_ERROR(CheckAppend(*raft_, *received));
@@ -445,10 +344,7 @@ void Consensus::ForgetMatchIfRefusalsLast(uint64_t from, const raft_append_entri
   if (result.term != term()) return;
   const int64_t since = refusing_since_.try_emplace(from, now).first->second;
   if (now < since + raft_->election_timeout) return;
-  raft_progress* const progress = ProgressOf(*raft_, from);
-  progress->state = PROGRESS__PROBE;
-  progress->match_index = 0;
-  progress->next_index = LastPossibleMatch(result) + 1;
+  ForgetMatch(raft_.get(), from, result);
 }
 
 // A candidate asks the voters of its own log, and this node may not have heard of its promotion.
