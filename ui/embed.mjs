@@ -32,6 +32,9 @@ const withStyle = page => page.toString().replace(/<link rel="stylesheet"[^>]*hr
   return `<style>${style}</style>`;
 });
 
+// Members that only the library's own classes use. No message of the server and no object of the browser may have one of these names.
+const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|until)$/;
+
 const bytes = ['  .section .rodata', '  .balign 16'], table = [];
 mkdirSync(out, {recursive: true});
 files.forEach(([url, path], i) => {
@@ -39,7 +42,7 @@ files.forEach(([url, path], i) => {
   if (!type) throw new Error(`no type for ${path}`);
   let content = readFileSync(path);
   // Vite has made its own files small; comments of the library are for who reads its source.
-  if (path.startsWith(sdk) && extname(path) === '.js') content = transformSync(content.toString(), {minify: true, format: 'esm', target: 'es2022'}).code;
+  if (path.startsWith(sdk) && extname(path) === '.js') content = transformSync(content.toString(), {minify: true, mangleProps: INTERNAL, format: 'esm', target: 'es2022'}).code;
   if (url === '/ui/index.html') content = withStyle(content);
   const packed = gzipSync(content, {level: 9});
   packed[9] = 255;  // the same on every system

@@ -104,7 +104,7 @@ export class Database {
   sql<R = Row>(text: string, args?: Parameter[], options?: SqlOptions): Promise<Rows<R>>;
   /**
    * Calls `show` with all rows of `SELECT ... FROM table [WHERE ...]` now, and with all of them again whenever one changes.
-   * `changes` tells what is new since the call before. Returns what ends it.
+   * `changes` tells how the rows differ from those of the call before; in the first call all are inserts. Returns what ends it.
    */
   live<R = Row>(text: string, show: (rows: R[], changes: Change<R>[]) => void, options?: LiveOptions): () => void;
   /**

@@ -114,7 +114,7 @@ class Database {
     // Live queries go on with what the new user may see.
     this.#connection?.end();
     this.#connection = undefined;
-    this.#queries.forEach(query => query.forget([]));
+    this.#queries.forEach(query => query.forget());
     if (this.#queries.size) this.#connect();
     return this.user;
   }
@@ -482,7 +482,7 @@ class LiveQuery {
   #options;
   #descending;
   #size;  // of a window
-  #rows = new Map();  // {seq, row, rank} by key
+  #rows = new Map();  // {seq, cells, row, rank} by key; `cells` stay as they came, whatever the application does to `row`
   #seq;  // the highest that was seen; undefined: everything has to be read
   #turn = 0;  // each subscription has an id of its own: what comes late for a former one is not for this one
   #acked = false;
@@ -498,7 +498,7 @@ class LiveQuery {
   #stale = false;  // the window has to be read again: a row left or has a lower rank than before, or reading it broke off
   #readUpTo;  // the window was read after this change: earlier ones must not bring a row back
   #missed;  // what came while the window is being read
-  #changes = [];  // that #show has not seen
+  #shown = new Map();  // the entries of #rows that #show got last
   #planned = false;
 
   constructor(db, id, text, show, options, namespace) {
@@ -533,11 +533,10 @@ class LiveQuery {
 
   end() { this.send({type: 'unsubscribe', subscription_id: this.#subscription}); }
 
-  /** Everything has to be read anew. `changes`: those that are still to be shown. */
-  forget(changes = this.#changes) {
+  /** Everything has to be read anew. */
+  forget() {
     this.#seq = this.#readUpTo = this.#hiddenKeys = this.#missed = undefined;
     this.#complete = false;
-    this.#changes = changes;
   }
 
   /** Whether it had to subscribe again. */
@@ -620,8 +619,6 @@ class LiveQuery {
       if (this.#missed !== missed || this.stopped) return;
       if (truncated) return this.fail(new KalamError('The server refuses so many rows', 'INVALID_OPTION'));
       if (!this.#keys.length && !names(schema).includes('_seq')) return this.fail(new KalamError('The query has no key', 'INVALID_OPTION'));
-      const told = this.#changes;  // what follows is no news
-      this.#changes = [];
       this.#missed = undefined;
       this.#rows = new Map();
       const seen = this.#seq;
@@ -631,7 +628,6 @@ class LiveQuery {
       this.#seq ??= seen;
       this.#more = this.#rows.size === this.#size;  // events with one key are one row
       for (const message of missed) this.#apply(message);
-      this.#changes = told;
       this.#complete = true;
       this.#fit();
       this.#plan();
@@ -650,7 +646,6 @@ class LiveQuery {
       if (!known || isLater(known.seq, raw._seq)) continue;
       this.#rows.delete(key);
       this.#stale ||= this.#more;  // a row from outside the window may come, and need not be the next one
-      this.#changes.push({type, row: known.row});
     }
   }
 
@@ -660,10 +655,9 @@ class LiveQuery {
     if (known && !isLater(raw._seq, known.seq)) return;
     const row = Object.fromEntries(this.#columns.map(({name, read}) => [name, read(raw[name])]));
     const rank = this.#order.map(({name, rank}) => raw[name] == null ? null : rank(raw[name]));
-    const entry = {seq: raw._seq, row, rank};
+    const entry = {seq: raw._seq, cells: this.#columns.map(({name}) => [name, raw[name]]), row, rank};
     if (known && (this.#options.last ? compare(entry, known) : compare(known, entry)) < 0) this.#stale = true;
     this.#rows.set(key, entry);
-    this.#changes.push(known ? {type: 'update', row, old: known.row} : {type: 'insert', row});
   }
 
   /** The key of a row that came. */
@@ -701,8 +695,16 @@ class LiveQuery {
     setTimeout(() => {
       this.#planned = false;
       if (this.stopped || !this.#complete || this.#halfway) return;
-      const rows = this.#sorted().map(([, {row}]) => row);
-      this.#show(this.#descending ? rows.reverse() : rows, this.#changes.splice(0));
+      const before = this.#shown, changes = [];
+      const rows = [...this.#shown = new Map(this.#sorted())].map(([key, {cells, row}]) => {
+        const known = before.get(key);
+        before.delete(key);
+        if (!known) changes.push({type: 'insert', row});
+        else if (known.cells !== cells && JSON.stringify(known.cells) !== JSON.stringify(cells)) changes.push({type: 'update', row, old: known.row});
+        return row;
+      });
+      before.forEach(({row}) => changes.push({type: 'delete', row}));
+      this.#show(this.#descending ? rows.reverse() : rows, changes);
     });
   }
 }

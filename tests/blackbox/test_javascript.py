@@ -67,7 +67,8 @@ class Javascript(unittest.TestCase):
                       "CREATE TABLE js.votes (id INT PRIMARY KEY, team INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO js.teams VALUES (1, 'a'), (2, 'b'), (3, 'c'); INSERT INTO js.votes VALUES (1, 1), (2, 2), (3, 2)")
         a, b, c = ({"name": name, "n": n} for name, n in zip("abc", "123"))
-        self.assertEqual(self.run_script("answers.mjs"), [[b, a], [c, b], [c, b], [a]])
+        self.assertEqual(self.run_script("answers.mjs"),
+                         [[[b, a], "insert b,insert a"], [[c, b], "insert c,delete a"], [[c, b], ""], [[a], "insert a,delete c,delete b"]])
 
     def test_no_argument_of_a_live_query_becomes_sql(self):
         self.assertEqual(self.run_script("arguments.mjs"), [])

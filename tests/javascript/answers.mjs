@@ -9,7 +9,10 @@ let tell;
 const next = () => new Promise(resolve => { tell = resolve; });
 const first = next();
 db.live('SELECT name, COUNT(*) AS n FROM votes JOIN teams ON team = teams.id GROUP BY teams.id, name ORDER BY n DESC, name LIMIT $1',
-        rows => tell(shown.push(rows)), {args: [2]});
+        (rows, changes) => {
+          tell(shown.push([rows.map(({name, n}) => ({name, n})), changes.map(({type, row}) => `${type} ${row.name}`).join()]));
+          for (const row of rows) row.siblings = rows;  // an application may do with rows what it likes
+        }, {args: [2]});
 await first;
 await Promise.all([next(), db.sql('INSERT INTO votes VALUES (4, 3), (5, 3), (6, 3)')]);
 const again = next();

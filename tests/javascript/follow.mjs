@@ -35,11 +35,17 @@ async function follow({library, url, queries}) {
   const {connect} = await import(library);
   const db = connect({url, user: 'reader', password: 'pw-of-the-reader', onStatus() {}});
   const seen = globalThis.seen = {calls: 0, problems: [], rows: []};
+  const patched = queries.map(() => new Map());  // by `changes` alone
   queries.forEach(({text, options}, i) => db.live(text, (rows, changes) => {
     ++seen.calls;
     seen.rows[i] = rows;
     if (new Set(rows.map(row => row.id)).size !== rows.length) seen.problems.push(`a row is shown twice in ${text}`);
-    if (!Array.isArray(changes)) seen.problems.push('no changes');
+    for (const {type, row} of changes) {
+      if (patched[i].has(row.id) === (type === 'insert')) seen.problems.push(`a wrong ${type} in ${text}`);
+      if (type === 'delete') patched[i].delete(row.id);
+      else patched[i].set(row.id, JSON.stringify(row));
+    }
+    if (patched[i].size !== rows.length || rows.some(row => patched[i].get(row.id) !== JSON.stringify(row))) seen.problems.push(`the changes miss rows in ${text}`);
   }, {...options, onError: error => seen.problems.push(`${text}: ${error.message}`)}));
 }
 
