@@ -27,8 +27,15 @@ std::string_view WithoutValues(Reason reason) {
       return "a vector is the text of a JSON array of numbers";
     case Reason::kVectorSearchArguments:
       return "vector_search takes 3 or 4 literal arguments";
+    case Reason::kDivisionByZero:
+      return "division by zero";
+    case Reason::kOutOfRange:
+      return "a number is out of range";
+    case Reason::kInvalidText:
+      return "invalid input syntax: a text is no value of the wanted type";
     case Reason::kNumericOverflow:
       return "numeric field overflow";
+    case Reason::kTimeOutOfRange:
     case Reason::kTimeFieldOutOfRange:
       return "date/time field value out of range";
     case Reason::kTimeFormat:

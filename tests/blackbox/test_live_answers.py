@@ -70,7 +70,7 @@ class TestAnswers(unittest.TestCase):
             with self.assertRaises(SqlError) as refused:
                 live.subscribe(sql)
             told.append(refused.exception.message)
-        self.assertEqual(told, ["Execution error: SQL statement failed"] * 4)
+        self.assertEqual(told, ["Execution error: invalid input syntax: a text is no value of the wanted type"] * 4)
 
     def stat(self, name):
         return int(self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = '%s'" % name))

@@ -71,7 +71,7 @@ class TestMcpTools(McpCase):
             self.assertTrue(cut["truncated"] and cut["rows"][0][1] == '"],[\\' * 400)
             self.assertTrue(12000 < len(json.dumps(cut, separators=",:")) <= 16384)
         self.assertTrue(pipe.tool("query", sql=NOTES + " WHERE id = -1")["truncated"])
-        self.assertIn("failed", pipe.refused("execute", sql="SELECT body, 1 / (id - 499) FROM app.notes WHERE id >= 0"))
+        self.assertIn("division by zero", pipe.refused("execute", sql="SELECT body, 1 / (id - 499) FROM app.notes WHERE id >= 0"))
         self.assertIn("took effect", pipe.tool("execute", sql="DELETE FROM app.notes WHERE id < 9999 RETURNING body")["note"])
         self.assertEqual(self.ann.rows(NOTES), [])
 

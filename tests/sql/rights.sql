@@ -179,7 +179,7 @@ shown|CREATE TABLE {ns}.shown (↵  id INT PRIMARY KEY,↵  other INT↵) WITH (
 user service
 
 # The errors of an index quote no row of another account.
-statement error SQL statement failed
+statement error invalid input syntax: a text is no value of the wanted type
 CREATE INDEX ON orders ((CAST(card AS INT)))
 
 statement error (card) = (...)
