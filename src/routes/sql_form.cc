@@ -106,8 +106,19 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     cold::StagedFile* const file = std::exchange(file_, nullptr);
     if (file == nullptr) return {};
     file->ref.sha256 = AsBytes(hash_->Finish());
-    if (file->ref.mime.empty()) file->ref.mime = GuessMediaType(first_bytes_, file->ref.name);
+    if (HasNoType(file->ref)) {
+      const std::string_view guessed = GuessMediaType(first_bytes_, file->ref.name);
+      // A guess must not make the server refuse a file whose stated type is allowed.
+      if (file->ref.mime.empty() || IsAllowedMediaType(guessed, limits_.allowed_mime_types)) {
+        file->ref.mime = guessed;
+      }
+    }
     return CheckType(file->ref);
+  }
+
+  // Browsers and curl send the general type when they know none.
+  static bool HasNoType(const FileRef& ref) {
+    return ref.mime.empty() || ref.mime == "application/octet-stream";
   }
 
   Status BeginFile(const net::FormPart& part) {
@@ -127,7 +138,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
               fmt::format("The name of a file has at most {} bytes, and its type {}",
                           kMaxFileNameBytes, kMaxMimeBytes)};
     }
-    if (!ref.mime.empty()) KDB_RETURN_IF_ERROR(CheckType(ref));
+    if (!HasNoType(ref)) KDB_RETURN_IF_ERROR(CheckType(ref));
     file_ = &files_[name];
     if (!file_->path.empty()) unlink(file_->path.c_str());  // the last part of a name counts
     *file_ = {context_->temp_directory + "/upload-" + RandomHex32(), std::move(ref)};

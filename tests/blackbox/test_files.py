@@ -142,6 +142,11 @@ class Transfers(FilesCase):
             self.assertTrue(connection.getresponse().read() == LARGE)
         connection.close()
 
+    def test_the_general_type_counts_as_none(self):
+        t = self.table("untyped")
+        for i, (content, mime) in enumerate(((b"\x89PNG\r\n\x1a\n....", "image/png"), (b"PK\x03\x04 not allowed", "application/octet-stream"))):
+            self.assertEqual(json.loads(insert(self.ann, t, i, content, "blob", "application/octet-stream"))["mime"], mime)
+
     def test_a_page_is_not_served_as_one(self):
         t = self.table("pages")
         for i, (name, mime) in enumerate((("a.html", "text/html"), ("a.svg", "image/svg+xml"), ("a.xhtml", "text/xml"), ("a.png", "text/html"))):
