@@ -84,7 +84,8 @@ class TsMatcher {
   // Where a word of the query stands in the document at hand.
   struct Hit {
     bool found = false;
-    bool unplaced = false;  // by a lexeme without positions
+    bool unplaced = false;   // by a lexeme without positions
+    bool in_phrase = false;  // only phrases look at the places
     std::vector<int> places;
   };
   struct Span;

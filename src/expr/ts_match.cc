@@ -13,6 +13,8 @@ namespace kalamdb::expr {
 namespace {
 
 constexpr uint64_t kUnitsPerPosition = 16;
+// A phrase keeps the places of all its words in the document. Eight prefixes always fit.
+constexpr size_t kMaxPrefixPlaces = 8 * (kLastTsPosition + 1);
 
 // Bits of TsRanking::normalization: what the rank is divided by.
 constexpr int kByLogLength = 1, kByLength = 2, kByCoverDistance = 4, kByDistinct = 8,
@@ -81,7 +83,14 @@ struct TsMatcher::Span {
 TsMatcher::TsMatcher(const TsQuery& query, EvalFrame& frame)
     : query_(query), frame_(frame), hits_(query.parts.size()) {
   for (size_t i = query.parts.size(); i-- > 0;) {
-    if (query.parts[i].op == TsQuery::Op::kWord) words_.push_back(i);
+    const TsQuery::Part& part = query.parts[i];
+    if (part.op == TsQuery::Op::kWord) {
+      words_.push_back(i);
+    } else if (part.op == TsQuery::Op::kPhrase || hits_[i].in_phrase) {
+      // Operands stand before their operator.
+      hits_[part.right].in_phrase = true;
+      if (part.op != TsQuery::Op::kNot) hits_[part.left].in_phrase = true;
+    }
   }
   const auto word = [&](size_t i) -> const std::string& { return query.parts[i].word; };
   std::stable_sort(words_.begin(), words_.end(),
@@ -94,11 +103,14 @@ void TsMatcher::ForgetHits() {
   for (Hit& hit : hits_) {
     hit.found = hit.unplaced = false;
     hit.places.clear();
+    // Or else the documents of a scan could give each prefix room for all positions, in turn.
+    if (hit.places.capacity() > kMaxTsPositions + 1) std::vector<int>().swap(hit.places);
   }
 }
 
 bool TsMatcher::Matches(const TsVector& vector) {
   ForgetHits();
+  size_t places = 0;  // of prefixes
   for (size_t i = 0; i < hits_.size(); ++i) {
     const TsQuery::Part& word = query_.parts[i];
     if (word.op != TsQuery::Op::kWord) continue;
@@ -107,15 +119,21 @@ bool TsMatcher::Matches(const TsVector& vector) {
       if (!frame_.Spend(kUnitsPerPosition * (1 + lexeme.positions.size()))) return false;
       hit.unplaced = hit.unplaced || lexeme.positions.empty();
       for (const char16_t position : lexeme.positions) {
-        if (HasWeight(word, position)) hit.places.push_back(PlaceOf(position));
+        if (!HasWeight(word, position)) continue;
+        hit.found = true;
+        if (hit.in_phrase) hit.places.push_back(PlaceOf(position));
       }
     }
-    hit.found = hit.unplaced || !hit.places.empty();
+    hit.found = hit.found || hit.unplaced;
     if (!word.prefix) continue;
     std::sort(hit.places.begin(), hit.places.end());
     hit.places.erase(std::unique(hit.places.begin(), hit.places.end()), hit.places.end());
     // Else each prefix of the query could keep room for all positions of the document.
     if (hit.places.capacity() > kLastTsPosition) hit.places.shrink_to_fit();
+    if ((places += hit.places.size()) > kMaxPrefixPlaces) {
+      frame_.Fail(LimitExceeded("the prefixes in the phrases of a tsquery match too many words"));
+      return false;
+    }
   }
   return !hits_.empty() && Holds(hits_.size() - 1);
 }
