@@ -101,6 +101,7 @@ void ServiceLayer::OpenTopics() {
   d.executor = data_.executor.get();
   d.clock = &runtime_.clock;
   d.visibility_millis = static_cast<int64_t>(runtime_.config.topics.visibility_timeout_secs) * 1000;
+  d.cursor_bytes = runtime_.config.memory.topic_cursor_bytes;
   d.run_on_worker = [this](std::function<void()> run) {
     return runtime_.workers->topics.TryRun("", std::move(run));
   };

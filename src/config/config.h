@@ -56,6 +56,7 @@ struct MemorySection {
   uint64_t live_filter_bytes = 1 << 30;     // of the large filters of all live queries
   uint64_t table_cache_bytes = 8 << 20;     // of table definitions
   uint64_t definitions_of_account_bytes = 32 << 20;  // of an ordinary account's tables in use
+  uint64_t topic_cursor_bytes = 32 << 20;            // of consumer groups in their partitions
   unsigned most_workers = 64;                        // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;        // what datafusion.memory_limit does not count
 };

@@ -67,6 +67,7 @@ Status ShareOutMemory(RawConfig* raw) {
   c.memory.table_cache_bytes = std::min(c.memory.table_cache_bytes, rest / 16);
   c.memory.definitions_of_account_bytes = std::min(c.memory.definitions_of_account_bytes, rest / 8);
   c.memory.account_cache_bytes = std::min(c.memory.account_cache_bytes, rest / 32);
+  c.memory.topic_cursor_bytes = std::min(c.memory.topic_cursor_bytes, rest / 8);
   c.memory.beside_analytics_bytes = std::min(c.memory.beside_analytics_bytes, rest / 8);
   return {};
 }

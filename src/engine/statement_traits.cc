@@ -3,6 +3,7 @@
 #include <type_traits>
 #include <variant>
 
+#include <utility>
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
 #include "sql/lexer.h"
@@ -102,7 +103,7 @@ TransactionEnd TransactionEndIn(std::string_view request) {
 
 bool IsRemedy(std::string_view request) {
   if (request.size() > kShortRequestBytes) return false;
-  bool first = true;
+  bool first = true, drops = false;
   for (SqlScanner scanner(request); !scanner.AtEnd();) {
     const SqlToken token = scanner.Next();
     if (token.is_blank_or_comment()) continue;
@@ -110,7 +111,8 @@ bool IsRemedy(std::string_view request) {
       return EqualsIgnoreCase(token.In(request), word);
     };
     if (is("running_statements") || (first && (is("kill") || is("cluster")))) return true;
-    first = false;
+    if (drops && (is("topic") || is("consumer"))) return true;
+    drops = std::exchange(first, false) && is("drop");
   }
   return false;
 }

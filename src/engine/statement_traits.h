@@ -39,7 +39,8 @@ enum class TransactionEnd : uint8_t {
 // It neither parses nor allocates, so an I/O thread may ask it of every request.
 TransactionEnd TransactionEndIn(std::string_view request);
 // Whether a request is short, and helps an administrator to find or end what overloads the server:
-// KILL, CLUSTER, or a look at system.running_statements. It is as cheap as TransactionEndIn.
+// KILL, CLUSTER, DROP TOPIC, DROP CONSUMER GROUP, or a look at system.running_statements. It is as
+// cheap as TransactionEndIn.
 bool IsRemedy(std::string_view request);
 
 }  // namespace kalamdb::engine

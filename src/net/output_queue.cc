@@ -43,6 +43,8 @@ OutputQueue& OutputQueue::operator=(OutputQueue&& other) noexcept = default;
 
 size_t OutputQueue::bytes() const { return state_ ? state_->bytes : 0; }
 
+size_t OutputQueue::held_bytes() const { return state_ ? state_->bytes + state_->head_sent : 0; }
+
 void OutputQueue::ChargeTo(SendMemory* memory) {
   if (!state_) return;
   if (!state_->charge.counts()) state_->charge = SendMemory::Charge(memory);

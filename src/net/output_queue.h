@@ -43,6 +43,8 @@ class OutputQueue {
   void AppendQueue(OutputQueue other);
   [[nodiscard]] bool empty() const { return state_ == nullptr; }
   [[nodiscard]] size_t bytes() const;
+  // With the sent part of the first piece, which stays in memory until all of it is sent.
+  [[nodiscard]] size_t held_bytes() const;
   // Counts what the queue holds now in `memory`, until it is sent. Call it after appending. Shared
   // pieces are left to their makers. `memory` may be null.
   void ChargeTo(SendMemory* memory);

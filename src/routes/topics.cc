@@ -31,6 +31,30 @@ Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batc
   return Response::Json(200, std::move(body));
 }
 
+// Delays a fetch while its account has too many unread answers: many fetches can wait for one
+// message, and each gets a copy. It ends the fetch if the account reads nothing for some seconds,
+// or has too many for long.
+struct UnreadGate {
+  static constexpr int64_t kPatienceMicros = 5'000'000, kLongestMicros = 30'000'000;
+
+  Result<bool> operator()() {
+    const std::optional<uint64_t> read = unread->ReadWhileFull(user);
+    const int64_t now = clock->MonotonicMicros();
+    if (!last_read) full_since_micros = now;
+    if (std::exchange(last_read, read) != read) read_micros = now;
+    if (!read) return true;
+    if (now < std::min(read_micros + kPatienceMicros, full_since_micros + kLongestMicros))
+      return false;
+    return Status(ErrorCode::kTooMany, UnreadAnswers::kRefusal);
+  }
+
+  UnreadAnswers* unread;
+  const Clock* clock;
+  std::string user;
+  std::optional<uint64_t> last_read = {};
+  int64_t read_micros = 0, full_since_micros = 0;
+};
+
 class TopicRoute : public Route {
  public:
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
@@ -87,7 +111,8 @@ class ConsumeRoute final : public TopicRoute {
                  topic = fetch->topic](const Result<topics::Batch>& batch) {
       channel->Complete(BatchResponse(topic, batch));
     };
-    deps.topics->Consume(fetch.Take(), std::move(wanted), std::move(done));
+    deps.topics->Consume(fetch.Take(), std::move(wanted), std::move(done),
+                         UnreadGate{&x->context->unread_answers, deps.clock, x->identity.user});
   }
 };
 

@@ -29,11 +29,12 @@ void AnsweredStream::DropChannel() {
 void AnsweredStream::ChargeUnread(const std::string& user) {
   if (!blocked() || channel_ != nullptr || unread_charge_ != nullptr || user.empty()) return;
   unread_charge_ = std::make_unique<UnreadAnswers::Charge>(&loop_->context()->unread_answers, user,
-                                                           queue_.bytes());
+                                                           queue_.held_bytes());
 }
 
 void AnsweredStream::OnProgress() {
   if (!blocked()) unread_charge_.reset();
+  if (unread_charge_ != nullptr) unread_charge_->OnProgress();
   if (channel_ != nullptr) channel_->SetUnsent(queue_.bytes());
 }
 

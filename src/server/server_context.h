@@ -54,7 +54,8 @@ struct ServerContext {
   const std::shared_ptr<PostgresSessions> postgres_sessions =
       std::make_shared<PostgresSessions>(config.postgres.max_session_memory_bytes);
   RequestMemory request_memory;
-  UnreadAnswers unread_answers{config.performance.max_request_memory_bytes};
+  UnreadAnswers unread_answers{config.performance.max_request_memory_bytes,
+                               config.websocket.max_unsent_bytes};
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server

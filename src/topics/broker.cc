@@ -18,10 +18,18 @@ constexpr int64_t kTimerStepMillis = 50;
 // asked for so long, and sooner when there is no room for a new one.
 constexpr int64_t kUnusedMillis = 24 * 3'600'000, kUnusedWhenFullMillis = 600'000;
 
+// With the longest name of a group.
+constexpr size_t kBytesPerCursor = 512;
+
 // Each dead letter waits for the disk. After this many, other fetches have their turn.
 constexpr int kDeadLettersAtOnce = 8;
 
 Status Stopping() { return {ErrorCode::kUnavailable, "the server is shutting down"}; }
+
+Status TooManyWaiting() {
+  return {ErrorCode::kTooMany,
+          fmt::format("{} consumers are waiting already", Broker::kMaxWaiting)};
+}
 
 Batch EmptyBatch(const Fetch& fetch, int64_t next_offset) {
   Batch batch;
@@ -75,7 +83,8 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
   size_t missing = 0;
   for (const uint32_t each : PartitionsOf(state->info, partition))
     missing += state->Find(group, each) == nullptr ? 1 : 0;
-  const auto full = [&] { return missing != 0 && cursors_at_most_ + missing > kMaxCursors; };
+  const size_t most = deps_.cursor_bytes / kBytesPerCursor;
+  const auto full = [&] { return missing != 0 && cursors_at_most_ + missing > most; };
   if (full() && Now() >= next_trim_) {
     Trim(kUnusedWhenFullMillis, state);
     next_trim_ = Now() + 1000;
@@ -85,7 +94,7 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
     KDB_ASSIGN_OR_RETURN(const bool established, log_.HasGroup(state->info.id, group));
     if (!established) {
       return {ErrorCode::kTooMany,
-              fmt::format("Consumer groups may have {} partitions open together", kMaxCursors)};
+              fmt::format("Consumer groups may have {} partitions open together", most)};
     }
   }
   cursors_at_most_ += missing;
@@ -117,9 +126,7 @@ void Broker::ReleaseMemory() {
 // ---- waiting
 
 Status Broker::Wait(Topic* topic, const Selection& selection, Polls* poll) {
-  if (waiting_ >= kMaxWaiting) {
-    return {ErrorCode::kTooMany, fmt::format("{} consumers are waiting already", kMaxWaiting)};
-  }
+  if (waiting_ >= kMaxWaiting) return TooManyWaiting();
   Poll& p = poll->front();
   if (!p.empty_offset) p.empty_offset = selection.empty_offset;
   // "Latest" is where the partition ended when it was asked.
@@ -167,6 +174,7 @@ void Broker::OnTimer(int64_t set_for) {
   timer_ = kNoTime;
   const int64_t now = Now();
   int64_t next = kNoTime;
+  ready_.splice(ready_.begin(), delayed_);
   for (auto& [id, topic] : topics_) {
     for (auto at = topic.waiting.begin(); at != topic.waiting.end();) {
       const auto poll = at++;
@@ -188,6 +196,7 @@ void Broker::Stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;
     polls.swap(ready_);
+    polls.splice(polls.end(), delayed_);
     for (auto& [id, topic] : topics_) polls.splice(polls.end(), topic.waiting);
     waiting_ = 0;
   }
@@ -200,13 +209,21 @@ void Broker::Stop() {
 // ---- fetching
 
 void Broker::Consume(Fetch fetch, std::function<bool()> wanted,
-                     std::function<void(Result<Batch>)> done) {
+                     std::function<void(Result<Batch>)> done, std::function<Result<bool>()> admit) {
   const int64_t deadline = fetch.wait_millis == kNoTime ? kNoTime : Now() + fetch.wait_millis;
   Polls poll;
-  poll.push_back({std::move(fetch), std::move(wanted), std::move(done), deadline, kNoTime, {}});
+  poll.push_back({std::move(fetch),
+                  std::move(wanted),
+                  std::move(done),
+                  std::move(admit),
+                  deadline,
+                  kNoTime,
+                  {}});
   {
     const std::lock_guard lock(mutex_);
     if (!stopped_) {
+      // Or else new fetches could always overtake the delayed ones.
+      if (!delayed_.empty()) ready_.splice(ready_.end(), delayed_, delayed_.begin());
       ready_.splice(ready_.end(), poll);
       return StartWorker();
     }
@@ -246,6 +263,28 @@ void Broker::Work() {
       // What `done` holds tells its client when it ends. A claim expires by itself.
     }
   }
+}
+
+Result<bool> Broker::Admit(Polls* poll) {
+  Poll& p = poll->front();
+  if (!p.admit) return true;
+  // Messages that a client claims after it has left would be lost until the claim expires.
+  if (p.was_delayed && !p.wanted()) return Status(ErrorCode::kUnavailable, "the fetch has ended");
+  KDB_ASSIGN_OR_RETURN(const bool admitted, p.admit());
+  if (admitted) return true;
+  const std::lock_guard lock(mutex_);
+  if (stopped_) return Stopping();
+  if (delayed_.size() >= kMaxWaiting) return TooManyWaiting();
+  // StoreStart has fixed "Latest" for a group.
+  if (p.fetch.group.empty() && p.fetch.partition && p.fetch.start.kind == Start::Kind::kLatest) {
+    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(p.fetch.topic));
+    KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(*p.fetch.partition));
+    p.fetch.start = {Start::Kind::kOffset, span.end};
+  }
+  p.was_delayed = true;
+  SetTimer(Now());
+  delayed_.splice(delayed_.end(), *poll);
+  return false;
 }
 
 // Without a stored start, a group that has acknowledged nothing in a partition would begin there at
@@ -289,6 +328,10 @@ Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims:
 Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
   const bool has_waited = poll != nullptr && poll->front().empty_offset;
   if (!has_waited) KDB_RETURN_IF_ERROR(StoreStart(fetch));
+  if (poll != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const bool admitted, Admit(poll));
+    if (!admitted) return std::optional<Batch>();
+  }
   for (int dead_letters = 0;;) {
     std::unique_lock lock(mutex_);
     KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));

@@ -29,6 +29,7 @@ struct BrokerDeps {
   shard::CommandExecutor* executor = nullptr;
   const Clock* clock = nullptr;
   int64_t visibility_millis = 60'000;
+  uint64_t cursor_bytes = 32 << 20;  // of all groups in all partitions
   // Runs `f` on a thread that may block; false when it will not. Neither this function nor
   // `call_after` calls `f` directly.
   std::function<bool(std::function<void()> f)> run_on_worker;
@@ -48,14 +49,16 @@ struct GroupProgress {
 class Broker final : public catalog::MetaListener {
  public:
   static constexpr size_t kMaxWaiting = 10'000;
-  static constexpr size_t kMaxCursors = 65'536;  // of all groups in all partitions
   static constexpr int kWorkers = 2;
 
   explicit Broker(BrokerDeps deps) : deps_(std::move(deps)), log_(deps_.store) {}
 
   // Does not block. `done` is called once, on a worker, or here when the broker has stopped.
   // `wanted` is asked there after each wait; false ends the fetch with an empty batch.
-  void Consume(Fetch fetch, std::function<bool()> wanted, std::function<void(Result<Batch>)> done);
+  // `admit`, if given, is asked there before each look for messages. False delays the fetch
+  // for a moment, and an error ends it.
+  void Consume(Fetch fetch, std::function<bool()> wanted, std::function<void(Result<Batch>)> done,
+               std::function<Result<bool>()> admit = {});
   // Reads on this thread, and waits for no message.
   Result<Batch> ConsumeNow(const Fetch& fetch);
   // The consumer is gone: others get its claims at once. What it has claimed with this very
@@ -90,9 +93,11 @@ class Broker final : public catalog::MetaListener {
     Fetch fetch;
     std::function<bool()> wanted;
     std::function<void(Result<Batch>)> done;
+    std::function<Result<bool>()> admit;
     int64_t deadline = 0;
     int64_t wake = kNoTime;               // when the timer is to try it again
     std::optional<int64_t> empty_offset;  // once it has waited
+    bool was_delayed = false;
   };
   // Nodes move between lists, so that waking takes no memory.
   using Polls = std::list<Poll>;
@@ -106,6 +111,8 @@ class Broker final : public catalog::MetaListener {
 
   [[nodiscard]] int64_t Now() const { return deps_.clock->MonotonicMicros() / 1000; }
   void Work();
+  // False: `poll` has moved to `delayed_`.
+  Result<bool> Admit(Polls* poll);
   // Nothing: `poll`, the list of this one fetch, has moved to another list.
   Result<std::optional<Batch>> Attempt(const Fetch& fetch, Polls* poll);
   // Gives back the part of the claim that it does not read. An empty result means that the messages
@@ -139,6 +146,7 @@ class Broker final : public catalog::MetaListener {
   std::map<TableId, Topic> topics_;
   std::map<std::string, TableId, std::less<>> ids_;
   Polls ready_;
+  Polls delayed_;               // until the next step of the timer
   size_t waiting_ = 0;          // in all topics
   size_t cursors_at_most_ = 0;  // they are counted when this reaches the limit
   int64_t next_trim_ = 0;

@@ -1,5 +1,8 @@
 """[memory] budget under all kinds of load at once. MEMORY_SECONDS: for how long (12)."""
+import contextlib
+import json
 import os
+import socket
 import threading
 import time
 import unittest
@@ -44,6 +47,52 @@ class TestBudget(MemoryTest):
         self.assertIn("execution.memory_limit", root.error(search, [WORDS]).message)
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("more for a search that is refused", peak - of_files - before, 8)
+
+    def test_prefixes_in_a_phrase_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        document = " ".join("a%x" % i for i in range(16000))
+        search = "SELECT to_tsvector('simple', $1) @@ to_tsquery('simple', $2)"
+        self.assertEqual(root.rows(search, [document, " <-> ".join(["a:*"] * 8)]), [[True]])
+        self.assertEqual(root.rows(search, [document, " & ".join(["a:*"] * 250) + " & a1 <-> a2"]), [[True]])
+        self.assertIn("match too many words", root.error(search, [document, " <-> ".join(["a:*"] * 255)]).message)
+        peak, of_files = status(server, "VmHWM", "RssFile")
+        self.assertLess(peak - of_files, BUDGET / 2)
+
+    def test_consumers_that_do_not_read_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE default.m (id INT PRIMARY KEY, v TEXT); CREATE TOPIC default.t; ALTER TOPIC default.t ADD SOURCE default.m ON INSERT;"
+                 "INSERT INTO m VALUES (1, repeat(chr(1), 400000)), (2, repeat(chr(1), 400000))")
+        headers = {"Authorization": "Bearer " + root.token, "Content-Type": "application/json"}
+
+        def fetch(group):
+            connection = self.enterContext(contextlib.closing(server.connect()))
+            connection.connect()
+            connection.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            connection.request("POST", "/v1/api/topics/consume", json.dumps({"topic_id": "default.t", "group_id": group, "start": "Earliest"}), headers)
+            return connection
+
+        first = fetch("first")
+        unread = first.getresponse()
+        connections = [fetch("g%d" % i) for i in range(20)]
+        answers = [connection.getresponse() for connection in connections]
+        self.assertEqual(unread.status, 200)
+        self.assertGreater([answer.status for answer in answers].count(429), 14)
+        self.say("unread batches", anonymous(server), BUDGET)
+
+        delayed = fetch("last")
+        for answer in [unread] + answers:
+            answer.close()
+        for connection in [first] + connections:
+            connection.close()
+        self.assertEqual(delayed.getresponse().status, 200)
+
+    def test_consumer_groups_have_a_share(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TOPIC default.t PARTITIONS 256")
+        statuses = [server.request("POST", "/v1/api/topics/consume", {"topic_id": "default.t", "group_id": "%0240d" % i, "partition_id": "any", "start": "Earliest"},
+                                   {"Authorization": "Bearer " + root.token})[0] for i in range(200)]
+        self.assertEqual(statuses, [200] * 28 + [429] * 172)
+        self.assertLess(anonymous(server), BUDGET / 2)
 
     def test_a_row_counts_while_it_is_encoded_and_sent(self):
         server, root = self.start(WITH_BUDGET)
