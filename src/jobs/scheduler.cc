@@ -269,6 +269,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
         break;
       case JobOutcome::Kind::kAgain:
         *pause_millis = outcome->pause_millis;
+        job.message.clear();
         break;
     }
   } else if (IsTransient(outcome.code()) && job.retries < job.max_retries) {
@@ -276,6 +277,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
     *pause_millis = std::clamp<int64_t>(backoff, 1, kMaxBackoffMillis);
     ++job.retries;
     job.status = JobStatus::kRetrying;
+    job.message = outcome.status().message();
     deps.log->Warn("jobs", "[{}] tried again in {} ms: {}", job.id, *pause_millis,
                    outcome.status().message());
   } else {

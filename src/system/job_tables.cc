@@ -36,7 +36,7 @@ Status FillJobs(const ScanContext& context, RowWriter& rows) {
     if (jobs::IsFinished(job.status)) {
       rows.Owned(jobs::ResultText(job));
     } else {
-      rows.Null();
+      rows.TextOrNull(job.message);  // of the last failure, if it is tried again
     }
     return rows.TextOrNull(job.trace)
         .TextOrNull(job.idempotency_key)
