@@ -67,19 +67,25 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
   KDB_ASSIGN_OR_RETURN(std::vector<std::string> scopes, eraser.Scopes());
   KDB_ASSIGN_OR_RETURN(const auto dropped, cold::DroppedTablesWithFiles(*deps.sources.store));
   for (const TableId id : dropped) scopes.push_back(storage::OwnerPrefix(id, user));
-  if (deps.uploads != nullptr) {
-    Result<bool> done = deps.uploads->RemoveParts(scopes, context.files, context.stop);
-    if (!done.ok() || !*done) return done;
-  }
+  if (deps.sources.storages != nullptr) deps.sources.storages->DropUnfinishedCopies();
   // One storage that fails does not keep the files in the others.
   Status first_failure;
+  if (deps.uploads != nullptr) {
+    const Result<bool> done = deps.uploads->RemoveParts(scopes, context.files, context.stop);
+    // RemoveParts may have given the lease back before it failed.
+    if (done.ok() ? !*done : !context.files->TryTake()) return done;
+    first_failure = done.status();
+  }
   for (const std::string& scope : scopes) {
     Status removed = cold::RemoveSegments(*deps.sources.store, deps.sources.storages, deps.executor,
                                           scope, storage::PrefixEnd(scope), context.stop);
     if (first_failure.ok()) first_failure = std::move(removed);
     KDB_RETURN_IF_ERROR(context.stop.Check());
   }
+  const Status old = cold::RemoveOldFiles(*deps.sources.store, deps.sources.storages, deps.executor,
+                                          user, context.stop);
   KDB_RETURN_IF_ERROR(first_failure);
+  KDB_RETURN_IF_ERROR(old);
   // Its file may have gone with a directory, and its row is refused only while `eraser` lives.
   if (deps.uploads != nullptr && deps.uploads->HasHoldIn(scopes))
     return Status(ErrorCode::kRetry, "an upload for the account is under way");

@@ -129,8 +129,16 @@ std::optional<ColumnOfKey> ReadDroppedFileColumnKey(std::string_view key) {
   return ColumnOfKey{LoadBigEndian32(key.data() + 1), LoadBigEndian32(key.data() + 5)};
 }
 
+std::optional<OldFile> ReadOldFileKey(std::string_view key) {
+  OldFile file;
+  key.remove_prefix(kOldFilePrefix.size());
+  if (!ReadEscaped(&key, &file.storage_id)) return std::nullopt;
+  file.path = key;
+  return file;
+}
+
 std::string OldFileKey(std::string_view storage, std::string_view path) {
-  return Key('O', storage, path);
+  return Key(kOldFilePrefix[0], storage, path);
 }
 std::string TableNamePrefix(std::string_view ns) { return ns.empty() ? "n" : Key('n', ns, {}); }
 std::string TableNameKey(std::string_view ns, std::string_view table) {

@@ -22,7 +22,8 @@
 //                                             (src/cold/segment.h)
 //   'D' likewise                           -> nothing: the row of this _seq is in a segment, and
 //                                             is not the newest version of its key any more
-//   'O' storage id, escaped | path         -> nothing: a file of a former segment, to be deleted
+//   'O' storage id, escaped | path         -> the owner's part of a table (empty in older records):
+//                                             a file that no segment names, to be deleted
 //   'B' owner's part of a table | storage id, escaped | path
 //                                          -> varint number of a file in a directory that a flush
 //                                             has begun to write, until a segment names it
@@ -88,7 +89,13 @@ std::string SegmentPrefix(std::string_view scope);
 std::string SegmentKey(std::string_view scope, int64_t after);
 std::string SupersededPrefix(std::string_view scope);
 std::string SupersededKey(std::string_view scope, int64_t seq);
+inline constexpr std::string_view kOldFilePrefix = "O";
 std::string OldFileKey(std::string_view storage, std::string_view path);
+struct OldFile {
+  std::string storage_id, path;
+};
+// None: the key is damaged.
+std::optional<OldFile> ReadOldFileKey(std::string_view key);
 inline constexpr std::string_view kBegunFilePrefix = "B";
 std::string BegunFileKey(std::string_view scope, std::string_view storage, std::string_view path);
 // `scope`: as above; empty: of all tables.

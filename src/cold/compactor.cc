@@ -34,7 +34,7 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
       }));
   for (const auto& [storage_id, directory] : left) {
     change->batch.Put(Family::kMeta,
-                      catalog::OldFileKey(storage_id, directory + "/" + kManifestName), {});
+                      catalog::OldFileKey(storage_id, directory + "/" + kManifestName), scope);
   }
   return {};
 }
@@ -144,7 +144,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
                          group.segments.back().until};
   KDB_ASSIGN_OR_RETURN(const Segment segment, WriteSegment(deps_, rows, number, stop));
   FaultPoint("compact-written");
-  const Segment* const file = &segment;
+  const PartFile file{scope, &segment};
   if (const Status saved = SaveSegments(deps_, {&file, 1}, stop); !saved.ok()) {
     deps_.storages->Discard(segment);
     return saved;
@@ -153,7 +153,7 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   catalog::MetaChange change;
   for (const Segment& old : group.segments) {
     change.batch.Delete(Family::kMeta, catalog::SegmentKey(scope, old.after));
-    change.batch.Put(Family::kMeta, catalog::OldFileKey(old.storage_id, old.path), {});
+    change.batch.Put(Family::kMeta, catalog::OldFileKey(old.storage_id, old.path), scope);
   }
   KDB_RETURN_IF_ERROR(RetireManifests(*deps_.store, scope, group.segments, segment, &change));
   // An empty segment stays too, so that its file number is not used again.

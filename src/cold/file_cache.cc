@@ -37,7 +37,19 @@ void FileCache::Open() {
       Insert(file->path().lexically_relative(directory_), file->file_size(unreadable), true);
     }
   }
-  for (const fs::path& part : parts) fs::remove(part, error);
+  // With the directories that become empty. A file that stays takes only space.
+  for (const fs::path& part : parts) {
+    (void)DirectoryStore(directory_).RemoveAll(part.lexically_relative(directory_), nullptr);
+  }
+}
+
+void FileCache::RemoveUnfinished() {
+  std::lock_guard lock(mutex_);
+  Open();
+}
+
+std::string FileCache::NewPathOf(const std::string& name) const {
+  return PathOf(name).append(kPart);
 }
 
 FileCache::Entries::iterator FileCache::Insert(const std::string& name, uint64_t bytes,
@@ -90,7 +102,7 @@ void FileCache::Release(const std::string& name, uint64_t copy) {
 
 Status FileCache::FetchInto(const std::string& name, uint64_t bytes, const Fetch& fetch) const {
   const fs::path path = PathOf(name);
-  const fs::path part = path.string() + std::string(kPart);
+  const fs::path part = NewPathOf(name);
   KDB_RETURN_IF_ERROR(MakeDirectory(path.parent_path()));
   std::error_code error;
   Status fetched = fetch(part);
@@ -156,7 +168,15 @@ void FileCache::Add(const std::string& name, uint64_t bytes) {
   Open();
   if (const auto known = entries_.find(name); known != entries_.end()) Erase(known);
   MakeRoom(bytes);  // the file is there in any case; the next one to come makes it fit
-  Insert(name, bytes, true);
+  std::error_code error;
+  fs::rename(NewPathOf(name), PathOf(name), error);
+  if (!error) Insert(name, bytes, true);
+  if (error) fs::remove(NewPathOf(name), error);  // it is fetched when it is needed
+}
+
+void FileCache::Abandon(const std::string& name) {
+  Remove(name);
+  (void)DirectoryStore(directory_).RemoveAll(name + std::string(kPart), nullptr);
 }
 
 void FileCache::Remove(const std::string& name) {

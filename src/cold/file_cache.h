@@ -36,11 +36,13 @@ class FileCache {
   // kLimit: the files in use fill the cache.
   Result<LocalFile> Get(const std::string& name, uint64_t bytes, const Fetch& fetch,
                         const StopToken* stop);
-  // The path for a new file. Write it there, then call Add.
-  [[nodiscard]] std::string PathOf(const std::string& name) const {
-    return directory_ + "/" + name;
-  }
+  // The path for a new file. Write it there, then call Add or Abandon. After a crash the next run
+  // deletes it, because nothing else may know of it.
+  [[nodiscard]] std::string NewPathOf(const std::string& name) const;
   void Add(const std::string& name, uint64_t bytes);
+  void Abandon(const std::string& name);
+  // Deletes the unfinished files of an earlier run now, and not at the first use.
+  void RemoveUnfinished();
   void Remove(const std::string& name);
   // Removes a directory, and those above it that become empty: their names tell of the owner.
   Status RemoveAll(const std::string& directory);
@@ -57,6 +59,9 @@ class FileCache {
   };
   using Entries = std::unordered_map<std::string, Entry>;
 
+  [[nodiscard]] std::string PathOf(const std::string& name) const {
+    return directory_ + "/" + name;
+  }
   void Open();
   Entries::iterator Insert(const std::string& name, uint64_t bytes, bool complete);
   void Erase(Entries::iterator entry);

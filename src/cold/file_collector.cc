@@ -57,7 +57,6 @@ Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
 }
 
 Result<Collected> FileCollector::Collect(const StopToken& stop) {
-  const std::string begin = catalog::OldFileKey("", "").substr(0, 1);
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
   Collected done;
@@ -68,7 +67,8 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
   // The other nodes of a cluster read pages of live queries, of which this node knows nothing.
   const int64_t least_micros = storages_->in_cluster() ? 30'000'000 : 0;
-  storage::Iterator it = storage::WalkPrefix(*store_, Family::kMeta, begin, nullptr);
+  storage::Iterator it =
+      storage::WalkPrefix(*store_, Family::kMeta, catalog::kOldFilePrefix, nullptr);
   for (; it.Valid(); it.Next()) {
     std::string key(it.key());
     const auto known = waiting_.find(key);
@@ -79,9 +79,9 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
       still.emplace(std::move(key), file);
       continue;
     }
-    std::string storage_id;
-    std::string_view path = std::string_view(key).substr(1);
-    if (!ReadEscaped(&path, &storage_id)) return Corruption("the record of an old file is damaged");
+    const std::optional<catalog::OldFile> old = catalog::ReadOldFileKey(key);
+    if (!old) return Corruption("the record of an old file is damaged");
+    const auto& [storage_id, path] = *old;
     if (away.contains(storage_id)) continue;
     // The old files of `local` were all named once, and must go on a full disk too.
     if (storage_id != catalog::kLocalStorage && !std::exchange(settled, true))
@@ -89,10 +89,9 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     std::string nothing;
     KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
     if (!is_old) continue;
-    if (const Status removed = storages_->Remove(storage_id, std::string(path), &stop);
-        !removed.ok()) {
+    if (const Status removed = storages_->Remove(storage_id, path, &stop); !removed.ok()) {
       if (done.failed.ok()) done.failed = removed;
-      away.insert(std::move(storage_id));
+      away.insert(storage_id);
       continue;
     }
     FaultPoint("file-deleted");

@@ -196,11 +196,9 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
 }
 
 Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Flushed* flushed) {
-  std::map<std::string, std::vector<const Segment*>> by_storage;
-  std::map<const Segment*, std::string> scope_of;
+  std::map<std::string, std::vector<PartFile>> by_storage;
   for (const NewSegment& file : *written) {
-    by_storage[file.segment.storage_id].push_back(&file.segment);
-    scope_of[&file.segment] = file.scope;
+    by_storage[file.segment.storage_id].push_back({file.scope, &file.segment});
   }
   std::map<std::string, Status> failed;  // by scope
   for (const auto& [storage_id, files] : by_storage) {
@@ -211,8 +209,8 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
       if (saved.ok()) break;
       // A name that the store refuses is one owner's problem. Any other error is the storage's.
       const bool one = saved.reason() == Reason::kNameRefused;
-      for (const Segment* file : one ? rest.subspan(refused, 1) : rest) {
-        failed.try_emplace(scope_of[file], saved);
+      for (const PartFile& file : one ? rest.subspan(refused, 1) : rest) {
+        failed.try_emplace(std::string(file.scope), saved);
       }
       rest = rest.subspan(one ? refused + 1 : rest.size());
     }

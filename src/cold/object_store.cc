@@ -32,6 +32,15 @@ struct CloseFile {
 };
 using File = std::unique_ptr<FILE, CloseFile>;
 
+// A store may quote the request in its error, and our errors go to logs and to system.jobs.
+std::string WithoutSecrets(std::string_view text, const BucketSettings& settings) {
+  std::string out(text);
+  for (const std::string* secret : {&settings.session_token, &settings.secret_key}) {
+    if (!secret->empty()) out.resize(std::min(out.size(), out.find(*secret)));
+  }
+  return out;
+}
+
 }  // namespace
 
 struct ObjectStore::Request {
@@ -248,7 +257,9 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()
-          ? fmt::format("{}: {}", answer->code, ToValidUtf8(answer->text.substr(0, kReasonBytes)))
+          ? fmt::format(
+                "{}: {}", answer->code,
+                ToValidUtf8(WithoutSecrets(answer->text, settings_).substr(0, kReasonBytes)))
           : "no reason";
   const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
   // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
@@ -346,7 +357,8 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
                                                    const StopToken* stop) {
   std::vector<std::string> paths;
   std::string next;
-  size_t pages = 0;
+  constexpr size_t kMostListedBytes = 32 << 20;
+  size_t pages = 0, listed_bytes = 0;
   const std::string prefix = settings_.prefix + directory + "/";
   do {
     // In this order: libcurl signs the query as it is, the store sorts it.
@@ -371,13 +383,14 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
       if (!key.starts_with(prefix) || (key + "/").find("/../") != std::string::npos) {
         return StorageError("an object store lists objects that it was not asked for");
       }
+      listed_bytes += key.size();
       paths.push_back(key.substr(settings_.prefix.size()));
     }
     if (answer->truncated && answer->next.empty()) {
       return StorageError("an object store lists in parts, but not as ListObjectsV2 does");
     }
     next = std::move(answer->next);
-    if (paths.size() > kMostListed || ++pages > kMostPages)
+    if (paths.size() > kMostListed || listed_bytes > kMostListedBytes || ++pages > kMostPages)
       return StorageError("an object store lists without an end");
   } while (!next.empty());
   return paths;

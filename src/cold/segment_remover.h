@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include <string_view>
 #include "cold/storages.h"
 #include "shard/executor.h"
 #include "storage/hot_store.h"
@@ -16,6 +17,12 @@ namespace kalamdb::cold {
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end, const StopToken& stop);
+
+// Deletes the directories in which files of this owner, in any table, wait for the FileCollector.
+// The rules of RemoveSegments apply. It goes on with the other storages when one fails.
+Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
+                      shard::CommandExecutor* executor, std::string_view owner,
+                      const StopToken& stop);
 
 // The ids, in order, of tables that have segments or uploaded files and are not in the committed
 // catalog: their clean-up has not ended, or a transaction is still creating them.

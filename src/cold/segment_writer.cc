@@ -65,15 +65,19 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   return s;
 }
 
-Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
-                    const StopToken& stop, size_t* refused) {
+Status SaveSegments(const FlushDeps& deps, std::span<const PartFile> files, const StopToken& stop,
+                    size_t* refused) {
+  std::vector<const Segment*> all;
+  for (const PartFile& file : files) all.push_back(file.segment);
+  const std::span<const Segment* const> segments(all);
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
                        deps.storages->Find(segments.front()->storage_id));
   if (InDirectory(storage)) return deps.storages->Save(segments, &stop);
   // No later file overwrites these, so they count as old files until NameSegment says otherwise.
   catalog::MetaChange unnamed;
-  for (const Segment* segment : segments) {
-    unnamed.batch.Put(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path), {});
+  for (const auto& [scope, segment] : files) {
+    unnamed.batch.Put(storage::Family::kMeta, catalog::OldFileKey(storage.id, segment->path),
+                      scope);
   }
   KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(unnamed)));
   for (size_t i = 0; i < segments.size(); ++i) {

@@ -44,12 +44,16 @@ inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 // committed to the store. Call SaveSegments and then NameSegment.
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop);
+struct PartFile {
+  std::string_view scope;  // storage::OwnerPrefix
+  const Segment* segment;
+};
 // Makes the files durable. There is at least one, and all belong to one storage. The caller holds
 // the lease on files until it has named them, because the FileCollector deletes those of an object
 // store that nobody has named. After Reason::kNameRefused, `*refused` is the position of that file,
 // and those before it are saved.
-Status SaveSegments(const FlushDeps& deps, std::span<const Segment* const> segments,
-                    const StopToken& stop, size_t* refused = nullptr);
+Status SaveSegments(const FlushDeps& deps, std::span<const PartFile> files, const StopToken& stop,
+                    size_t* refused = nullptr);
 // Adds the record that makes a saved segment part of `scope`, and marks its manifest as stale.
 void NameSegment(std::string_view scope, const Segment& segment, storage::WriteBatch* batch);
 // The number of the next file of a part.

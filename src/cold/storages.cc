@@ -187,7 +187,7 @@ Result<std::string> Storages::NewFile(const catalog::StorageInfo& storage,
     file = base + "/" + path;
   } else {
     cache_.Remove(CacheName(storage.id, path));
-    file = cache_.PathOf(CacheName(storage.id, path));
+    file = cache_.NewPathOf(CacheName(storage.id, path));
   }
   KDB_RETURN_IF_ERROR(MakeDirectory(fs::path(file).parent_path()));
   // What an earlier try left may share its bytes with a backup.
@@ -207,7 +207,7 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
     const std::shared_ptr<FileStore>& files = *opened;
     if (!InDirectory(storage)) {
       const std::string name = CacheName(storage.id, segment->path);
-      KDB_RETURN_IF_ERROR(files->Put(segment->path, cache_.PathOf(name), stop));
+      KDB_RETURN_IF_ERROR(files->Put(segment->path, cache_.NewPathOf(name), stop));
       cache_.Add(name, segment->bytes);
     } else if (directories.insert(segment->storage_id).second) {
       KDB_RETURN_IF_ERROR(files->Sync());
@@ -219,7 +219,7 @@ Status Storages::Save(std::span<const Segment* const> segments, const StopToken*
 void Storages::Discard(const Segment& segment) {
   const auto storage = Find(segment.storage_id);
   if (!storage.ok()) return;
-  if (!InDirectory(*storage)) return cache_.Remove(CacheName(segment.storage_id, segment.path));
+  if (!InDirectory(*storage)) return cache_.Abandon(CacheName(segment.storage_id, segment.path));
   // A copy that stays takes only space.
   if (!OpenOwn(*storage, nullptr).ok()) return;
   if (IsReplicated(storage->id)) (void)options_.replicas->Remove(ReplicaPath(segment.path));

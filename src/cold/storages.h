@@ -102,6 +102,8 @@ class Storages {
                    const StopToken* stop);
   // Empties this node's cache of object stores, but for the files that are being read.
   void DropUnreadCopies() { cache_.RemoveUnread(); }
+  // Deletes the files that an earlier run had begun to write for object stores.
+  void DropUnfinishedCopies() { cache_.RemoveUnfinished(); }
   // kStorage if the storage has files, and its directory is empty. New files would be hidden
   // when the real directory is mounted again, and deleted ones would come back.
   [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;

@@ -34,6 +34,19 @@ class FileCacheTest : public testing::Test {
   std::atomic<int> fetches_ = 0;
 };
 
+TEST_F(FileCacheTest, OnlyNewFilesThatWereAddedOutliveTheProcess) {
+  FileCache cache(path_, 30);
+  cache.RemoveUnfinished();
+  for (const std::string name : {"s/ann/added", "s/bob/begun"}) {
+    fs::create_directories(fs::path(cache.NewPathOf(name)).parent_path());
+    std::ofstream(cache.NewPathOf(name)) << "x";
+  }
+  cache.Add("s/ann/added", 1);
+  FileCache(path_, 30).RemoveUnfinished();
+  EXPECT_TRUE(There("s/ann/added"));
+  EXPECT_FALSE(There("s/bob"));
+}
+
 TEST_F(FileCacheTest, TheLongestUnusedFileGoesFirst) {
   FileCache cache(path_, 30);
   for (const char* name : {"s/a", "s/b", "s/c", "s/a", "s/d"}) {
