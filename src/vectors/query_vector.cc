@@ -50,6 +50,8 @@ double QueryVector::LowerBound(VectorCode code, bool certain) const {
     bound = metric_ == VectorMetric::kDot
                 ? 1 - product
                 : std::sqrt(std::max(0.0, length * length + length_ * length_ - 2 * product));
+    // Greater distances are returned as this one, and tie.
+    bound = std::min(bound, double{std::numeric_limits<float>::max()});
     // Its true length is not known.
     if (length == std::numeric_limits<float>::max()) bound = -HUGE_VAL;
   }

@@ -131,3 +131,18 @@ query
 SELECT l2_distance(a.e, b.e) = 0 FROM wide a, wide b WHERE a.id < b.id
 ----
 true
+
+# Distances beyond the range of FLOAT tie, with an index too.
+statement ok
+CREATE TABLE huge (id INT PRIMARY KEY, v EMBEDDING(1)) WITH (TYPE = 'USER')
+
+statement count 2
+INSERT INTO huge VALUES (1, '[3e20]'), (2, '[1e20]')
+
+statement ok
+ALTER TABLE huge CREATE VECTOR INDEX v USING DOT
+
+query
+SELECT id FROM huge ORDER BY dot_distance(v, '[-1e20]'), id LIMIT 1
+----
+1
