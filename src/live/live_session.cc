@@ -278,6 +278,25 @@ void LiveSession::AskIssuer(const AuthRequest& request) {
 }
 
 void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Encoding encoding) {
+  if (!check.ok() || !deps().when_all_applied ||
+      deps().authenticator->StillAdmits(check.identity)) {
+    return AdmitOrRefuse(check, encoding);
+  }
+  // The leader has vouched for an account, or a role, that this node may not have applied yet.
+  phase_ = Phase::kAskingIssuer;
+  WaitUntilAllApplied([this, check, encoding] { AdmitOrRefuse(check, encoding); });
+}
+
+void LiveSession::WaitUntilAllApplied(std::function<void()> step) {
+  BeginWait();
+  deps().when_all_applied([this, link = Link(), step = std::move(step)](bool applied) mutable {
+    if (applied) return link.Post([this, step = std::move(step)] { EndWait(step); });
+    // Clients resume by themselves after a closed connection, but not after an error.
+    link.Post([this] { End(1013, "Try again"); });
+  });
+}
+
+void LiveSession::AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding) {
   if (check.failure == auth::AuthFailure::kIssuerGone) {
     return End(1013, "The issuer of the token cannot be asked; try again");
   }

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include <functional>
 #include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/loop_hub.h"
@@ -126,6 +127,8 @@ class LiveSession final : public Session {
   // Runs `step`, for which the session has waited, and then takes the queued messages.
   template <class Step>
   void EndWait(const Step& step);
+  // In a cluster: runs `step` when this node has all that any node may have shown by now.
+  void WaitUntilAllApplied(std::function<void()> step);
   void EndImpatient();
   void DropAll();
 
@@ -142,6 +145,7 @@ class LiveSession final : public Session {
   [[nodiscard]] bool authenticated() const { return phase_ == Phase::kAuthenticated; }
   void AskIssuer(const AuthRequest& request);
   void FinishAuthentication(const auth::TokenCheck& check, Encoding encoding);
+  void AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding);
   void SayWhoThisIs();
   [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
 

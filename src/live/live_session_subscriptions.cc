@@ -105,15 +105,9 @@ void LiveSession::Handle(SubscribeRequest request) {
 }
 
 void LiveSession::SubscribeWhenAllApplied(SubscribeRequest request, std::optional<Binding> known) {
-  BeginWait();
-  auto go_on = [this, request = std::move(request), known = std::move(known)]() mutable {
+  WaitUntilAllApplied([this, request = std::move(request), known = std::move(known)]() mutable {
     Binding binding = known ? std::move(*known) : Bind(request);
-    EndWait([&] { FinishSubscribe(std::move(request), std::move(binding)); });
-  };
-  deps().when_all_applied([this, link = Link(), go_on = std::move(go_on)](bool applied) mutable {
-    if (applied) return link.Post(std::move(go_on));
-    // Clients resume by themselves after a closed connection, but not after an error.
-    link.Post([this] { End(1013, "Try again"); });
+    FinishSubscribe(std::move(request), std::move(binding));
   });
 }
 

@@ -1,11 +1,12 @@
 """A node whose store hangs neither stops the writes of a cluster nor misleads its subscribers."""
+import concurrent.futures
 import contextlib
 import os
 import unittest
 
 from clusters import health, until
 from hung_store import hung_stores
-from kalamdb import Live, SqlError
+from kalamdb import PASSWORD, Live, SqlError
 from test_cluster_changes import ClusterTest, own_rows
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
@@ -88,12 +89,23 @@ class TestHungStore(ClusterTest):
         changes = (m for m in iter(lambda: live.queue_of("s").get(timeout=30), None) if m["type"] == "change")
         self.assertEqual(next(changes).get("old_values", [{}])[0].get("id"), "5")
 
+    def test_a_follower_that_is_behind_waits_for_a_new_account(self):
+        leader, _, behind = self.serve()
+        self.cluster.hand_to(leader)
+        root = self.at(leader)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            with hung_stores([behind], lambda: self.at(leader).sql("UPDATE t SET n = n + 1 WHERE id = 5")):
+                root.sql("CREATE USER newcomer WITH PASSWORD '%s' ROLE user" % PASSWORD)
+                opening = pool.submit(Live, behind, leader.login("newcomer").token)
+                self.assertRaises(TimeoutError, opening.result, timeout=1)
+            self.assertEqual(self.enterContext(contextlib.closing(opening.result())).auth["type"], "auth_success")
+
     def test_a_follower_that_is_behind_waits_for_a_new_table(self):
         leader, _, behind = self.serve()
         self.cluster.hand_to(leader)
         root = self.at(leader)
         live = self.enterContext(contextlib.closing(Live(behind, root.token)))
-        with hung_stores([behind], lambda: root.sql("UPDATE t SET n = n + 1 WHERE id = 5")):
+        with hung_stores([behind], lambda: self.at(leader).sql("UPDATE t SET n = n + 1 WHERE id = 5")):
             root.sql("CREATE TABLE new (id INT PRIMARY KEY)")
             live.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT id FROM default.new"}})
             own_rows(behind, root.token, "SELECT id FROM default.t")  # by now it has read the message
