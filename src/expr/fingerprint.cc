@@ -1,6 +1,9 @@
 // The canonical bytes of an expression: a preorder walk in which everything of variable length
 // carries its length, so that no two expressions have the same bytes.
+#include <map>
+
 #include "base/bytes.h"
+#include "base/sha256.h"
 #include "expr/node.h"
 
 namespace kalamdb::expr {
@@ -32,9 +35,8 @@ void AppendDatum(const Datum& d, std::string* out) {
   }
 }
 
-}  // namespace
-
-void AppendFingerprint(const Expr& expr, std::string* out) {
+// All of the node but its operands.
+void AppendNode(const Expr& expr, std::string* out) {
   out->push_back(static_cast<char>(expr.node()));
   AppendType(expr.type(), out);
   switch (expr.node()) {
@@ -54,7 +56,39 @@ void AppendFingerprint(const Expr& expr, std::string* out) {
   }
   AppendLengthPrefixed(out, expr.name());
   AppendVarint(out, expr.args().size());
-  for (const ExprPtr& arg : expr.args()) AppendFingerprint(*arg, out);
+}
+
+// A large expression is written as a digest, because nodes share operands: each of the thousands of
+// comparisons of `x < ANY (...)` would repeat `x`. `known` has the digests that were computed.
+constexpr uint64_t kLargeExpressionBytes = 4 << 10;
+void AppendTree(const Expr& expr, std::map<const Expr*, Digest>* known, std::string* out) {
+  if (expr.bytes() < kLargeExpressionBytes) {
+    AppendNode(expr, out);
+    for (const ExprPtr& arg : expr.args()) AppendTree(*arg, known, out);
+    return;
+  }
+  auto digest = known->find(&expr);
+  if (digest == known->end()) {
+    Sha256Stream hash;
+    std::string part;
+    AppendNode(expr, &part);
+    hash.Add(part.data(), part.size());
+    for (const ExprPtr& arg : expr.args()) {
+      part.clear();
+      AppendTree(*arg, known, &part);
+      hash.Add(part.data(), part.size());
+    }
+    digest = known->emplace(&expr, hash.Finish()).first;
+  }
+  out->push_back('\xff');  // no Node has this number
+  out->append(AsBytes(digest->second));
+}
+
+}  // namespace
+
+void AppendFingerprint(const Expr& expr, std::string* out) {
+  std::map<const Expr*, Digest> known;
+  AppendTree(expr, &known, out);
 }
 
 std::string FingerprintOf(const Expr& expr) {

@@ -144,6 +144,19 @@ TEST(Cast, FailsOrGivesNullAsAsked) {
             "error");
 }
 
+TEST(Fingerprint, OfALargeExpressionIsShortAndStillTellsItFromOthers) {
+  const auto any = [](char last, std::string_view array) {
+    const DataType text = DataType::Of(TypeKind::kText);
+    return FingerprintOf(
+        **MakeCall("< any", {MakeConstant(Value::Text(std::string(100'000, 'x') + last), text),
+                             MakeConstant(Value::Text(std::string(array)), text)}));
+  };
+  EXPECT_LT(any('a', "{a,b,c}").size(), 100U);
+  EXPECT_EQ(any('a', "{a,b,c}"), any('a', "{a,b,c}"));
+  EXPECT_NE(any('a', "{a,b,c}"), any('b', "{a,b,c}"));
+  EXPECT_NE(any('a', "{a,b,c}"), any('a', "{a,b,d}"));
+}
+
 TEST(Fingerprint, IsEqualForEqualFiltersOnly) {
   const ExprPtr x = Column(0, TypeKind::kText), n = Column(1, TypeKind::kInt);
   const std::vector<ExprPtr> different = {
