@@ -2,6 +2,7 @@
 // do with a finished predicate.
 #include <algorithm>
 
+#include "base/json_text.h"
 #include "expr/node.h"
 #include "types/json_syntax.h"
 #include "types/vector_metric.h"
@@ -133,6 +134,19 @@ Status CheckSize(std::span<const ExprPtr> args) {
 }
 
 bool MayMake(EvalFrame& frame, size_t bytes) {
+  return MayGrowTo(frame, bytes) && frame.Spend(bytes);
+}
+
+bool AppendJsonStringWithin(EvalFrame& frame, std::string* out, std::string_view text) {
+  // The estimate must not be too high, so it counts only escapes of six bytes.
+  const auto long_escapes = static_cast<size_t>(std::ranges::count_if(
+      text, [](unsigned char c) { return c < '\b' || c == '\v' || (c > '\r' && c < ' '); }));
+  if (!MayGrowTo(frame, out->size() + text.size() + 5 * long_escapes)) return false;
+  AppendJsonString(out, text);
+  return true;
+}
+
+bool MayGrowTo(EvalFrame& frame, size_t bytes) {
   if (bytes > kMaxTextBytes) {
     frame.Fail(TextTooLong());
     return false;
@@ -146,7 +160,7 @@ bool MayMake(EvalFrame& frame, size_t bytes) {
     frame.Fail(std::move(lack));
     return false;
   }
-  return frame.Spend(bytes);
+  return true;
 }
 
 Status NoOperator(std::string_view name, std::span<const ExprPtr> args) {

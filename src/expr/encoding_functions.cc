@@ -174,7 +174,7 @@ Datum Format(const ScalarCall& call, Args a) {
   for (std::string_view f = a[0].text(); !f.empty();) {
     const size_t plain = std::min(f.find('%'), f.size());
     out += f.substr(0, plain);
-    if (out.size() > kMaxTextBytes) return call.TooLong();
+    if (!MayGrowTo(call.frame, out.size())) return call.Null();
     f.remove_prefix(plain);
     if (f.empty()) break;
     f.remove_prefix(1);
@@ -218,8 +218,8 @@ Datum Format(const ScalarCall& call, Args a) {
       return call.Fail(fmt::format("unrecognized format() type specifier \"{}\"", s.type));
     }
     const int64_t missing = std::max<int64_t>(s.width - CountChars(value), 0);
-    if (missing > static_cast<int64_t>(kMaxTextBytes)) return call.TooLong();
-    if (!call.frame.Spend(value.size() + static_cast<uint64_t>(missing))) return call.Null();
+    const uint64_t added = value.size() + static_cast<uint64_t>(missing);
+    if (!MayGrowTo(call.frame, out.size() + added) || !call.frame.Spend(added)) return call.Null();
     if (!s.left) out.append(static_cast<size_t>(missing), ' ');
     out += value;
     if (s.left) out.append(static_cast<size_t>(missing), ' ');

@@ -55,11 +55,12 @@ class Folding {
     return e.same_for_all_rows() && (e.deterministic() || !keep_volatile_);
   }
   Result<ExprPtr> Evaluate(const Expr& e) {
-    Arena arena;
     Arena* const callers = frame_.arena;
+    Arena arena(callers != nullptr ? callers->budget() : nullptr);
     Status before = std::exchange(frame_.error, Status::Ok());
     frame_.arena = &arena;
     const Datum d = e.Eval(frame_);
+    arena.set_budget(nullptr);  // from here on the result counts in kept_
     // Constants stay in memory together, unlike what is computed row by row.
     if (d.has_bytes() && (kept_ += d.s.size) > kMaxArenaBytes) {
       frame_.Fail(ExecutionError(

@@ -11,7 +11,7 @@ namespace kalamdb::expr {
 namespace {
 
 // Numbers and booleans as they are, JSON as it is, everything else as a string of its text.
-void AppendValue(std::string* out, const Datum& d) {
+void AppendValue(EvalFrame& frame, std::string* out, const Datum& d) {
   if (d.null) {
     *out += "null";
     return;
@@ -32,22 +32,22 @@ void AppendValue(std::string* out, const Datum& d) {
   // The one place where PostgreSQL writes an instant as ISO 8601 does.
   if (IsDateTimeKind(d.kind)) text.replace(text.find(' '), 1, "T");
   if (d.kind == TypeKind::kDateTime) text += "+00:00";  // JavaScript would take it for local time
-  AppendJsonString(out, text);
+  AppendJsonStringWithin(frame, out, text);
 }
 
 Datum ToJson(const ScalarCall& call, Args a) {
   std::string out;
-  AppendValue(&out, a[0]);
-  return call.Copy(out);
+  AppendValue(call.frame, &out, a[0]);
+  return call.frame.error.ok() ? call.Copy(out) : call.Null();
 }
 Datum BuildArray(const ScalarCall& call, Args a) {
   std::string out = "[";
   for (const Datum& d : a) {
     if (out.size() > 1) out += ',';
-    AppendValue(&out, d);
-    if (out.size() > kMaxTextBytes) return call.TooLong();
+    AppendValue(call.frame, &out, d);
+    if (!call.frame.error.ok() || !MayGrowTo(call.frame, out.size())) return call.Null();
   }
-  return call.Copy(out + "]");
+  return call.Copy(out += ']');
 }
 Datum BuildObject(const ScalarCall& call, Args a) {
   if (a.size() % 2 != 0) return call.Fail("argument list must have even number of elements");
@@ -57,12 +57,12 @@ Datum BuildObject(const ScalarCall& call, Args a) {
     if (out.size() > 1) out += ',';
     std::string key;
     AppendText(&key, a[i]);
-    AppendJsonString(&out, key);
+    if (!AppendJsonStringWithin(call.frame, &out, key)) return call.Null();
     out += ':';
-    AppendValue(&out, a[i + 1]);
-    if (out.size() > kMaxTextBytes) return call.TooLong();
+    AppendValue(call.frame, &out, a[i + 1]);
+    if (!call.frame.error.ok() || !MayGrowTo(call.frame, out.size())) return call.Null();
   }
-  return call.Copy(out + "}");
+  return call.Copy(out += '}');
 }
 
 // The members of `left` that `right` does not have, then those of `right`.
@@ -97,7 +97,7 @@ Datum JoinObjects(const ScalarCall& call, std::string_view left, std::string_vie
     return call.frame.Spend(kUnitsPerKey);
   });
   JsonForEach(right, add);
-  return call.frame.error.ok() ? call.Copy(out + "}") : call.Null();
+  return call.frame.error.ok() ? call.Copy(out += '}') : call.Null();
 }
 
 // As jsonb's ||: two objects are merged. Anything else makes an array, to which an array gives its
@@ -121,7 +121,7 @@ Datum JoinDocuments(const ScalarCall& call, Args a) {
       add({}, side);
     }
   }
-  return call.Copy(out + "]");
+  return call.Copy(out += ']');
 }
 
 constexpr Overload kJsonBuildFunctions[] = {

@@ -61,6 +61,11 @@ inline Status TextTooLong() { return LimitExceeded("requested length too large")
 // Charges `frame` for `bytes` more of computed text and checks the limits of expr.h. Returns false
 // and fails `frame` when the text is not allowed.
 bool MayMake(EvalFrame& frame, size_t bytes);
+// The checks of MayMake, without the charge. A function that builds its result outside of the arena
+// calls it while the result grows.
+bool MayGrowTo(EvalFrame& frame, size_t bytes);
+// Appends `text` as a JSON string if MayGrowTo allows that. Escapes can take six bytes.
+bool AppendJsonStringWithin(EvalFrame& frame, std::string* out, std::string_view text);
 // Pays for comparing two values that are not NULL. A comparison reads no further than the shorter.
 inline bool MayCompare(EvalFrame& frame, const Datum& a, const Datum& b) {
   return !a.has_bytes() || !b.has_bytes() || frame.Spend(std::min(a.s.size, b.s.size));

@@ -205,13 +205,13 @@ class RegexFunctionNode final : public Operation {
   // The groups of a match, or the match of a pattern without any, as the text of a JSON array.
   static void AppendGroups(std::string* out, const Search& s, const std::vector<Span>& match) {
     char before = '[';
-    for (size_t i = match.size() > 1 ? 1 : 0; i < match.size() && out->size() <= kMaxTextBytes;
-         ++i) {
+    for (size_t i = match.size() > 1 ? 1 : 0; i < match.size() && s.frame.error.ok(); ++i) {
       *out += std::exchange(before, ',');
       if (match[i].begin == std::string_view::npos) {
         *out += "null";
       } else {
-        AppendJsonString(out, s.text.substr(match[i].begin, match[i].end - match[i].begin));
+        AppendJsonStringWithin(s.frame, out,
+                               s.text.substr(match[i].begin, match[i].end - match[i].begin));
       }
     }
     *out += ']';
@@ -230,9 +230,9 @@ class RegexFunctionNode final : public Operation {
     s.ForEach(s.pattern.groups() + 1, [&](const std::vector<Span>& match) {
       if (out.size() > 1) out += ',';
       AppendGroups(&out, s, match);
-      return all && out.size() <= kMaxTextBytes;
+      return all && s.frame.error.ok() && MayGrowTo(s.frame, out.size());
     });
-    return Made(s.frame, out + "]");
+    return Made(s.frame, out += ']');
   }
   [[nodiscard]] Datum Substr(const Search& s, int64_t nth, int64_t group) const {
     const Span part = s.Part(nth, group);
@@ -243,7 +243,7 @@ class RegexFunctionNode final : public Operation {
   // \1 to \9 are groups, \& is the match, \\ a backslash; any other backslash is itself.
   static void AppendReplacement(std::string* out, std::string_view with, const Search& s,
                                 const std::vector<Span>& match) {
-    for (size_t i = 0; i < with.size() && out->size() <= kMaxTextBytes; ++i) {
+    for (size_t i = 0; i < with.size(); ++i) {
       if (with[i] != '\\' || i + 1 == with.size()) {
         out->push_back(with[i]);
         continue;
@@ -254,6 +254,7 @@ class RegexFunctionNode final : public Operation {
       } else if (next == '&' || (next >= '1' && next <= '9')) {
         const Span& group = match[next == '&' ? 0 : static_cast<size_t>(next - '0')];
         if (group.begin != std::string_view::npos) {
+          if (!MayGrowTo(s.frame, out->size() + group.end - group.begin)) return;
           out->append(s.text.substr(group.begin, group.end - group.begin));
         }
       } else {
@@ -274,10 +275,7 @@ class RegexFunctionNode final : public Operation {
       out.append(s.text.substr(copied, match[0].begin - copied));
       AppendReplacement(&out, with, s, match);
       copied = match[0].end;
-      if (out.size() > kMaxTextBytes) {
-        s.frame.Fail(TextTooLong());
-        return false;
-      }
+      if (!s.frame.error.ok() || !MayGrowTo(s.frame, out.size())) return false;
       return all && s.frame.Spend(with.size());
     });
     out.append(s.text.substr(copied));
@@ -288,14 +286,14 @@ class RegexFunctionNode final : public Operation {
     std::string out = "[";
     size_t copied = 0;
     const auto add = [&](size_t end) {
-      AppendJsonString(&out, s.text.substr(copied, end - copied));
+      return AppendJsonStringWithin(s.frame, &out, s.text.substr(copied, end - copied));
     };
     s.ForEach(1, [&](const std::vector<Span>& match) {
       if (match[0].begin >= s.text.size() || match[0].end <= copied) return true;
-      add(match[0].begin);
+      if (!add(match[0].begin)) return false;
       out.push_back(',');
       copied = match[0].end;
-      return out.size() <= kMaxTextBytes;
+      return true;
     });
     add(s.text.size());
     out.push_back(']');

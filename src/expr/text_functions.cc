@@ -123,9 +123,7 @@ Datum Replace(const ScalarCall& call, Args a) {
   std::string out;
   size_t start = 0;
   for (; at != std::string_view::npos; at = Find(s, from, start)) {
-    if (out.size() + (at - start) + to.size() > kMaxTextBytes) {
-      return call.TooLong();
-    }
+    if (!MayGrowTo(call.frame, out.size() + (at - start) + to.size())) return call.Null();
     if (!call.frame.Spend(to.size())) return call.Null();
     out.append(s, start, at - start).append(to);
     start = at + from.size();
@@ -251,7 +249,7 @@ Datum Concat(const ScalarCall& call, Args a) {
   std::string out;
   for (const Datum& d : a) {
     if (!d.null) AppendPrinted(&out, d);
-    if (out.size() > kMaxTextBytes) return call.TooLong();
+    if (!MayGrowTo(call.frame, out.size())) return call.Null();
   }
   return call.Copy(out);
 }
@@ -264,7 +262,7 @@ Datum ConcatWs(const ScalarCall& call, Args a) {
     if (!first) out.append(a[0].text());
     first = false;
     AppendPrinted(&out, d);
-    if (out.size() > kMaxTextBytes) return call.TooLong();
+    if (!MayGrowTo(call.frame, out.size())) return call.Null();
   }
   return call.Copy(out);
 }

@@ -42,7 +42,7 @@ Status RowSorter::Add(std::span<const Datum> key, std::span<const Datum> cells) 
     for (const Datum& d : part) bytes += d.has_bytes() ? d.s.size : 0;
   }
   // A row may name one long value a thousand times.
-  if (bytes > kSortMemoryBytes) return SortTooLarge();
+  if (bytes > kSortMemoryBytes || !claim_.Hold(bytes)) return SortTooLarge();
   Row row;
   row.order = added_++;
   row.bytes = bytes;

@@ -179,6 +179,20 @@ class TestBudget(MemoryTest):
 
         self.say("peak of repeated values", self.peak_of(server, send), 320)
 
+    def test_expressions_that_multiply_a_text_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE INDEX ON m.rows (length(body)); INSERT INTO m.rows VALUES (1, repeat('a', 100000), repeat(chr(1), 10000))")
+        root.sql("INSERT INTO m.rows (id, body) VALUES " + ", ".join("(%d, 'abc')" % i for i in range(2, 400)))
+        self.assertEqual(root.rows("SELECT count(*) FROM m.rows WHERE length(body) IN (1, 2) AND "
+                                   "(concat(body, repeat('k', 100000)) < ANY(concat('{', repeat('a,', 1000), 'a}'))) IS TRUE"), [["0"]])
+        rooms = ", ".join(["room"] * 150)
+        for value in ("to_json(repeat(body, 200))", "json_build_array(%s)" % rooms, "concat(%s)" % rooms, "concat_ws('', %s)" % rooms,
+                      "format(repeat('%1$s', 150), room)", "replace(room, 'a', repeat('b', 150))", "regexp_replace(room, 'a+', repeat('\\&', 150))"):
+            self.assertIn("memory", root.error("SELECT %s IS NULL FROM m.rows WHERE id = 1" % value).message, value[:20])
+        self.assertIn("memory", root.error("SELECT id FROM m.rows WHERE id > 0 AND to_json(repeat(chr(1), 16000000)) IS NULL").message)
+        peak, of_files = status(server, "VmHWM", "RssFile")
+        self.say("peak of multiplied texts", peak - of_files, BUDGET * 5 / 8)
+
     def test_a_write_by_key_computes_within_the_budget(self):
         _, root = self.start(WITH_BUDGET)
         root.sql("CREATE TABLE m.counts (id INT PRIMARY KEY, n BIGINT); INSERT INTO m.counts VALUES (1, 4000000)")
