@@ -17,6 +17,12 @@ bool HasMinMax(TypeKind kind) {
          kind == TypeKind::kDate || kind == TypeKind::kTime;
 }
 
+// Beyond what each row pays: all but a plain COUNT compare or hash the bytes of their value.
+uint64_t UnitsToAccumulate(const Aggregate& aggregate, const Datum& d) {
+  const bool reads = aggregate.distinct || aggregate.kind != AggregateKind::kCount;
+  return reads && d.has_bytes() ? d.s.size : 0;
+}
+
 }  // namespace
 
 void AppendDistinctKey(const Datum& d, std::string* out) {
@@ -126,7 +132,7 @@ Status AggregateRun::Step(expr::EvalFrame& frame) {
       continue;
     }
     const Datum d = aggregate.arg->Eval(frame);
-    if (!frame.error.ok()) return frame.error;
+    if (!frame.error.ok() || !frame.Spend(UnitsToAccumulate(aggregate, d))) return frame.error;
     if (!d.null) KDB_RETURN_IF_ERROR(Accumulate(aggregate, d, &states_[i]));
   }
   return Status::Ok();
@@ -140,7 +146,7 @@ Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
         aggregate.filter == nullptr || expr::EvalPredicate(*aggregate.filter, frame);
     const Datum d =
         counts && aggregate.arg != nullptr ? aggregate.arg->Eval(frame) : Datum::Bool(true);
-    if (!frame.error.ok()) return frame.error;
+    if (!frame.error.ok() || !frame.Spend(UnitsToAccumulate(aggregate, d))) return frame.error;
     if (!counts || d.null) continue;
     --state.count;
     if (aggregate.kind == AggregateKind::kMin || aggregate.kind == AggregateKind::kMax) {

@@ -136,6 +136,7 @@ Status KeptGroups::Emit(const RunContext& context, ResultSink& sink) {
       continue;
     }
     KDB_RETURN_IF_ERROR(EvalEach(plan_->order, frame, &order));
+    if (!frame.Spend(RowSorter::UnitsToCompare(order))) return frame.error;
     if (!sorter.Wants(order)) continue;
     KDB_RETURN_IF_ERROR(EvalEach(plan_->outputs, frame, &cells));
     KDB_RETURN_IF_ERROR(sorter.Add(order, cells));

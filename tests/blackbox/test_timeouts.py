@@ -75,9 +75,9 @@ class TestTimeouts(unittest.TestCase):
     def tearDownClass(cls):
         cls.server.__exit__()
 
-    def assert_times_out(self, sql, number=1, client=None):
+    def assert_times_out(self, sql, number=1, client=None, params=None):
         begun = time.monotonic()
-        error = (client or self.root).error(sql)
+        error = (client or self.root).error(sql, params)
         took = time.monotonic() - begun
         self.assertEqual((error.status, error.code), (400, "SQL_EXECUTION_ERROR"), error)
         self.assertEqual(error.message, "Statement %d failed: Timeout: the statement exceeded "
@@ -93,6 +93,11 @@ class TestTimeouts(unittest.TestCase):
 
     def test_the_servers_own_expressions_inside_duckdb_end_too(self):
         self.assert_times_out("SELECT n, count(*) FROM d.t WHERE " + SLOW + " GROUP BY n")
+
+    def test_long_values_of_aggregates_and_sort_keys_count(self):
+        long = "x" * 400000
+        self.assert_times_out("SELECT %s FROM d.t" % ", ".join(["count(DISTINCT $1)"] * 60), params=[long])
+        self.assert_times_out("SELECT id FROM d.t ORDER BY %s LIMIT 1" % ", ".join(["CASE WHEN n = 0 THEN $1 END"] * 60), params=[long])
 
     def test_an_ordinary_user_reads_why(self):
         u = self.server.login("u", "pw")
