@@ -30,6 +30,9 @@ class WorkMeter {
     spent_ = spent_ + units < spent_ ? UINT64_MAX : spent_ + units;
     return spent_ < next_check_ || CheckLimits();
   }
+  // Call it before waiting for the disk. A meter with a budget forbids that: the work ends as if
+  // the budget were used up, and the call returns false.
+  [[nodiscard]] bool MayWait() { return !bounded() || Spend(kUnbounded); }
   // Counts memory that was compiled for the statement and lives as long as its plan. Returns false
   // if the total exceeds kMaxCompiled.
   [[nodiscard]] bool Keep(uint64_t bytes) {

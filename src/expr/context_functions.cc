@@ -43,8 +43,8 @@ Datum RandomUuidText(const ScalarCall& call, Args) {
 
 const SequenceSource* SequencesOf(const ScalarCall& call) {
   EvalFrame& frame = call.frame;
-  if (frame.work != nullptr && frame.work->bounded()) {
-    (void)frame.Spend(UINT64_MAX);  // they wait for the disk
+  if (frame.work != nullptr && !frame.work->MayWait()) {
+    frame.Fail(frame.work->status());
     return nullptr;
   }
   if (frame.sequences == nullptr) {

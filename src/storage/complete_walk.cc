@@ -29,10 +29,7 @@ Result<bool> CompleteWalk::NextAhead() {
 
 Result<bool> CompleteWalk::ReadAhead() {
   if (hot_only_) return LimitExceeded("the walk has met a cold row");
-  if (work_->bounded()) {
-    (void)work_->Spend(UINT64_MAX);
-    return work_->status();
-  }
+  if (!work_->MayWait()) return work_->status();
   auto ahead = std::make_unique<Ahead>(Ahead{RowBatch(batch_)});
   while (true) {
     const std::string_view entry = by_index_ ? walk_.entry() : std::string_view();

@@ -17,10 +17,7 @@ void RowBatch::Add(std::string key, std::string row, size_t other_bytes) {
 Status RowBatch::Complete(ColdRows* source, const Snapshot* snapshot, WorkMeter* work) {
   // A header does not tell how long its row is.
   constexpr size_t kMostColdBytes = 8 << 20;
-  if (work != nullptr && work->bounded()) {
-    (void)work->Spend(UINT64_MAX);
-    return work->status();
-  }
+  if (work != nullptr && !work->MayWait()) return work->status();
   if (source == nullptr) return Corruption("a row is in a segment, and this build reads none");
   size_t passed = 0, passed_bytes = 0;  // since the last read
   for (ColdRow& row : std::span(rows_).first(taken_)) {

@@ -99,9 +99,8 @@ Result<bool> RowWalk::MoveInParts() {
 
 // Behind the edge RocksDB has deleted more than one move may pass.
 Result<bool> RowWalk::CrossGap() {
-  if (work_->bounded()) {
+  if (!work_->MayWait()) {
     EndDeadRun();
-    (void)work_->Spend(UINT64_MAX);
     return work_->status();
   }
   Iterator far = NewIterator(0);

@@ -29,6 +29,14 @@ TEST(WorkMeter, BoundsWhatIsCompiledForAStatement) {
   EXPECT_FALSE(meter.Spend(1));
 }
 
+TEST(WorkMeter, OnlyWorkWithoutABudgetMayWait) {
+  EXPECT_TRUE(WorkMeter(nullptr).MayWait());
+  WorkMeter meter(nullptr, 100, kBeyond);
+  EXPECT_FALSE(meter.MayWait());
+  EXPECT_EQ(meter.status().code(), kBeyond);
+  EXPECT_FALSE(meter.Spend(0));
+}
+
 TEST(WorkMeter, CountsPastTheEndOfTheNumbers) {
   WorkMeter meter(nullptr, 100, kBeyond);
   EXPECT_FALSE(meter.Spend(UINT64_MAX));
