@@ -66,9 +66,7 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!IsAlias(columns[i].name, ast.path[0])) continue;
     const ExprPtr next = output(i);
-    if (named != nullptr &&
-        !(named->node() == expr::Node::kColumn && next->node() == expr::Node::kColumn &&
-          named->index() == next->index())) {
+    if (named != nullptr && expr::FingerprintOf(*named) != expr::FingerprintOf(*next)) {
       return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", ast.path[0]));
     }
     named = next;

@@ -738,3 +738,9 @@ query
 SELECT (SELECT u.id FROM v u WHERE u.id >= v.id ORDER BY u.id LIMIT 9223372036854775807::bigint OFFSET 1) FROM v WHERE id = 3
 ----
 4
+
+query
+SELECT id + 1 AS y, id + 1 AS y FROM v WHERE id < 3 ORDER BY y DESC
+----
+3|3
+2|2
