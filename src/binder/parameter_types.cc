@@ -101,6 +101,7 @@ class Inference {
   struct Table {
     std::string name;
     std::vector<std::pair<std::string, DataType>> columns;
+    std::string ns = {};  // empty: not known, or it is no stored table or view
     [[nodiscard]] DataType Find(std::string_view column) const {
       for (const auto& [name, type] : columns) {
         if (name == column) return type;
@@ -127,7 +128,12 @@ class Inference {
       }
     }
     const Result<TableLookup> found = FindSource(sources_, schema, name, ns_);
-    if (!found.ok()) return OfView(schema.empty() ? ns_ : schema, name, table.name);
+    if (!found.ok()) {
+      Table view = OfView(schema.empty() ? ns_ : schema, name, table.name);
+      view.ns = schema.empty() ? ns_ : schema;
+      return view;
+    }
+    table.ns = found->table != nullptr ? found->table->ns : schema;
     const SchemaPtr columns =
         found->table != nullptr ? found->table->schema : found->virtual_table->schema();
     if (!Spend(columns->size())) return table;
@@ -519,6 +525,7 @@ class Inference {
       const Table& table = tables_[i];
       if (!Spend(1 + table.columns.size() / 16)) break;
       if (path.size() > 1 && path[path.size() - 2] != table.name) continue;
+      if (path.size() > 2 && !table.ns.empty() && path[path.size() - 3] != table.ns) continue;
       if (const DataType type = table.Find(path.back()); type.kind != TypeKind::kNull) return type;
     }
     return kUnknownType;

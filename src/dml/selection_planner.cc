@@ -144,20 +144,22 @@ class SelectionPlanner {
                        [](const ExprPtr& arg) { return HasOnlyLiterals(*arg); });
   }
 
-  static sql::SelectItem ColumnItem(const std::string& table, std::string column) {
-    return {sql::BuildColumn({table, std::move(column)}), ""};
+  // FROM or USING may name a table of the same name in another namespace.
+  [[nodiscard]] sql::SelectItem ColumnItem(const Selection& s, std::string column) const {
+    if (!s.alias.empty()) return {sql::BuildColumn({s.alias, std::move(column)}), ""};
+    if (s.from.empty()) return {sql::BuildColumn({s.table, std::move(column)}), ""};
+    return {sql::BuildColumn({plan_->table_->ns, s.table, std::move(column)}), ""};
   }
 
   // SELECT key, _seq, values ... FROM t WHERE predicate
   Status PlanSelection(const Selection& s) {
     const Schema& columns = *plan_->table_->schema;
-    const std::string& name = s.alias.empty() ? s.table : s.alias;
     sql::Select select;
     // A STREAM row is found by its _seq; its first column only holds the place.
-    select.items.push_back(ColumnItem(name, columns.primary_key()
-                                                ? columns.column(*columns.primary_key()).name
-                                                : std::string(kSeqColumn)));
-    select.items.push_back(ColumnItem(name, std::string(kSeqColumn)));
+    select.items.push_back(ColumnItem(s, columns.primary_key()
+                                             ? columns.column(*columns.primary_key()).name
+                                             : std::string(kSeqColumn)));
+    select.items.push_back(ColumnItem(s, std::string(kSeqColumn)));
     const size_t first_value = select.items.size();
     for (size_t i : plan_->selected_) {
       sql::SelectItem item;

@@ -634,6 +634,17 @@ class TestValues(PgTest):
         self.db.pgconn.prepare(b"behind", b"INSERT INTO starred SELECT s.*, $1 FROM (SELECT 1, 2) s(a, b)")
         self.assertNotEqual(self.db.pgconn.describe_prepared(b"behind").param_type(0), psycopg.postgres.types["int4"].oid)
 
+    def test_tables_of_one_name_are_told_apart_by_their_namespaces(self):
+        for statement in ("CREATE SCHEMA n1", "CREATE SCHEMA n2", "CREATE TABLE n1.t (id INT PRIMARY KEY, x TEXT)", "CREATE TABLE n2.t (id INT PRIMARY KEY, x INT)",
+                          "INSERT INTO n1.t VALUES (1, '007'), (2, '7')", "INSERT INTO n2.t VALUES (1, 7)"):
+            self.db.execute(statement)
+        self.db.pgconn.prepare(b"", b"SELECT n1.t.x FROM n1.t, n2.t WHERE n1.t.x = $1 AND n2.t.x = $2")
+        described = self.db.pgconn.describe_prepared(b"")
+        self.assertEqual([described.param_type(i) for i in (0, 1)], [psycopg.postgres.types[name].oid for name in ("text", "int4")])
+        self.assertEqual(self.db.execute("UPDATE n1.t SET x = 'y' FROM n2.t WHERE n1.t.id > n2.t.id").rowcount, 1)
+        self.assertEqual(self.db.execute("DELETE FROM n1.t USING n2.t WHERE n1.t.id = n2.t.id").rowcount, 1)
+        self.assertEqual(self.db.execute("SELECT * FROM n1.t").fetchall()[0][:2], (2, "y"))
+
     def test_parameters_of_operators_and_functions_have_the_types_of_postgresql(self):
         self.db.execute("CREATE TABLE operands (i INT PRIMARY KEY, y BYTEA, j JSONB, z TIMESTAMPTZ, s TEXT)")
         for expression, name in (("y || $1", "bytea"), ("$1 || y", "bytea"), ("s || $1", "text"), ("encode($1, 'hex')", "bytea"), ("j ? $1", "text"),
