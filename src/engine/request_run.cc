@@ -87,7 +87,7 @@ bool RequestRun::ParseAll() {
     return refuse(
         0, {ErrorCode::kParamsWithBatch, "Parameters not supported with multi-statement batches"});
   }
-  // The first one. A syntax error goes before it.
+  // The first unsupported statement. It is reported only if no statement has a syntax error.
   std::optional<std::pair<size_t, Status>> unsupported;
   for (size_t i = 0; i < count(); ++i) {
     call_.current = static_cast<uint32_t>(i);

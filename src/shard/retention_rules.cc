@@ -8,8 +8,8 @@ namespace kalamdb::shard {
 namespace {
 
 constexpr int64_t kHourMillis = 3'600'000;
-// A live query that fell behind reads deletes from storage once its client takes data again;
-// clients that do not are given up before.
+// A live query that fell behind reads deletes from storage once its client takes data again. The
+// server closes a connection that takes no data before this time is over.
 constexpr int64_t kLeastRetentionMillis = 60'000;
 
 // Due times are rounded up to a part of the retention, an hour at most: each wakes an idle server.

@@ -17,7 +17,8 @@ int ShardMap::Of(const catalog::TableInfo& table, std::string_view owner) const 
 }
 
 std::string ShardMap::Name(int shard) const {
-  if (shard == 0) return "meta";  // has no rows, but a place in stored counts
+  // Shard 0 has no rows. Stored counts reserve a position for it all the same.
+  if (shard == 0) return "meta";
   if (shard <= user_shards) return fmt::format("user-{:02}", shard - 1);
   return fmt::format("shared-{:02}", shard - user_shards - 1);
 }
