@@ -8,6 +8,7 @@ import unittest
 
 import npm
 from kalamdb import GENEROUS, PASSWORD, Server, free_port
+from uploads import insert
 from test_jobs import wait_for
 
 MEASURES = True
@@ -65,6 +66,9 @@ class Page(unittest.TestCase):
             for table in ("default.t", "staging.t"):
                 root.sql("CREATE TABLE {0} (id INT PRIMARY KEY); INSERT INTO {0} VALUES (1)".format(table))
             root.sql("CREATE TABLE far (at TIMESTAMP PRIMARY KEY); INSERT INTO far VALUES ('9999-12-31 23:59:59.000001')")
+            root.sql("CREATE TABLE sorted (id TEXT PRIMARY KEY, gone INT); INSERT INTO sorted VALUES ('before', 1); CREATE TABLE lies (id INT PRIMARY KEY, f FILE)")
+            cell = json.loads(insert(root, "default.lies", 1, bytes(3 << 20), "large.png", "image/png"))
+            root.sql("UPDATE lies SET f = $1 WHERE id = 1", [json.dumps({**cell, "size": 0})])
             done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "state.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
                                   env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
             self.assertEqual(json.loads(done.stdout), [])

@@ -1,6 +1,7 @@
 // What the page keeps and forgets when its user or its view changes. Prints one line of JSON: what went wrong.
 //   node state.mjs URL ROOT_PASSWORD
 import {createRequire} from 'node:module';
+import {connect} from '../../sdk/javascript/kalam.js';
 
 const require = createRequire(process.env.PACKAGES + '/');
 const {chromium} = require('playwright-core');
@@ -61,6 +62,19 @@ await check('a rounded key deletes nothing', async tab => {
   await button(page, 'Open').first().click();
   await page.getByRole('dialog').waitFor();
   if (await button(page, 'Delete').count() !== 0) throw new Error('it offers Delete');
+});
+await check('a cell that lies about its size downloads no more than a thumbnail', async tab => {
+  const page = await tab('tables/default/lies');
+  const answer = page.waitForResponse(/\/v1\/files\//);
+  await logIn(page, 'root');
+  if ((await answer).status() !== 206) throw new Error('it has downloaded the whole file');
+});
+await check('a sort ends with its column', async tab => {
+  const page = await tab('tables/default/sorted');
+  await logIn(page, 'root');
+  await page.getByRole('columnheader', {name: 'gone'}).getByRole('button').click();
+  await connect({url, user: 'root', password}).sql("ALTER TABLE sorted DROP COLUMN gone; INSERT INTO sorted VALUES ('afterwards')");
+  await page.getByRole('row', {name: /afterwards/}).waitFor();
 });
 await check('a new password keeps its user inside', async tab => {
   const page = await tab('tables/default/notes');

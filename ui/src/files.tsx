@@ -27,7 +27,8 @@ const MOST_THUMBNAIL = 2 << 20, MOST_SHOWN = 32 << 20, MOST_TEXT = 64 << 10;  //
 export function fileRefOf(cell: unknown): FileRef | null {
   try {
     const ref = JSON.parse(String(cell));
-    const good = /^\d+$/.test(ref.id) && /^f\d{4}$/.test(ref.sub) && typeof ref.name === 'string' && typeof ref.mime === 'string' && typeof ref.size === 'number';
+    const good = [ref.id, ref.sub, ref.name, ref.mime].every(part => typeof part === 'string') && typeof ref.size === 'number'
+      && /^\d+$/.test(ref.id) && /^f\d{4}$/.test(ref.sub);
     return good ? ref : null;
   } catch {
     return null;
@@ -46,8 +47,13 @@ function kindOf({mime, name}: FileRef): Kind | undefined {
 
 /** Its first `most` bytes, or all. A cell may lie about the size. */
 async function download({schema, table, owner}: Place, ref: FileRef, most?: number, signal?: AbortSignal) {
-  const headers = most && ref.size > 0 ? {range: `bytes=0-${most - 1}`} : undefined;
-  return (await db.file([schema, table], ref, {user: owner, signal, headers})).blob();
+  const headers = most ? {range: `bytes=0-${most - 1}`} : undefined;
+  try {
+    return await (await db.file([schema, table], ref, {user: owner, signal, headers})).blob();
+  } catch (error) {
+    if ((error as {status?: number}).status === 416) return new Blob();  // an empty file has no first byte
+    throw error;
+  }
 }
 
 const addressOf = (blob: Blob, type = 'application/octet-stream') => URL.createObjectURL(blob.slice(0, blob.size, type));

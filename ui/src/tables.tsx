@@ -91,10 +91,11 @@ function Table({schema, table}: {schema: string; table: string}) {
   const shape = useMemo(() => empty, [JSON.stringify(empty?.columns)]);  // another one only after an ALTER TABLE
   const [draft, setDraft] = useState('');
   const [filter, setFilter] = useState('');
-  const [order, setOrder] = useState<Order | null>(null);
+  const [chosenOrder, setOrder] = useState<Order | null>(null);
   const [size, setSize] = useState(PAGE);
   const [open, setOpen] = useState<Row | 'new' | null>(null);
   const columns = useMemo(() => visible(shape?.columns ?? []), [shape]);
+  const order = columns.some(column => column.name === chosenOrder?.by) ? chosenOrder : null;  // its column may have been dropped
   // A table without a key of one column has `_row_id`. Only the events of a STREAM table may have no key.
   const keys = useMemo(() => (shape?.columns ?? []).filter(({flags}) => flags?.includes('pk')).map(column => column.name), [shape]);
   const [ownerDraft, setOwnerDraft] = useState('');
@@ -153,9 +154,9 @@ const LINE_BREAK = /\r\n?|\n/g;
 function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
   const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row?.[column.name] == null ? null : shown(column, row[column.name])])), []);
   const [texts, setTexts] = useState<Record<string, string | null>>(before);
-  // JavaScript rounds the microseconds of a far timestamp, and such a key may name the neighbour.
+  // JavaScript rounds the microseconds of a far timestamp, and such a key may name the neighbour. An infinite key arrives as null.
   const isRounded = ({name, data_type: type}: Column) => (type === 'Timestamp' || type === 'DateTime') && keys.includes(name) && !Number.isSafeInteger(row![name]);
-  const editable = row === null || (keys.length > 0 && !columns.some(isRounded));
+  const editable = row === null || (keys.length > 0 && !columns.some(isRounded) && keys.every(key => row[key] !== null));
   const [files, setFiles] = useState<Record<string, File | undefined>>({});
   // Not just truthy: every object has a `constructor`.
   const uploaded = columns.filter(column => files[column.name] instanceof File);

@@ -73,7 +73,7 @@ export function Topics() {
       <h1>Topics</h1>
       <Problem text={problem} />
       {rows && <Grid caption="Topics" columns={topicColumns} rows={rows} actions={actions} />}
-      {topic && <Messages key={topic} topic={topic} />}
+      {topics?.some(row => row.topic_id === topic) && <Messages key={topic} topic={topic} />}
       <Listing title="Consumer groups" seconds={2} actions={groupActions} identity={['topic_id', 'group_id', 'partition_id']}
                sql="SELECT * FROM system.consumer_groups ORDER BY topic_id, group_id, partition_id LIMIT 1000" />
     </>
