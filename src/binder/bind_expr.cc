@@ -189,6 +189,12 @@ Result<ExprPtr> ExprBinder::Bind(const sql::Expr& ast) {
   ExprPtr key = aggregates_ != nullptr ? aggregates_->FindKey(ast) : nullptr;
   Result<ExprPtr> bound = key != nullptr ? std::move(key) : BindNode(ast);
   --depth_;
+  // Planning walks the tree, which is far larger than its text where nodes share an operand.
+  constexpr uint64_t kFreeNodes = 256;
+  if (depth_ == 0 && bound.ok() && (*bound)->size() > kFreeNodes && scope_.work != nullptr &&
+      !scope_.work->Spend((*bound)->size() * expr::kUnitsPerNode)) {
+    return scope_.work->status();
+  }
   if (bound.ok() && (*bound)->compiled_bytes() != 0 && scope_.work != nullptr &&
       !scope_.work->Keep((*bound)->compiled_bytes())) {
     return scope_.work->status();

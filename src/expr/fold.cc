@@ -36,14 +36,19 @@ class Folding {
     const uint64_t units = operation.UnitsOfWithArgs(args);
     if (units != 0 && grown_ > kMostGrowth) return e;
     if (!frame_.Spend(units)) return std::exchange(frame_.error, Status::Ok());
-    uint64_t nodes = 1;
-    for (const ExprPtr& arg : args) nodes += arg->size();
+    uint64_t nodes = 1, bytes = 0;
+    for (const ExprPtr& arg : args) {
+      nodes += arg->size();
+      bytes += arg->bytes();
+    }
     ExprPtr made = operation.WithArgs(std::move(args));
     if (made->size() > nodes) {
       grown_ += made->size() - nodes;
       if (!frame_.Spend(kUnitsToFold * (made->size() - nodes))) {
         return std::exchange(frame_.error, Status::Ok());
       }
+    } else if (units != 0 && made->bytes() > bytes + made->compiled_bytes()) {
+      grown_ += (made->bytes() - bytes - made->compiled_bytes()) / kBytesPerNode;
     }
     // A simplified AND or CASE may have become independent of the row.
     if (made->node() != Node::kConstant && IsSettled(*made)) return Evaluate(*made);
@@ -60,7 +65,8 @@ class Folding {
     Status before = std::exchange(frame_.error, Status::Ok());
     frame_.arena = &arena;
     const Datum d = e.Eval(frame_);
-    arena.set_budget(nullptr);  // from here on the result counts in kept_
+    arena.set_budget(nullptr);                        // from here on the result counts in kept_
+    if (d.has_bytes()) (void)frame_.Spend(d.s.size);  // for the copy; a refusal fails the frame
     // Constants stay in memory together, unlike what is computed row by row.
     if (d.has_bytes() && (kept_ += d.s.size) > kMaxArenaBytes) {
       frame_.Fail(ExecutionError(
@@ -75,9 +81,10 @@ class Folding {
   }
 
   static constexpr uint64_t kUnitsToFold = 32;
-  // ANY of an array becomes a node for each element. Once so many were added, the rest of the
-  // expression stays as it is, and costs each row what it would without folding.
-  static constexpr uint64_t kMostGrowth = 32 << 10;
+  // ANY of an array becomes a node for each element, and a prepared pattern or vector counts as one
+  // for each kBytesPerNode. Once so many were added, the rest of the expression stays as it is, and
+  // costs each row what it would without folding.
+  static constexpr uint64_t kMostGrowth = 32 << 10, kBytesPerNode = 160;
 
   EvalFrame& frame_;
   bool keep_volatile_;

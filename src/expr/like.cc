@@ -156,7 +156,7 @@ class LikeNode final : public Operation {
     if (x.null) return Null();
     if (compiled_ != nullptr) return Datum::Bool(Test(*compiled_, x.text(), frame));
     const Datum pattern = Read(1, frame);
-    if (pattern.null) return Null();
+    if (pattern.null || !frame.Spend(UnitsToPrepareAgain(arg(1), pattern))) return Null();
     std::string_view escape = "\\";
     if (args_.size() > 2) {
       const Datum e = arg(2).Eval(frame);
@@ -173,6 +173,9 @@ class LikeNode final : public Operation {
     // A bad pattern is reported when it is evaluated.
     if (!made.ok()) return std::make_shared<LikeNode>(name_, std::move(args), nullptr);
     return std::move(*made);
+  }
+  [[nodiscard]] uint64_t UnitsOfWithArgs(const std::vector<ExprPtr>& args) const override {
+    return UnitsToPrepare(args[1]->constant().datum());
   }
 
   [[nodiscard]] std::string_view prefix() const {

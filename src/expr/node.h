@@ -78,6 +78,15 @@ inline bool IsUntyped(const Expr& e) {
 }
 inline bool IsBareNull(const Expr& e) { return e.type().kind == TypeKind::kNull; }
 inline bool IsConstant(const Expr& e) { return e.node() == Node::kConstant; }
+// What it costs to compile or parse a text, in units of the WorkMeter.
+inline uint64_t UnitsToPrepare(const Datum& d) {
+  return IsTextual(d.kind) && !d.null ? 16 * d.s.size : 0;
+}
+// The same for one row, where folding has left `operand` as it is. A text from the row costs only
+// its bytes: an index has a budget by the size of the row, and stored rows must keep within it.
+inline uint64_t UnitsToPrepareAgain(const Expr& operand, const Datum& value) {
+  return operand.uses_columns() ? 0 : UnitsToPrepare(value);
+}
 inline ExprPtr NullOf(const DataType& type) {
   return MakeConstant(Value(Datum::Null(type.kind)), type);
 }

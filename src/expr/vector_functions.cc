@@ -59,6 +59,7 @@ class DistanceNode final : public Operation {
       }
       vector[i] = d.text();
       if (d.kind == TypeKind::kEmbedding) continue;
+      if (!frame.Spend(UnitsToPrepareAgain(arg(i), d))) return Null();
       Status status = ParseVector(metric_, d.text(), &parsed[i]);
       if (!status.ok()) {
         frame.Fail(std::move(status));
@@ -81,6 +82,10 @@ class DistanceNode final : public Operation {
     for (ExprPtr& a : args)
       (void)Prepare(metric_, &a);  // what fails is reported when it is evaluated
     return std::make_shared<DistanceNode>(metric_, std::move(args));
+  }
+  [[nodiscard]] uint64_t UnitsOfWithArgs(const std::vector<ExprPtr>& args) const override {
+    return UnitsToPrepare(args[0]->constant().datum()) +
+           UnitsToPrepare(args[1]->constant().datum());
   }
 
   // Turns a constant text into the vector that it spells.

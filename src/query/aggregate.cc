@@ -113,13 +113,22 @@ Result<ExprPtr> AggregateBinder::Add(const sql::Expr& call) {
   return expr::MakeColumn(aggregates_.size() - 1, type);
 }
 
-AggregateRun::AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget)
+AggregateRun::AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget,
+                           size_t most_bytes)
     : aggregates_(aggregates),
       states_(aggregates.size()),
       results_(aggregates.size()),
-      claim_(budget) {}
+      most_bytes_(most_bytes),
+      claim_(budget) {
+  for (const Aggregate& aggregate : aggregates) {
+    const uint64_t nodes = (aggregate.arg != nullptr ? aggregate.arg->size() : 1) +
+                           (aggregate.filter != nullptr ? aggregate.filter->size() : 0);
+    units_per_row_ += nodes * expr::kUnitsPerNode;
+  }
+}
 
 Status AggregateRun::Step(expr::EvalFrame& frame) {
+  if (!frame.Spend(units_per_row_)) return frame.error;
   for (size_t i = 0; i < aggregates_.size(); ++i) {
     const Aggregate& aggregate = aggregates_[i];
     if (aggregate.filter != nullptr) {
@@ -139,6 +148,7 @@ Status AggregateRun::Step(expr::EvalFrame& frame) {
 }
 
 Result<bool> AggregateRun::Retract(expr::EvalFrame& frame) {
+  if (!frame.Spend(units_per_row_)) return frame.error;
   for (size_t i = 0; i < aggregates_.size(); ++i) {
     const Aggregate& aggregate = aggregates_[i];
     State& state = states_[i];
@@ -172,7 +182,7 @@ size_t AggregateRun::memory_bytes() const {
 
 Status AggregateRun::Keep(size_t bytes) {
   kept_bytes_ += bytes;
-  if (kept_bytes_ <= kSortMemoryBytes && claim_.Hold(kept_bytes_)) return {};
+  if (kept_bytes_ <= most_bytes_ && claim_.Hold(kept_bytes_)) return {};
   return NeedsAnalytics("aggregates larger than the row engine's memory");
 }
 

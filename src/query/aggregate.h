@@ -55,8 +55,8 @@ bool IsRetractable(const Aggregate& aggregate);
 // The running state of all aggregates of one run, and then their row of results.
 class AggregateRun final : public expr::ColumnSource {
  public:
-  // `budget` limits the values that DISTINCT, MIN and MAX keep; null: only the run's own limit.
-  explicit AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget = nullptr);
+  // `most_bytes` and `budget`, which may be null, limit the values that DISTINCT, MIN and MAX keep.
+  AggregateRun(const std::vector<Aggregate>& aggregates, MemoryBudget* budget, size_t most_bytes);
   // `frame.row` is the row.
   Status Step(expr::EvalFrame& frame);
   // Removes a row that Step has counted. False: it was the last row with the minimum or maximum,
@@ -86,7 +86,9 @@ class AggregateRun final : public expr::ColumnSource {
   const std::vector<Aggregate>& aggregates_;
   std::vector<State> states_;
   std::vector<Datum> results_;
+  uint64_t units_per_row_ = 0;
   size_t kept_bytes_ = 0;
+  const size_t most_bytes_;  // of kept_bytes_
   MemoryClaim claim_;
 };
 

@@ -29,6 +29,9 @@ size_t GroupingPlan::memory_bytes() const {
   return bytes;
 }
 
+KeptGroups::Group::Group(const std::vector<Aggregate>& aggregates)
+    : run(aggregates, nullptr, kMaxKeptGroupBytes) {}
+
 Datum KeptGroups::Group::Column(size_t ordinal) const {
   return ordinal < GroupingPlan::kFirstKey ? run.Column(ordinal)
                                            : keys[ordinal - GroupingPlan::kFirstKey].datum();
@@ -65,7 +68,6 @@ Result<KeptGroups::Groups::iterator> KeptGroups::GroupOf(expr::EvalFrame& frame,
 Status KeptGroups::Add(expr::EvalFrame& frame, RowKey* key) {
   KDB_ASSIGN_OR_RETURN(const Groups::iterator place, GroupOf(frame, key));
   Group& group = place->second;
-  if (!frame.Spend(plan_->aggregates.size() * expr::kUnitsPerNode)) return frame.error;
   bytes_ -= group.bytes();
   KDB_RETURN_IF_ERROR(group.run.Step(frame));
   bytes_ += group.bytes();
@@ -136,9 +138,10 @@ Status KeptGroups::Emit(const RunContext& context, ResultSink& sink) {
       continue;
     }
     KDB_RETURN_IF_ERROR(EvalEach(plan_->order, frame, &order));
-    if (!frame.Spend(RowSorter::UnitsToCompare(order))) return frame.error;
+    if (!frame.Spend(RowSorter::UnitsOf(order))) return frame.error;
     if (!sorter.Wants(order)) continue;
     KDB_RETURN_IF_ERROR(EvalEach(plan_->outputs, frame, &cells));
+    if (!frame.Spend(RowSorter::UnitsOf(cells))) return frame.error;
     KDB_RETURN_IF_ERROR(sorter.Add(order, cells));
   }
   sorter.Finish();

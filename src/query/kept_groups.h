@@ -63,7 +63,7 @@ class KeptGroups {
 
  private:
   struct Group final : expr::ColumnSource {
-    explicit Group(const std::vector<Aggregate>& aggregates) : run(aggregates) {}
+    explicit Group(const std::vector<Aggregate>& aggregates);
     [[nodiscard]] Datum Column(size_t ordinal) const override;
     [[nodiscard]] size_t bytes() const { return fixed_bytes + run.memory_bytes(); }
     AggregateRun run;

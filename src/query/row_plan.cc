@@ -283,19 +283,22 @@ Result<bool> RowPlan::RunSorted(const RunContext& context, const RowLimit& limit
   {
     Arena arena;
     expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
+    if (!frame.Spend(units_per_key_ + units_per_row_)) return frame.error;  // Folded walks them
     std::vector<OutputExpr> folded_keys, folded_outputs;
     const std::vector<OutputExpr>& sort_exprs = Folded(sort_exprs_, frame, &folded_keys);
     const std::vector<OutputExpr>& outputs = Folded(outputs_, frame, &folded_outputs);
     CellBuffer keys(sort_exprs_.size() + ties.size());
     CellBuffer cells(outputs_.size());
     const auto add = [&](const expr::ColumnSource* row) -> Result<bool> {
+      if (!frame.Spend(units_per_key_)) return frame.error;
       KDB_RETURN_IF_ERROR(EvalCells(sort_exprs, row, frame, &keys));
       for (size_t i = 0; i < ties.size(); ++i)
         keys.Set(sort_exprs.size() + i, row->Column(ties[i]));
-      if (!frame.Spend(RowSorter::UnitsToCompare(keys.cells()))) return frame.error;
+      if (!frame.Spend(RowSorter::UnitsOf(keys.cells()))) return frame.error;
       if (sorter.Wants(keys.cells())) {
         if (!frame.Spend(units_per_row_)) return frame.error;
         KDB_RETURN_IF_ERROR(EvalCells(outputs, row, frame, &cells));
+        if (!frame.Spend(RowSorter::UnitsOf(cells.cells()))) return frame.error;
         KDB_RETURN_IF_ERROR(sorter.Add(keys.cells(), cells.cells()));
       }
       if (arena.bytes() > kArenaBytes) arena.Reset();
@@ -322,10 +325,9 @@ Result<bool> RowPlan::RunAggregated(const RunContext& context, const RowLimit& l
                                     const Read& read, ResultSink& sink, bool* truncated) const {
   Arena arena;
   expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
-  AggregateRun run(aggregates_, sources_.memory);
+  AggregateRun run(aggregates_, sources_.memory, kSortMemoryBytes);
   const auto step = [&](const expr::ColumnSource* row) -> Result<bool> {
     frame.row = row;
-    if (!frame.Spend(aggregates_.size() * expr::kUnitsPerNode)) return frame.error;
     KDB_RETURN_IF_ERROR(run.Step(frame));
     if (arena.bytes() > kArenaBytes) arena.Reset();
     return true;
@@ -334,6 +336,7 @@ Result<bool> RowPlan::RunAggregated(const RunContext& context, const RowLimit& l
   if (!complete) return false;
   KDB_RETURN_IF_ERROR(run.Finish());
   CellBuffer cells(outputs_.size());
+  if (!frame.Spend(units_per_row_)) return frame.error;
   KDB_RETURN_IF_ERROR(EvalCells(outputs_, &run, frame, &cells));
   KDB_RETURN_IF_ERROR(sink.Begin(columns_));
   LimitedSink out(limit, &sink, truncated);

@@ -106,6 +106,7 @@ class RowPlan final : public SelectPlan {
   expr::ExprPtr limit_, offset_;   // BIGINT
   uint64_t configured_limit_ = 0;  // 0: none
   uint64_t units_per_row_ = 0;     // to compute one row of the result
+  uint64_t units_per_key_ = 0;     // to compute the sort key of one row
   size_t memory_ = 0;
 };
 

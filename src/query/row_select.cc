@@ -98,19 +98,18 @@ class RowPlanner {
 
   // Values of secret columns stay secret whatever is computed from them.
   void MaskAggregates() {
-    for (size_t i = 0; i < plan_->columns_.size(); ++i) {
-      const expr::Expr& output = *plan_->outputs_[i].expr;
-      plan_->columns_[i].masked = AnySecretAggregate(output);
-    }
-  }
-  [[nodiscard]] bool AnySecretAggregate(const expr::Expr& e) const {
-    return expr::HasNode(e, [this](const expr::Expr& node) {
-      if (node.node() != expr::Node::kColumn) return false;
-      const Aggregate& aggregate = plan_->aggregates_[node.index()];
+    std::vector<bool> secret;  // by aggregate
+    for (const Aggregate& aggregate : plan_->aggregates_) {
       // A count tells nothing of the values.
-      return aggregate.kind != AggregateKind::kCount && aggregate.arg != nullptr &&
-             scope_.schema != nullptr && ReadsSecret(*aggregate.arg, *scope_.schema);
-    });
+      secret.push_back(aggregate.kind != AggregateKind::kCount && aggregate.arg != nullptr &&
+                       scope_.schema != nullptr && ReadsSecret(*aggregate.arg, *scope_.schema));
+    }
+    for (size_t i = 0; i < plan_->columns_.size(); ++i) {
+      plan_->columns_[i].masked =
+          expr::HasNode(*plan_->outputs_[i].expr, [&](const expr::Expr& node) {
+            return node.node() == expr::Node::kColumn && secret[node.index()];
+          });
+    }
   }
 
   void AddOutput(ExprPtr bound, std::string name) {
@@ -137,8 +136,12 @@ class RowPlanner {
                          }));
     // The sorter would compute it once for the order and once for the answer.
     if (output != nullptr && output->changes_per_row()) return NeedsAnalytics("this order");
-    if (output != nullptr) return output;
-    return ExprBinder(scope_).Bind(ast);
+    if (output == nullptr) return ExprBinder(scope_).Bind(ast);
+    // A position or a name stands for the whole expression.
+    if (scope_.work != nullptr && !scope_.work->Spend(output->size() * expr::kUnitsPerNode)) {
+      return scope_.work->status();
+    }
+    return output;
   }
 
   Status BindOrder() {
@@ -300,10 +303,13 @@ class RowPlanner {
     return Status::Ok();
   }
 
-  // Sets units_per_row_; returns the plan's bytes.
+  // Sets units_per_row_ and units_per_key_; returns the plan's bytes.
   [[nodiscard]] size_t Measure() const {
     for (const OutputExpr& output : plan_->outputs_) {
       plan_->units_per_row_ += output.expr->size() * expr::kUnitsPerNode;
+    }
+    for (const OutputExpr& key : plan_->sort_exprs_) {
+      plan_->units_per_key_ += key.expr->size() * expr::kUnitsPerNode;
     }
     size_t bytes = sizeof(RowPlan) + plan_->walks_.capacity() * sizeof(RowPlan::Walk);
     // A plan keeps the definition that it was made for, whether or not the catalog still has it.

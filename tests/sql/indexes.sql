@@ -382,3 +382,16 @@ CREATE INDEX by_week ON weeks (to_date(w, 'IW'))
 
 statement count 1
 INSERT INTO weeks VALUES (2, '13')
+
+# A pattern from the row fits the budget of an index, which grows with the row.
+statement ok
+CREATE TABLE quoting (id INT PRIMARY KEY, body TEXT, quote TEXT) WITH (TYPE = 'USER')
+
+statement ok
+CREATE INDEX ON quoting (id) WHERE body LIKE '%' || quote || '%'
+
+statement count 1
+INSERT INTO quoting VALUES (1, 're: ' || repeat('x', 3000), repeat('x', 3000))
+
+statement count 1
+DELETE FROM quoting WHERE id = 1
