@@ -60,6 +60,8 @@ inline constexpr size_t kMaxExpressions = 50'000;  // and columns and values
 inline constexpr size_t kMaxCopiedExpressions = 400'000, kExpressionsPerOperation = 8;
 // A copied text counts as one expression per this many bytes.
 inline constexpr size_t kBytesPerExpression = 16;
+// A column counts as one expression, and as one more per this many bytes of its name.
+inline constexpr size_t kNameBytesPerExpression = 32;
 // Limits for one nested value; the answer shows no more levels either.
 inline constexpr size_t kMaxValueParts = 4096;
 inline constexpr int kMaxValueLevels = 64;

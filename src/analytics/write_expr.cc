@@ -553,6 +553,9 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(std::optional<DataType> type, CastToCommonType(asts, &results));
   std::string sql = "(CASE ";
   // DuckDB computes the operand for each WHEN.
+  constexpr size_t kBytesPerCopy = 4 * kBytesPerExpression;  // a long operand is mostly one literal
+  expressions_ += args.size() / 2 * (operand.size() / kBytesPerCopy);
+  KDB_RETURN_IF_ERROR(CheckSize());
   RepeatedOperands once(e, scope);
   if (e.operand != nullptr)
     sql += (IsVolatile(*e.operand) ? once.Add(operand, *e.operand) : operand) + " ";

@@ -115,6 +115,9 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableRef(const sql::TableRef& table,
 Result<SqlWriter::FromItem> SqlWriter::AddRelation(Relation relation, const sql::TableRef& table,
                                                    std::string sql, const TableCount& tables) {
   tables_ += tables.all;
+  for (const ScopeColumn& column : relation.columns) {
+    expressions_ += column.name.size() / kNameBytesPerExpression;
+  }
   KDB_RETURN_IF_ERROR(CheckSize());
   const std::string alias = QuoteIdentifier(UniqueName(relation.alias));
   for (ScopeColumn& column : relation.columns) column.sql = alias + "." + column.sql;
@@ -409,6 +412,9 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     Args pair{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
     KDB_RETURN_IF_ERROR(AlignPair("=", {&column, &column}, &pair));
     on += fmt::format("({} = {})", pair[0].sql, pair[1].sql);
+    // After FULL joins a merged column names those of all tables before.
+    expressions_ += (l->sql.size() + r->sql.size()) / kBytesPerExpression;
+    KDB_RETURN_IF_ERROR(CheckSize());
     NoteSemiJoins(EqualSide::Of(FindTableColumn(left.relations, *l), candidates),
                   EqualSide::Of(FindTableColumn(right.relations, *r), candidates));
     ScopeColumn merged = kind == sql::JoinKind::kRight ? *r : *l;

@@ -30,8 +30,9 @@ std::string InputOf(const IndexInfo& index, const StoredRow& row) {
   return input;
 }
 
-Result<std::string> StemRow(const IndexInfo& index, const StoredRow& row, WorkMeter* work) {
-  Arena arena;
+Result<std::string> StemRow(const IndexInfo& index, const StoredRow& row, WorkMeter* work,
+                            MemoryBudget* memory) {
+  Arena arena(memory);
   expr::EvalFrame frame;
   frame.row = &row;
   frame.arena = &arena;
@@ -96,10 +97,10 @@ class ChangedWords {
 
   [[nodiscard]] bool complete() const { return !Lacks(0) && !Lacks(1); }
   // Makes the postings that were not prepared.
-  Status Stem(WorkMeter* work) {
+  Status Stem(WorkMeter* work, MemoryBudget* memory) {
     for (size_t side = 0; side < 2; ++side) {
       if (!Lacks(side)) continue;
-      Result<std::string> made = StemRow(index_, *rows_[side], work);
+      Result<std::string> made = StemRow(index_, *rows_[side], work, memory);
       // A row whose postings cannot be made stops the index build, and may be repaired meanwhile.
       if (made.code() == ErrorCode::kExecution && side == 0 && index_.building)
         made = std::string();
@@ -223,13 +224,13 @@ bool ReadPosting(std::string_view value, expr::TsVector* document, expr::TsVecto
 }
 
 Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
-                    std::string* words, IndexChoice indexes) {
+                    std::string* words, IndexChoice indexes, MemoryBudget* memory) {
   std::string prepared;
   for (const IndexInfo& index : table.indexes) {
     if (index.method != IndexMethod::kText || !indexes.Has(index)) continue;
     KDB_RETURN_IF_ERROR(index.CheckBound());
     ChangedWords changed(index, change, *words);
-    KDB_RETURN_IF_ERROR(changed.Stem(work));
+    KDB_RETURN_IF_ERROR(changed.Stem(work, memory));
     changed.AppendRecords(&prepared);
   }
   words->swap(prepared);  // an assignment of a short text would keep the large buffer

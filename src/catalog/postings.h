@@ -87,12 +87,12 @@ struct IndexChoice {
 // Stems what the chosen full-text indexes need for the change. `words` holds the postings of both
 // sides afterwards, each with the values that they were made of, in a form that only this file
 // reads; what it holds already is not made again. It stays empty when no indexed value changes.
-// Errors are those of the indexes' expressions, and of `work`.
+// Errors are those of the indexes' expressions, of `work` and of `memory`, which may be null.
 //
 // This is the only function that stems, and that can take any time. So the writer never calls it,
 // nor does code that holds the catalog's lock.
 Status PrepareWords(const TableInfo& table, const RowChangeSides& change, WorkMeter* work,
-                    std::string* words, IndexChoice indexes = {});
+                    std::string* words, IndexChoice indexes = {}, MemoryBudget* memory = nullptr);
 // Takes out of `words` what the change does not need.
 void TrimWords(const TableInfo& table, const RowChangeSides& change, std::string* words);
 size_t CountPostings(std::string_view words);

@@ -51,9 +51,14 @@ Result<std::shared_ptr<shard::Mutation>> MakeKeyedMutation(KeyedChange change,
   KDB_ASSIGN_OR_RETURN(bool folded, FoldForWriter(&change.predicate, frame));
   if (!folded) return none;
   const Schema& schema = *change.context.table->schema;
+  // Folding bounds one expression, and the mutation keeps all of them.
+  constexpr uint64_t kMostGrowthBytes = 1 << 20;
+  uint64_t before = 0, after = 0;
   for (BoundAssignment& item : change.set) {
+    before += expr::BytesOf(item.value);
     KDB_ASSIGN_OR_RETURN(folded, FoldForWriter(&item.value, frame));
-    if (!folded) return none;
+    after += expr::BytesOf(item.value);
+    if (!folded || after > before + kMostGrowthBytes) return none;
     if (item.value == nullptr && IsGeneratedId(schema.column(item.ordinal).default_value)) {
       return none;
     }

@@ -92,8 +92,8 @@ Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* o
   if (table.indexes.empty()) return {};
   StoredRow fresh(table);
   if (!deletes) KDB_RETURN_IF_ERROR(fresh.Set(write->row));
-  KDB_RETURN_IF_ERROR(
-      catalog::PrepareWords(table, {old, deletes ? nullptr : &fresh}, work_, &write->words));
+  KDB_RETURN_IF_ERROR(catalog::PrepareWords(table, {old, deletes ? nullptr : &fresh}, work_,
+                                            &write->words, {}, budget_));
   if (write->words.empty()) return {};
   bytes_ += write->words.size() +
             catalog::CountPostings(write->words) * KeyBytes(table, deletes ? *old : fresh);

@@ -22,6 +22,7 @@ class WriteMemory {
       : limit_(context.max_write_bytes),
         max_writes_(context.max_writes),
         user_bytes_(context.user.size()),
+        budget_(sources.memory),
         claim_(sources.memory),
         work_(context.work) {}
   // kInvalidOperation when the statement writes too much, kUnavailable when all statements do.
@@ -49,6 +50,7 @@ class WriteMemory {
   const catalog::TableInfo* first_table_ = nullptr;
   std::string first_key_;
   bool several_rows_ = false;
+  MemoryBudget* budget_;
   MemoryClaim claim_;
   WorkMeter* work_;
 };

@@ -132,12 +132,13 @@ Status PlanAnswer(const query::Sources& sources, query::AnalyticalEngine* analyt
 
 // Kept groups have none, because they must read every change before it is freed. No policy looks
 // into its own table, so other rows of that table cannot matter.
-Trigger TriggerOf(const AnswerQuery& bound, const Question& question, WorkMeter* work) {
+Trigger TriggerOf(const AnswerQuery& bound, const Question& question, MemoryBudget* memory,
+                  WorkMeter* work) {
   if (bound.plan == nullptr || bound.plan->analytical()) return {};
   const query::ScanSpec& scan = static_cast<const query::RowPlan&>(*bound.plan).scan();
   // A change does not tell which tombstone it has replaced.
   if (scan.predicate == nullptr || scan.include_deleted) return {};
-  Arena arena;
+  Arena arena(memory);
   expr::EvalFrame frame;
   frame.user = question.user;
   frame.role = question.role;
@@ -194,7 +195,7 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
     return Status(ErrorCode::kRetry, "a view was changed");
   }
 
-  bound->trigger = TriggerOf(*bound, question, work);
+  bound->trigger = TriggerOf(*bound, question, sources.memory, work);
   for (const catalog::TablePtr& table : std::vector(bound->tables)) {
     bound->personal |= table->owned();
     if (!query::PoliciesApply(*table, question.role)) continue;

@@ -193,6 +193,21 @@ class TestBudget(MemoryTest):
         peak, of_files = status(server, "VmHWM", "RssFile")
         self.say("peak of multiplied texts", peak - of_files, BUDGET * 5 / 8)
 
+    def test_what_each_mention_copies_stays_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("INSERT INTO m.rows VALUES (1, repeat('a', 100000), 'b'); CREATE TABLE m.wide (id INT PRIMARY KEY, %s); INSERT INTO m.wide (id) VALUES (1)"
+                 % ", ".join("c%d BOOLEAN" % i for i in range(200)))
+        named = lambda count, length: "SELECT %s FROM m.rows" % ", ".join("id %s%d" % ("n" * length, i) for i in range(count))
+        for sql in ("UPDATE m.wide SET %s WHERE id = 1" % ", ".join("c%d = concat(id, now()) = repeat('a', 1000000)" % i for i in range(200)),
+                    "SELECT id FROM m.rows WHERE id > 1 AND (%s)" % " OR ".join(["room LIKE repeat('%k', 16000)"] * 100),
+                    "WITH t AS (%s) SELECT 1 FROM t %s" % (named(200, 490), " ".join("NATURAL FULL JOIN t t%d" % i for i in range(30))),
+                    "SELECT * FROM (" * 90 + named(500, 240) + ") t" * 90,
+                    "SELECT CASE concat(a.room, '%s') %s END FROM m.rows a, m.rows b" % ("x" * 120000, "WHEN 'a' THEN 1 " * 1100)):
+            with contextlib.suppress(SqlError):
+                root.sql(sql, retry=False)
+            peak, of_files = status(server, "VmHWM", "RssFile")
+            self.assertLess(peak - of_files, BUDGET, sql[:40])
+
     def test_a_write_by_key_computes_within_the_budget(self):
         _, root = self.start(WITH_BUDGET)
         root.sql("CREATE TABLE m.counts (id INT PRIMARY KEY, n BIGINT); INSERT INTO m.counts VALUES (1, 4000000)")
