@@ -15,6 +15,10 @@ namespace {
 // projection read it from storage. Small bodies do not count.
 constexpr size_t kEncodedBytesOfChange = 16 << 20;
 
+// A row that shows more is always read from storage: a byte can take 40 ns to encode.
+// Catching up on a STREAM table misses deletes, so its bound is above what a request can carry.
+constexpr size_t kMostInlineRowBytes = 4 << 20, kMostInlineEventBytes = 16 << 20;
+
 enum class Event : uint8_t { kNone, kInsert, kUpdate, kLeft, kDelete, kCount };
 
 struct ChangedRow {
@@ -47,18 +51,20 @@ Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Are
   return matched ? Event::kLeft : Event::kNone;
 }
 
-// Whether the columns that the query shows of a change take more than a small message.
-bool ShowsMuch(const SubscriptionQuery& query, const ChangedRow& row) {
-  const auto is_large = [&query](const query::StoredRow* version) {
-    if (version == nullptr) return false;
-    size_t bytes = 0;
-    for (const uint16_t column : query.columns) {
-      const Datum cell = version->Column(column);
-      bytes += cell.has_bytes() ? cell.text().size() : sizeof(int64_t);
-    }
-    return bytes > SendMemory::kSmallBytes;
-  };
-  return is_large(row.old_row) || is_large(row.new_row);
+// The stored bytes of the columns that the query shows. `version` may be null.
+size_t ShownBytes(const SubscriptionQuery& query, const query::StoredRow* version) {
+  if (version == nullptr) return 0;
+  size_t bytes = 0;
+  for (const uint16_t column : query.columns) {
+    const Datum cell = version->Column(column);
+    bytes += cell.has_bytes() ? cell.text().size() : sizeof(int64_t);
+  }
+  return bytes;
+}
+
+// Whether a version of the row shows more than `most` bytes.
+bool ShowsMore(const SubscriptionQuery& query, const ChangedRow& row, size_t most) {
+  return ShownBytes(query, row.old_row) > most || ShownBytes(query, row.new_row) > most;
 }
 
 std::string Encode(const SubscriptionQuery& query, const ChangedRow& row, Event event,
@@ -237,6 +243,8 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
   std::vector<Encodings> encodings(projections_.size());
   query::StoredRow old_row(*changes.table), new_row(*changes.table);
   const Schema& schema = *changes.table->schema;
+  const size_t most_inline =
+      changes.table->kind == TableKind::kStream ? kMostInlineEventBytes : kMostInlineRowBytes;
   for (size_t& i = *next; i < changes.changes.size();) {
     const shard::RowChange& change = changes.changes[i++];
     const bool has_old = change.kind != shard::RowChange::Kind::kInsert;
@@ -249,6 +257,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
                          late ? &shared_units : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
+    const bool is_long = std::max(change.old_row.size(), change.new_row.size()) > most_inline;
     const auto offer = [&](const std::vector<Shape*>& shapes) {
       for (Shape* shape : shapes) {
         // Bound to columns that these rows may not have. Its snapshots hold these changes.
@@ -266,8 +275,12 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
           continue;
         }
         if (*event == Event::kNone) continue;
+        if (is_long && ShowsMore(*shape->query, row, most_inline)) {
+          for (RowSubscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
+          continue;
+        }
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
-        const bool waits = memory.full() && ShowsMuch(*shape->query, row);
+        const bool waits = memory.full() && ShowsMore(*shape->query, row, SendMemory::kSmallBytes);
         for (RowSubscription* s : shape->subscribers) {
           SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
           if (body == nullptr && encoded < kEncodedBytesOfChange && !waits) {

@@ -8,6 +8,9 @@ namespace kalamdb::live {
 
 namespace {
 
+// Room for what surrounds the rows of a message, so that a long row is copied only once.
+constexpr size_t kEnvelopeBytes = 256;
+
 template <class Writer>
 void WriteBatchControl(Writer& writer, const BatchControl& control) {
   writer.Key("batch_control");
@@ -154,7 +157,10 @@ std::string ColumnsMessage(Serialization serialization, std::string_view subscri
 
 std::string BatchMessage(Serialization serialization, std::string_view subscription_id,
                          std::span<const PageRow> rows, const BatchControl& control) {
+  size_t bytes = kEnvelopeBytes + subscription_id.size();
+  for (const PageRow& row : rows) bytes += row.is_delete ? 0 : row.encoded.size() + 1;
   std::string out;
+  out.reserve(bytes);
   WriteWith(serialization, &out, [&](auto writer) {
     writer.BeginMap(4);
     writer.Key("type");
@@ -213,6 +219,7 @@ void EndChangeBody(std::string* out, Serialization serialization) {
 std::string ChangeBody(Serialization serialization, ChangeType type, std::string_view row,
                        std::string_view replaced) {
   std::string out;
+  out.reserve(kEnvelopeBytes + row.size() + replaced.size());
   BeginChangeBody(&out, serialization, type);
   out.append(row);
   if (type == ChangeType::kUpdate) {

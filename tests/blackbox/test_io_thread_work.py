@@ -1,9 +1,10 @@
 """A short statement whose work is a product of its parts leaves the I/O thread, so that others are served."""
 import contextlib
+import pathlib
 import time
 import unittest
 
-from kalamdb import GENEROUS, Server
+from kalamdb import GENEROUS, Live, Server
 from test_timeouts import send_only
 
 MEASURES = True
@@ -18,6 +19,12 @@ def nested(operand):
 
 def listed(item, times, between=","):
     return between.join([item] * times)
+
+
+def seconds_of(server, name):
+    """The processor time of the threads whose names begin so."""
+    threads = [path for path in pathlib.Path("/proc/%d/task" % server.process.pid).iterdir() if (path / "comm").read_text().startswith(name)]
+    return sum(int((path / "schedstat").read_text().split()[0]) for path in threads) / 1e9
 
 
 class OneThread(Server):
@@ -48,6 +55,18 @@ class IoThreadWork(unittest.TestCase):
                         root.sql("SELECT n FROM p WHERE id = 1")
                         self.assertLess(time.monotonic() - begun, 0.5)
                     server.kill()
+
+    def test_a_worker_encodes_the_change_of_a_long_row(self):
+        with OneThread(GENEROUS) as server:
+            root = server.login()
+            root.sql("CREATE TABLE e (id INT PRIMARY KEY, v TEXT); INSERT INTO e VALUES (1, 'short')")
+            with contextlib.closing(Live(server, root.token)) as live:
+                subscription = live.subscribe("SELECT * FROM default.e")
+                before = {name: seconds_of(server, name) for name in ("io-0", "")}
+                root.sql("UPDATE e SET v = repeat(chr(1), 5000000) WHERE id = 1")
+                change = subscription.next()
+                self.assertEqual((change["change_type"], len(change["rows"][0]["v"])), ("update", 5000000))
+                self.assertLess(seconds_of(server, "io-0") - before["io-0"], (seconds_of(server, "") - before[""]) / 2)
 
 
 if __name__ == "__main__":
