@@ -129,7 +129,10 @@ Status UniqueViolation(const catalog::TableInfo& table, const catalog::IndexInfo
   // The account that builds an index is not the owner of the rows.
   const bool hidden = ReachesHiddenRows(table, OnDelete::kSetNull);
   if (hidden || (index.building && table.owned())) values = "...";
-  const std::string columns = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+  // A command keeps one error for each of its duplicates, and expressions can be long.
+  constexpr size_t kLongestColumns = 4096;
+  std::string columns = fmt::format("{}", fmt::join(catalog::IndexParts(table, index), ", "));
+  if (columns.size() > kLongestColumns) columns = "...";
   return AlreadyExists(fmt::format("Unique constraint violation: ({}) = ({}) already exists ({})",
                                    columns, values, index.name),
                        Reason::kUniqueViolation)

@@ -47,7 +47,9 @@ std::string FileRefText(const FileRef& ref) {
 std::optional<FileKey> ParseFileKey(std::string_view text) {
   if (text.size() > kMaxFileRefBytes) return std::nullopt;
   boost::system::error_code bad;
-  const boost::json::value value = boost::json::parse({text.data(), text.size()}, bad);
+  // The commit thread calls this, and a client may write any text into the cell.
+  boost::json::monotonic_resource memory;
+  const boost::json::value value = boost::json::parse({text.data(), text.size()}, bad, &memory);
   if (bad || !value.is_object()) return std::nullopt;
   const std::optional<int64_t> id = ParseFileId(TextMember(value.get_object(), "id"));
   const std::string_view digits = TextMember(value.get_object(), "sha256");
