@@ -50,7 +50,12 @@ std::string OutputName(const sql::SelectItem& item) {
 }
 
 Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultColumn>& columns,
-                                const std::function<ExprPtr(size_t)>& output) {
+                                const std::function<ExprPtr(size_t)>& output, WorkMeter* work) {
+  const auto paid_output = [&](size_t i) -> Result<ExprPtr> {
+    ExprPtr e = output(i);
+    if (work != nullptr && !work->Spend(e->size() * expr::kUnitsPerNode)) return work->status();
+    return e;
+  };
   if (const std::optional<int64_t> number = ast.whole_number()) {
     const int64_t position = *number;
     if (position < 1 || static_cast<uint64_t>(position) > columns.size()) {
@@ -58,14 +63,14 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
                         Reason::kPositionNotInSelectList)
           .At(ast.location);
     }
-    return output(static_cast<size_t>(position) - 1);
+    return paid_output(static_cast<size_t>(position) - 1);
   }
   if (ast.kind == sql::ExprKind::kLiteral) return InvalidSql("non-integer constant in ORDER BY");
   ExprPtr named;
   if (ast.kind != sql::ExprKind::kColumn || ast.path.size() != 1) return named;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!IsAlias(columns[i].name, ast.path[0])) continue;
-    const ExprPtr next = output(i);
+    KDB_ASSIGN_OR_RETURN(const ExprPtr next, paid_output(i));
     if (named != nullptr && expr::FingerprintOf(*named) != expr::FingerprintOf(*next)) {
       return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", ast.path[0]));
     }

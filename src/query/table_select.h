@@ -36,9 +36,11 @@ Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan
 std::string OutputName(const sql::SelectItem& item);
 
 // The output that an item of ORDER BY means by its position or its name. Null: the item is an
-// expression of its own. `output` gives the expression of a column.
+// expression of its own. `output` gives the expression of a column. `work`, which may be null, pays
+// for each expression that the item names, as if the item spelled it out.
 Result<expr::ExprPtr> FindOrderOutput(const sql::Expr& ast,
                                       const std::vector<ResultColumn>& columns,
-                                      const std::function<expr::ExprPtr(size_t)>& output);
+                                      const std::function<expr::ExprPtr(size_t)>& output,
+                                      WorkMeter* work);
 
 }  // namespace kalamdb::query

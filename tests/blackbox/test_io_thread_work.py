@@ -41,6 +41,7 @@ class IoThreadWork(unittest.TestCase):
         for sql in ("SELECT %s FROM p WHERE id = 0" % nested("max(%s)" % nested("n")),
                     "SELECT %s FROM p ORDER BY %s LIMIT 1" % (nested("n"), listed("1", 1500)),
                     "SELECT %s FROM p WHERE false ORDER BY %s LIMIT 1" % (nested("n"), listed("1", 7000)),
+                    "SELECT %s FROM p ORDER BY %s LIMIT 1" % (listed("-n y", 1400), listed("y", 4000)),
                     "SELECT %s FROM p" % listed("sum(%s)" % nested("n"), 20),
                     "SELECT %s FROM p" % listed("count(*) FILTER (WHERE %s = 0)" % nested("n"), 20),
                     "SELECT %s FROM wide ORDER BY n DESC LIMIT 1" % listed("v", 1500)):
