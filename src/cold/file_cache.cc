@@ -170,8 +170,11 @@ void FileCache::Add(const std::string& name, uint64_t bytes) {
   MakeRoom(bytes);  // the file is there in any case; the next one to come makes it fit
   std::error_code error;
   fs::rename(NewPathOf(name), PathOf(name), error);
-  if (!error) Insert(name, bytes, true);
-  if (error) fs::remove(NewPathOf(name), error);  // it is fetched when it is needed
+  if (error) {
+    fs::remove(NewPathOf(name), error);  // it is fetched when it is needed
+  } else {
+    Insert(name, bytes, true);
+  }
 }
 
 void FileCache::Abandon(const std::string& name) {

@@ -2,9 +2,9 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
-#include <string_view>
 #include "cold/storages.h"
 #include "shard/executor.h"
 #include "storage/hot_store.h"

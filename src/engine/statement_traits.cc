@@ -1,9 +1,9 @@
 #include "engine/statement_traits.h"
 
 #include <type_traits>
+#include <utility>
 #include <variant>
 
-#include <utility>
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
 #include "sql/lexer.h"

@@ -129,9 +129,10 @@ class Expr {
   // Memory that this node alone may hold for compiled regular expressions. Included in bytes().
   [[nodiscard]] uint64_t compiled_bytes() const { return compiled_bytes_; }
 
- protected:
+  // What bytes() counts for each node.
   static constexpr uint64_t kNodeBytes = 160;
 
+ protected:
   Node node_ = Node::kConstant;
   DataType type_;
   std::string_view name_;

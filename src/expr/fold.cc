@@ -48,7 +48,7 @@ class Folding {
         return std::exchange(frame_.error, Status::Ok());
       }
     } else if (units != 0 && made->bytes() > bytes + made->compiled_bytes()) {
-      grown_ += (made->bytes() - bytes - made->compiled_bytes()) / kBytesPerNode;
+      grown_ += (made->bytes() - bytes - made->compiled_bytes()) / Expr::kNodeBytes;
     }
     // A simplified AND or CASE may have become independent of the row.
     if (made->node() != Node::kConstant && IsSettled(*made)) return Evaluate(*made);
@@ -82,9 +82,9 @@ class Folding {
 
   static constexpr uint64_t kUnitsToFold = 32;
   // ANY of an array becomes a node for each element, and a prepared pattern or vector counts as one
-  // for each kBytesPerNode. Once so many were added, the rest of the expression stays as it is, and
+  // for each kNodeBytes. Once so many were added, the rest of the expression stays as it is, and
   // costs each row what it would without folding.
-  static constexpr uint64_t kMostGrowth = 32 << 10, kBytesPerNode = 160;
+  static constexpr uint64_t kMostGrowth = 32 << 10;
 
   EvalFrame& frame_;
   bool keep_volatile_;

@@ -8,13 +8,13 @@
 
 #include <array>
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <functional>
 #include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/loop_hub.h"

@@ -138,10 +138,10 @@ Status KeptGroups::Emit(const RunContext& context, ResultSink& sink) {
       continue;
     }
     KDB_RETURN_IF_ERROR(EvalEach(plan_->order, frame, &order));
-    if (!frame.Spend(RowSorter::UnitsOf(order))) return frame.error;
+    if (!frame.Spend(RowSorter::BytesOf(order))) return frame.error;
     if (!sorter.Wants(order)) continue;
     KDB_RETURN_IF_ERROR(EvalEach(plan_->outputs, frame, &cells));
-    if (!frame.Spend(RowSorter::UnitsOf(cells))) return frame.error;
+    if (!frame.Spend(RowSorter::BytesOf(cells))) return frame.error;
     KDB_RETURN_IF_ERROR(sorter.Add(order, cells));
   }
   sorter.Finish();

@@ -294,11 +294,11 @@ Result<bool> RowPlan::RunSorted(const RunContext& context, const RowLimit& limit
       KDB_RETURN_IF_ERROR(EvalCells(sort_exprs, row, frame, &keys));
       for (size_t i = 0; i < ties.size(); ++i)
         keys.Set(sort_exprs.size() + i, row->Column(ties[i]));
-      if (!frame.Spend(RowSorter::UnitsOf(keys.cells()))) return frame.error;
+      if (!frame.Spend(RowSorter::BytesOf(keys.cells()))) return frame.error;
       if (sorter.Wants(keys.cells())) {
         if (!frame.Spend(units_per_row_)) return frame.error;
         KDB_RETURN_IF_ERROR(EvalCells(outputs, row, frame, &cells));
-        if (!frame.Spend(RowSorter::UnitsOf(cells.cells()))) return frame.error;
+        if (!frame.Spend(RowSorter::BytesOf(cells.cells()))) return frame.error;
         KDB_RETURN_IF_ERROR(sorter.Add(keys.cells(), cells.cells()));
       }
       if (arena.bytes() > kArenaBytes) arena.Reset();

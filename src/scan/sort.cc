@@ -37,10 +37,7 @@ Status RowSorter::Add(std::span<const Datum> key, std::span<const Datum> cells) 
   if (!Wants(key)) return Status::Ok();
   cells_ = cells.size();
   size_t count = key.size() + cells.size();
-  size_t bytes = count * sizeof(Datum);
-  for (std::span<const Datum> part : {key, cells}) {
-    for (const Datum& d : part) bytes += d.has_bytes() ? d.s.size : 0;
-  }
+  const size_t bytes = count * sizeof(Datum) + BytesOf(key) + BytesOf(cells);
   // A row may name one long value a thousand times.
   if (bytes > kSortMemoryBytes || !claim_.Hold(bytes)) return SortTooLarge();
   Row row;

@@ -33,8 +33,8 @@ class RowSorter {
 
   // Whether a row with these key values would be among the first `keep` of the rows added so far.
   [[nodiscard]] bool Wants(std::span<const Datum> key) const;
-  // What the bytes of a key or of cells add to the cost of Wants or Add, in units of the WorkMeter.
-  static uint64_t UnitsOf(std::span<const Datum> values) {
+  // The texts of a key or of cells. Wants compares them and Add copies them, so callers pay.
+  static uint64_t BytesOf(std::span<const Datum> values) {
     uint64_t bytes = 0;
     for (const Datum& d : values) bytes += d.has_bytes() ? d.s.size : 0;
     return bytes;

@@ -8,9 +8,9 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 
-#include <optional>
 #include "base/ids.h"
 
 namespace kalamdb::server {

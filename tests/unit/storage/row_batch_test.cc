@@ -2,6 +2,7 @@
 #include "storage/row_batch.h"
 
 #include <gtest/gtest.h>
+
 #include <algorithm>
 
 namespace kalamdb::storage {
