@@ -1,6 +1,5 @@
 #include "cold/file_collector.h"
 
-#include <set>
 #include <utility>
 
 #include "base/bytes.h"
@@ -24,7 +23,7 @@ Status FileCollector::SettleEarlierWrites() {
 
 // Nobody reads these files, so they need not wait. NextNumber avoids their numbers, but a program
 // that keeps no such records may have used one again, perhaps through another storage.
-Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
+Status FileCollector::RemoveBegunFiles(FileRemover* remover, const StopToken& stop) {
   const auto records = [this] {
     return storage::WalkPrefix(*store_, Family::kMeta, catalog::kBegunFilePrefix, nullptr);
   };
@@ -32,7 +31,6 @@ Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
   KDB_RETURN_IF_ERROR(SettleEarlierWrites());
   catalog::MetaChange change;
   change.durable = false;
-  Status first_failure;
   storage::Iterator it = records();
   for (; it.Valid(); it.Next()) {
     KDB_RETURN_IF_ERROR(stop.Check());
@@ -47,22 +45,21 @@ Status FileCollector::RemoveBegunFiles(const StopToken& stop) {
                          return !named;
                        }));
     // RemoveAll also removes the directories that become empty, which have the owner's name.
-    Status removed = named ? Status() : storages_->RemoveAll(file->storage_id, file->path, &stop);
-    if (removed.ok()) change.batch.Delete(Family::kMeta, it.key());
-    if (first_failure.ok()) first_failure = std::move(removed);
+    KDB_ASSIGN_OR_RETURN(const bool done, named ? Result<bool>(true)
+                                                : remover->RemoveAll(file->storage_id, file->path));
+    if (done) change.batch.Delete(Family::kMeta, it.key());
   }
   KDB_RETURN_IF_ERROR(it.status());
-  if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
-  return first_failure;
+  return change.batch.empty() ? Status() : executor_->Execute(std::move(change));
 }
 
 Result<Collected> FileCollector::Collect(const StopToken& stop) {
   catalog::MetaChange change;
   change.durable = false;  // what is deleted already is no error
   Collected done;
-  done.failed = RemoveBegunFiles(stop);
+  FileRemover remover(storages_, &stop);
+  done.failed = RemoveBegunFiles(&remover, stop);
   bool settled = false;
-  std::set<std::string> away;  // storages that have failed
   std::map<std::string, Waiting> still;
   const Waiting now{store_->LastWrite(), clock_->MonotonicMicros()};
   // The other nodes of a cluster read pages of live queries, of which this node knows nothing.
@@ -82,23 +79,20 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     const std::optional<catalog::OldFile> old = catalog::ReadOldFileKey(key);
     if (!old) return Corruption("the record of an old file is damaged");
     const auto& [storage_id, path] = *old;
-    if (away.contains(storage_id)) continue;
     // The old files of `local` were all named once, and must go on a full disk too.
     if (storage_id != catalog::kLocalStorage && !std::exchange(settled, true))
       KDB_RETURN_IF_ERROR(SettleEarlierWrites());
     std::string nothing;
     KDB_ASSIGN_OR_RETURN(const bool is_old, store_->Get(Family::kMeta, key, nullptr, &nothing));
     if (!is_old) continue;
-    if (const Status removed = storages_->Remove(storage_id, path, &stop); !removed.ok()) {
-      if (done.failed.ok()) done.failed = removed;
-      away.insert(storage_id);
-      continue;
-    }
+    KDB_ASSIGN_OR_RETURN(const bool removed, remover.Remove(storage_id, path));
+    if (!removed) continue;
     FaultPoint("file-deleted");
     change.batch.Delete(Family::kMeta, key);
   }
   KDB_RETURN_IF_ERROR(it.status());
   waiting_ = std::move(still);
+  if (done.failed.ok()) done.failed = remover.first_failure();
   if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
   return done;
 }

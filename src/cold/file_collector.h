@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/clock.h"
+#include "cold/file_remover.h"
 #include "cold/storages.h"
 #include "shard/executor.h"
 #include "storage/hot_store.h"
@@ -29,7 +30,7 @@ class FileCollector {
 
  private:
   Status SettleEarlierWrites();
-  Status RemoveBegunFiles(const StopToken& stop);
+  Status RemoveBegunFiles(FileRemover* remover, const StopToken& stop);
 
   storage::HotStore* const store_;
   Storages* const storages_;

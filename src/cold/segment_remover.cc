@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "catalog/meta_keys.h"
+#include "cold/file_remover.h"
 #include "cold/segment.h"
 #include "storage/keys.h"
 #include "storage/prefix_walk.h"
@@ -14,48 +15,18 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
-namespace {
-
-// Deletes each directory once. A storage that fails is not asked again; the others still are.
-class DirectoryRemover {
- public:
-  DirectoryRemover(Storages* storages, const StopToken* stop) : storages_(storages), stop_(stop) {}
-
-  // Whether the directory is gone. It fails only when the work has to stop.
-  Result<bool> Remove(const std::string& storage_id, const std::string& directory) {
-    KDB_RETURN_IF_ERROR(stop_->Check());
-    if (failed_.contains(storage_id)) return false;
-    if (!removed_.emplace(storage_id, directory).second) return true;
-    Status status = storages_->RemoveAll(storage_id, directory, stop_);
-    if (status.ok()) return true;
-    failed_.insert(storage_id);
-    if (first_failure_.ok()) first_failure_ = std::move(status);
-    return false;
-  }
-  [[nodiscard]] const Status& first_failure() const { return first_failure_; }
-
- private:
-  Storages* const storages_;
-  const StopToken* const stop_;
-  std::set<std::pair<std::string, std::string>> removed_;  // storage and directory
-  std::set<std::string> failed_;                           // storages
-  Status first_failure_;
-};
-
-}  // namespace
-
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end, const StopToken& stop) {
   const std::string first = catalog::SegmentPrefix(begin);
   const std::string last = catalog::SegmentPrefix(end);
   storage::Iterator it = store.NewIterator(Family::kMeta, first, last, nullptr);
-  DirectoryRemover remover(storages, &stop);
+  FileRemover remover(storages, &stop);
   uint64_t number = 0;
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     KDB_ASSIGN_OR_RETURN(const Segment segment, DecodeSegment(it.key(), it.value()));
     number = std::max(number, segment.number + 1);
-    KDB_RETURN_IF_ERROR(remover.Remove(segment.storage_id, segment.directory()).status());
+    KDB_RETURN_IF_ERROR(remover.RemoveAll(segment.storage_id, segment.directory()).status());
   }
   KDB_RETURN_IF_ERROR(it.status());
   KDB_RETURN_IF_ERROR(remover.first_failure());
@@ -80,7 +51,7 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
 Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, std::string_view owner,
                       const StopToken& stop) {
-  DirectoryRemover remover(storages, &stop);
+  FileRemover remover(storages, &stop);
   catalog::MetaChange change;
   storage::Iterator it =
       storage::WalkPrefix(store, Family::kMeta, catalog::kOldFilePrefix, nullptr);
@@ -90,7 +61,7 @@ Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
     if (!file) return Corruption("the record of an old file is damaged");
     KDB_ASSIGN_OR_RETURN(
         const bool removed,
-        remover.Remove(file->storage_id, file->path.substr(0, file->path.rfind('/'))));
+        remover.RemoveAll(file->storage_id, file->path.substr(0, file->path.rfind('/'))));
     if (removed) change.batch.Delete(Family::kMeta, it.key());
   }
   KDB_RETURN_IF_ERROR(it.status());

@@ -224,7 +224,7 @@ Result<jobs::RecurringOutcome> Uploads::Collect(const StopToken& stop) {
         now + std::clamp(now - notes_millis_, kLeastReaderPauseMillis, kMostReaderPauseMillis);
     return outcome;
   }
-  Pass pass;
+  Pass pass{FileRemover(deps_.storages, &stop)};
   for (; it.Valid(); it.Next()) {
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(ReadNote(it.key(), &pass));
@@ -237,8 +237,8 @@ Result<jobs::RecurringOutcome> Uploads::Collect(const StopToken& stop) {
   if (pass.deleted != 0) {
     outcome.message = fmt::format("Deleted {} uploaded file(s) that no row has", pass.deleted);
   }
-  outcome.failed = pass.failed;
-  if (!pass.failed.ok()) outcome.next_due_millis = now + kStorageAwayPauseMillis;
+  outcome.failed = pass.remover.first_failure();
+  if (!outcome.failed.ok()) outcome.next_due_millis = now + kStorageAwayPauseMillis;
   if (waited) outcome.next_due_millis = now;  // for the notes that came meanwhile
   return outcome;
 }
@@ -270,7 +270,6 @@ Status Uploads::DeleteUnused(Pass* pass, const StopToken& stop) const {
   KDB_RETURN_IF_ERROR(Commit(&pass->change, true));
   for (const auto& [note, upload] : std::exchange(pass->unused, {})) {
     KDB_RETURN_IF_ERROR(stop.Check());
-    if (pass->away.contains(upload.storage_id)) continue;
     KDB_ASSIGN_OR_RETURN(const bool in_use, IsInUse(*deps_.store, nullptr, deps_.catalog, upload));
     // Only the newest note about a file deletes it, because that note waits for all readers that
     // may still see the file.
@@ -281,12 +280,9 @@ Status Uploads::DeleteUnused(Pass* pass, const StopToken& stop) const {
     later.SeekToFirst();
     KDB_RETURN_IF_ERROR(later.status());
     if (!in_use && !later.Valid()) {
-      if (Status removed = deps_.storages->Remove(upload.storage_id, upload.path, &stop);
-          !removed.ok()) {
-        pass->failed = std::move(removed);
-        pass->away.insert(upload.storage_id);
-        continue;
-      }
+      KDB_ASSIGN_OR_RETURN(const bool removed,
+                           pass->remover.Remove(upload.storage_id, upload.path));
+      if (!removed) continue;
       pass->change.batch.Delete(Family::kMeta, catalog::UploadKey(scope, upload.key.id));
       ++pass->deleted;
     }

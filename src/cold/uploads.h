@@ -9,12 +9,12 @@
 #include <map>
 #include <memory>
 #include <mutex>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "base/id_source.h"
+#include "cold/file_remover.h"
 #include "cold/storages.h"
 #include "cold/upload_record.h"
 #include "jobs/jobs.h"
@@ -75,11 +75,10 @@ class Uploads {
   };
   // The state of one walk over the notes.
   struct Pass {
-    catalog::MetaChange change;
-    std::vector<Unused> unused;
-    std::set<std::string> away;  // storages that have failed
+    FileRemover remover;
+    catalog::MetaChange change{};
+    std::vector<Unused> unused{};
     size_t deleted = 0;
-    Status failed;
   };
 
   // Does the slow work, without the lease. It deletes all files but the first of each directory, by

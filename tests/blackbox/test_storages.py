@@ -216,6 +216,20 @@ class Storages(unittest.TestCase):
                 self.assertEqual([path for path in self.s3.objects() if "/%s/" % name in path], [])
         self.assertIn("of this server/.kalamdb-owner", self.s3.objects())
 
+    def test_a_file_that_cannot_be_deleted_keeps_no_other(self):
+        self.root.sql("CREATE TABLE app.locked (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'bucket')")
+        for user in ("ida", "joe"):
+            self.root.sql("EXECUTE AS USER '%s' (INSERT INTO app.locked VALUES (1))" % user)
+        flush(self.root, "app.locked")
+
+        def owners():
+            return {user for user in ("ida", "joe") for path in self.s3.objects() if "/locked/%s/" % user in path}
+
+        with self.s3.fault("/locked/ida/", 403, "<Error><Code>AccessDenied</Code></Error>"):
+            job = job_of(self.root.sql("DROP TABLE app.locked"))
+            wait_for(lambda: owners() == {"ida"})
+        self.assertEqual((ended(self.root, job)["status"], owners()), ("completed", set()))
+
     def test_a_file_counts_as_stored_only_when_the_store_says_so_and_no_attempt_has_the_name_of_another(self):
         self.root.sql("CREATE TABLE app.tries (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'bucket')")
         for user in ("ida", "joe"):
