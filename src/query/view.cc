@@ -2,6 +2,8 @@
 #include "query/view.h"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -40,9 +42,7 @@ class Merger {
         inner.offset != nullptr || !ReadColumns(inner) || !MergeItems()) {
       return false;
     }
-    for (sql::OrderItem& item : query_.order_by) {
-      if (!NamesOutput(*item.expr) && !Rename(item.expr.get())) return false;
-    }
+    if (!MergeOrder()) return false;
     if (query_.where != nullptr && !Rename(query_.where.get())) return false;
     if (inner.where != nullptr) AddCondition(sql::CloneExpr(*inner.where));
     sql::TableRefPtr table = sql::CloneTable(*inner.from[0]);
@@ -70,16 +70,15 @@ class Merger {
       std::string name = AsciiLower(i < view_.info.columns.size() ? view_.info.columns[i]
                                     : item.alias.empty()          ? item.expr->path.back()
                                                                   : item.alias);
-      if (Find(name) != nullptr) return false;
+      if (!by_name_.emplace(name, i).second) return false;
       columns_.push_back({std::move(name), item.expr->path.back()});
     }
     return view_.info.columns.size() <= columns_.size();
   }
 
-  [[nodiscard]] const Column* Find(std::string_view name) const {
-    const auto found = std::find_if(columns_.begin(), columns_.end(),
-                                    [&](const Column& c) { return c.name == name; });
-    return found == columns_.end() ? nullptr : &*found;
+  [[nodiscard]] const Column* Find(const std::string& name) const {
+    const auto found = by_name_.find(name);
+    return found == by_name_.end() ? nullptr : &columns_[found->second];
   }
 
   // Whether what stands before a column, or before *, is this view.
@@ -136,12 +135,12 @@ class Merger {
       items->push_back(std::move(star));
       return true;
     }
-    const std::vector<std::string>& except = star.expr->except;
+    const std::set<std::string> except(star.expr->except.begin(), star.expr->except.end());
     if (!std::ranges::all_of(except, [&](const std::string& name) { return Find(name); })) {
       return false;
     }
     for (const Column& column : columns_) {
-      if (std::find(except.begin(), except.end(), column.name) != except.end()) continue;
+      if (except.contains(column.name)) continue;
       items->push_back(
           {sql::BuildColumn(PathOf(column.table)), column.name == column.table ? "" : column.name});
     }
@@ -149,10 +148,17 @@ class Merger {
   }
 
   // ORDER BY takes the name of an output before that of a column.
-  [[nodiscard]] bool NamesOutput(const sql::Expr& e) const {
-    if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return false;
-    return std::any_of(query_.items.begin(), query_.items.end(), [&](const sql::SelectItem& item) {
-      return item.expr->kind != sql::ExprKind::kStar && AsciiLower(OutputName(item)) == e.path[0];
+  bool MergeOrder() {
+    if (query_.order_by.empty()) return true;
+    std::set<std::string> outputs;
+    for (const sql::SelectItem& item : query_.items) {
+      if (item.expr->kind != sql::ExprKind::kStar) outputs.insert(AsciiLower(OutputName(item)));
+    }
+    return std::ranges::all_of(query_.order_by, [&](sql::OrderItem& item) {
+      sql::Expr& e = *item.expr;
+      return (e.kind == sql::ExprKind::kColumn && e.path.size() == 1 &&
+              outputs.contains(e.path[0])) ||
+             Rename(&e);
     });
   }
 
@@ -168,6 +174,7 @@ class Merger {
   sql::Select& query_;
   bool all_ = false;
   std::vector<Column> columns_;
+  std::map<std::string, size_t> by_name_;  // positions in columns_
 };
 
 // Collects the names in FROM clauses that are not those of a WITH query.
