@@ -38,8 +38,19 @@ Status AppendIndexValue(const Datum& d, std::string* out);
 // the writer can afford.
 Result<std::vector<Value>> IndexedValues(const TableInfo& table, const IndexInfo& index,
                                          const StoredRow& row);
-// The approximate size of a row's index entries, without the row's key.
-Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row);
+// The approximate size of a row's index entries. `key_bytes` is the size of the row's own key. The
+// size of a stored row is no measure for this, because it lacks the defaults of added columns.
+Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes);
+// The same, where somebody else reports an expression that fails.
+uint32_t EntryBytesOrZero(const TableInfo& table, const StoredRow& row, size_t key_bytes);
+// The same for one index that is being built, or for all of these (0).
+uint32_t BuildingEntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes,
+                            uint32_t index_number);
+// The size of the values that the writer looks up for foreign keys when a row changes. Null: there
+// is no row before, or none afterwards.
+uint32_t ForeignKeyBytes(const TableInfo& table, const StoredRow* before, const StoredRow* after);
+// Each so many of these bytes count as one more write.
+inline constexpr size_t kEntryBytesOfWrite = 256;
 struct IndexEntry {
   std::string key;
   bool unique = false;  // no other row may have it

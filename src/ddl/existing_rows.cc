@@ -106,6 +106,8 @@ Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table
     enter.key = key;
     enter.row = row.view().bytes();
     enter.expected_seq = row.view().seq();
+    enter.entry_bytes = catalog::BuildingEntryBytes(*table, row, key.size(), index);
+    if (index == 0) enter.entry_bytes += catalog::ForeignKeyBytes(*table, nullptr, &row);
     // Some seconds. A job has no time limit.
     constexpr uint64_t kUnitsOfRow = 10'000'000'000;
     WorkMeter work(&stop, kUnitsOfRow, ErrorCode::kExecution,
@@ -154,8 +156,9 @@ Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, 
   size_t rows = 0, writes = 0;
   const auto added = [&](const shard::RowWrite& write) {
     ++rows;
-    writes +=
-        1 + catalog::WritesOfWords(write.words) + write.row.size() / catalog::kComputedBytesOfWrite;
+    writes += 1 + catalog::WritesOfWords(write.words) +
+              write.row.size() / catalog::kComputedBytesOfWrite +
+              write.entry_bytes / catalog::kEntryBytesOfWrite;
     // The table may have been dropped, which only a step notices.
     if (writes < shard::kBackgroundWrites && !current->stale) return Status();
     writes = 0;

@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <map>
 #include <utility>
+#include "catalog/index_key.h"
 
 namespace kalamdb::ddl {
 
@@ -170,7 +171,7 @@ Status TransactionTables::Prove(const StagedTable& table, const StopToken& stop,
   if (judges) KDB_RETURN_IF_ERROR(CheckExistingRows(staged_.sources, newest, *table.now, stop));
   if (!presents) return {};
   return PresentRows(newest, table.now, /*index=*/0, stop, rows, [this](const shard::RowWrite& w) {
-    presented_bytes_ += sizeof w + w.key.size() + w.row.size() + w.words.size();
+    presented_bytes_ += sizeof w + w.key.size() + w.row.size() + w.words.size() + w.entry_bytes;
     return Hold(0);
   });
 }
@@ -196,10 +197,15 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
     catalog::StoredRow before(*part->table), after(*part->table);
     if (replaces) KDB_RETURN_IF_ERROR(before.Set(w.replaced));
     KDB_RETURN_IF_ERROR(after.Set(w.row));
-    const size_t held = w.words.size();
+    const size_t held = w.words.size() + w.entry_bytes;
+    w.entry_bytes = (replaces ? catalog::EntryBytesOrZero(*part->table, before, w.key.size()) : 0) +
+                    (deletes ? 0 : catalog::EntryBytesOrZero(*part->table, after, w.key.size()));
+    const bool compares = replaces && (deletes || !part->proves_references);
+    w.entry_bytes += catalog::ForeignKeyBytes(*part->table, compares ? &before : nullptr,
+                                              deletes ? nullptr : &after);
     KDB_RETURN_IF_ERROR(catalog::PrepareWords(
         *part->table, {replaces ? &before : nullptr, deletes ? nullptr : &after}, &work, &w.words));
-    presented_bytes_ += std::max(held, w.words.size()) - held;
+    presented_bytes_ += std::max(held, w.words.size() + w.entry_bytes) - held;
     KDB_RETURN_IF_ERROR(Hold(0));
   }
   return {};

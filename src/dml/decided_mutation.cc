@@ -87,7 +87,7 @@ Status DecideMutations(const Sources& sources, const RunContext& context, DmlKin
             memory->AddWords(table, replaced, action == shard::Mutation::Action::kDelete, &write));
         write.mutation = std::make_shared<DecidedMutation>(action, live ? row.seq() : 0);
       }
-      KDB_RETURN_IF_ERROR(memory->Add(table, write, replaced));
+      KDB_RETURN_IF_ERROR(memory->Add(table, write, replaced, kind == DmlKind::kDelete));
       decided.push_back(std::move(write));
     }
   }

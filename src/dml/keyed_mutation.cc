@@ -24,11 +24,16 @@ class KeyedMutation final : public shard::Mutation {
     const bool match = expr::EvalPaidPredicate(*change_.predicate, frame);
     if (!frame.error.ok()) return std::move(frame.error);
     if (!match) return Action::kNothing;
-    if (change_.kind == DmlKind::kDelete) return Action::kDelete;
+    if (change_.kind == DmlKind::kDelete) {
+      KDB_RETURN_IF_ERROR(change_.context.CountWrites(old, {}));
+      return Action::kDelete;
+    }
     KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, change_.set, change_.context.rules.get(),
                                          frame, change_.writes_matches, row));
     if (!frame.Spend(row->size())) return std::move(frame.error);
-    return row->empty() ? Action::kNothing : Action::kUpdate;
+    if (row->empty()) return Action::kNothing;
+    KDB_RETURN_IF_ERROR(change_.context.CountWrites(old, *row));
+    return Action::kUpdate;
   }
 
  private:

@@ -121,6 +121,13 @@ class Cascade {
                                expr::MakeConstant(Value(value), DataType::Of(value.kind))}));
       equalities.push_back(std::move(equality));
     }
+    // ChooseAccessPath compares each equality with each part of each index.
+    constexpr uint64_t kUnitsPerComparison = 8;
+    uint64_t parts = 1;
+    for (const catalog::IndexInfo& index : other->indexes) parts += index.columns.size();
+    if (!context_.work->Spend(kUnitsPerComparison * parts * equalities.size())) {
+      return context_.work->status();
+    }
     ScanSpec scan;
     scan.table = other;
     scan.predicate = equalities[0];
@@ -147,7 +154,7 @@ class Cascade {
       shard::RowWrite write;
       write.key = key;
       write.row = change.row;
-      KDB_RETURN_IF_ERROR(memory_->Add(*table, write, &row));
+      KDB_RETURN_IF_ERROR(memory_->Add(*table, write, &row, action == OnDelete::kCascade));
     }
     if (change.deleted) return {};
     if (action == OnDelete::kCascade) {
@@ -183,6 +190,9 @@ class Cascade {
     }
     KDB_RETURN_IF_ERROR(ApplyValues(table, row, change->cleared, nulls, rules.get(), frame,
                                     /*always=*/true, &write.row));
+    // The new version also stores the defaults of columns that were added since the old one.
+    KDB_RETURN_IF_ERROR(
+        memory_->AddBytes(std::max(write.row.size(), change->row.size()) - change->row.size()));
     KDB_RETURN_IF_ERROR(memory_->AddWords(table, &row, /*deletes=*/false, &write));
     return write;
   }

@@ -82,7 +82,7 @@ class RowSelectionPlan::Builder {
       write.key = key;
       AttachColdRow(*plan_.table_, row.view(), /*deletes=*/false, &write);
     }
-    KDB_RETURN_IF_ERROR(memory_.Add(*plan_.table_, write, &row));
+    KDB_RETURN_IF_ERROR(memory_.Add(*plan_.table_, write, &row, plan_.kind_ == DmlKind::kDelete));
     KDB_RETURN_IF_ERROR(
         memory_.AddWords(*plan_.table_, &row, plan_.kind_ == DmlKind::kDelete, &write));
     writes_.push_back(std::move(write));

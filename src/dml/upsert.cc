@@ -53,6 +53,7 @@ class UpsertMutation : public shard::Mutation {
     KDB_RETURN_IF_ERROR(ApplyAssignments(table, old, conflict_->set, context_->rules.get(), frame,
                                          /*always=*/true, row));
     if (!frame.Spend(row->size())) return std::move(frame.error);
+    KDB_RETURN_IF_ERROR(context_->CountWrites(old, *row));
     return Action::kUpdate;
   }
 

@@ -25,7 +25,7 @@ Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows
     changed += part.writes.size();
     writes += part.writes.size() * part.table->writes_per_row();
     for (const shard::RowWrite& w : part.writes) {
-      writes += catalog::WritesOfWords(w.words) +
+      writes += catalog::WritesOfWords(w.words) + w.entry_bytes / catalog::kEntryBytesOfWrite +
                 part.table->ComputedBytes(w.row.size() + w.replaced.size()) /
                     catalog::kComputedBytesOfWrite;
     }
@@ -35,7 +35,7 @@ Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows
 }
 
 Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& write,
-                        const StoredRow* old) {
+                        const StoredRow* old, bool deletes) {
   bytes_ += sizeof(write) + write.key.size() + write.row.size() + write.replaced.size();
   writes_ += table.writes_per_row();
   if (first_table_ != nullptr) {
@@ -47,20 +47,20 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
   }
   if (!table.indexes.empty()) {
     KDB_RETURN_IF_ERROR(AddComputed(table, write.row.size(), old));
-    constexpr size_t kBytesOfEntry = 256;  // a longer one counts as several
-    size_t entries = 2 * table.indexes.size() * write.key.size();
+    size_t entries = 0;
     if (old != nullptr) {
-      KDB_ASSIGN_OR_RETURN(const size_t former, catalog::EntryBytes(table, *old));
+      KDB_ASSIGN_OR_RETURN(const size_t former, catalog::EntryBytes(table, *old, write.key.size()));
       entries += former;
     }
     StoredRow row(table);
     if (!write.row.empty()) {
       KDB_RETURN_IF_ERROR(row.Set(write.row));
-      KDB_ASSIGN_OR_RETURN(const size_t bytes, catalog::EntryBytes(table, row));
+      KDB_ASSIGN_OR_RETURN(const size_t bytes, catalog::EntryBytes(table, row, write.key.size()));
       entries += bytes;
     }
+    entries += catalog::ForeignKeyBytes(table, old, deletes || write.row.empty() ? nullptr : &row);
     bytes_ += entries;
-    writes_ += entries / kBytesOfEntry;
+    writes_ += entries / catalog::kEntryBytesOfWrite;
   }
   if (table.schema->has_files()) {
     StoredRow row(table);
@@ -98,6 +98,11 @@ Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* o
   bytes_ += write->words.size() +
             catalog::CountPostings(write->words) * KeyBytes(table, deletes ? *old : fresh);
   writes_ += catalog::WritesOfWords(write->words);
+  return Check();
+}
+
+Status WriteMemory::AddBytes(size_t bytes) {
+  bytes_ += bytes;
   return Check();
 }
 

@@ -28,11 +28,13 @@ class WriteMemory {
   // kInvalidOperation when the statement writes too much, kUnavailable when all statements do.
   // `old`: the row that it replaces or deletes, where that is known.
   Status Add(const catalog::TableInfo& table, const shard::RowWrite& write,
-             const StoredRow* old = nullptr);
+             const StoredRow* old = nullptr, bool deletes = false);
   // Stems the row for the table's full-text indexes, so that the writer need not, and counts the
   // result as Add does. The new row is that of `write`, unless `deletes` is set.
   Status AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,
                   shard::RowWrite* write);
+  // For a write that has grown since Add.
+  Status AddBytes(size_t bytes);
   // Kept until the statement is answered; null when that is not worth it.
   std::shared_ptr<const MemoryClaim> Keep();
 

@@ -1,4 +1,6 @@
 #include "dml/writer_context.h"
+
+#include "catalog/index_key.h"
 #include "scan/scan.h"
 
 namespace kalamdb::query {
@@ -8,6 +10,26 @@ expr::EvalFrame WriterContext::Frame(Arena* arena) const {
   run.work = run_work != nullptr ? run_work : &writer_work;
   run.sequences = sequences;
   return MakeFrame(ids, memory, run, arena);
+}
+
+Status WriterContext::CountWrites(const StoredRow& old, std::string_view row) const {
+  if (max_writes == 0) return {};
+  // A single row is always allowed, so the first one is not measured.
+  const bool first = writes == 0;
+  writes += table->writes_per_row();
+  if (first) return {};
+  const std::optional<size_t> ordinal = table->schema->primary_key();
+  const Datum key = ordinal ? old.Column(*ordinal) : Datum::Null();
+  const size_t key_bytes = key.has_bytes() ? key.text().size() : 0;
+  size_t bytes = catalog::EntryBytesOrZero(*table, old, key_bytes);
+  StoredRow fresh(*table);
+  if (!row.empty()) {
+    KDB_RETURN_IF_ERROR(fresh.Set(row));
+    bytes += catalog::EntryBytesOrZero(*table, fresh, key_bytes);
+  }
+  bytes += catalog::ForeignKeyBytes(*table, &old, row.empty() ? nullptr : &fresh);
+  writes += bytes / catalog::kEntryBytesOfWrite;
+  return writes <= max_writes ? Status() : Status(ErrorCode::kDecideOutside, "too many writes");
 }
 
 }  // namespace kalamdb::query

@@ -34,6 +34,8 @@ struct WriterContext {
   MemoryBudget* memory = nullptr;
   std::shared_ptr<const RowRules> rules;
   mutable WorkMeter writer_work;  // the bound on the writer's thread; fails with kDecideOutside
+  uint64_t max_writes = 0;        // for CountWrites; 0: nothing is counted
+  mutable uint64_t writes = 0;
 
   WriterContext(catalog::TablePtr t, std::shared_ptr<const RowRules> its_rules,
                 const Sources& sources, const RunContext& context, size_t found_rows = 0)
@@ -48,8 +50,13 @@ struct WriterContext {
         memory(context.decide_before_submit ? sources.memory : nullptr),
         rules(std::move(its_rules)),
         writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
-                    ErrorCode::kDecideOutside, "too much work to write") {}
+                    ErrorCode::kDecideOutside, "too much work to write"),
+        max_writes(context.decide_before_submit || table->indexes.empty() ? 0
+                                                                          : context.max_writes) {}
   [[nodiscard]] expr::EvalFrame Frame(Arena* arena) const;
+  // For each row that a mutation changes, or deletes (`row` is empty). kDecideOutside: with their
+  // long index entries the rows may exceed the run's limit of writes, so the statement must count.
+  Status CountWrites(const StoredRow& old, std::string_view row) const;
 };
 
 }  // namespace kalamdb::query

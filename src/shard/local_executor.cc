@@ -45,7 +45,7 @@ bool IsLong(const Command& command) {
     writes += rows.writes.size() * per_row;
     // An index entry can be as long as its row.
     for (const RowWrite& w : rows.writes) {
-      bytes += BytesOf(w) * per_row;
+      bytes += std::max<size_t>(BytesOf(w) * per_row, w.entry_bytes);
       if (!w.words.empty()) writes += catalog::WritesOfWords(w.words);
     }
   }

@@ -174,6 +174,7 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
     row->upserted = row->upserted || before->upserted;
     row->replaced = before->replaced;
+    row->old_entry_bytes = before->old_entry_bytes;
     row->words += before->words;
   } else if (found && !newest.deleted()) {
     row->replaces = newest.seq();
@@ -241,8 +242,14 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row, uint
   catalog::TrimWords(*to.table,
                      {row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values},
                      &row->words);
-  if (deleted) return {};
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
+  if (!row->replaced.empty() && row->old_entry_bytes == 0) {
+    row->old_entry_bytes = catalog::EntryBytesOrZero(*to.table, replaced, key.size());
+  }
+  row->new_entry_bytes = catalog::ForeignKeyBytes(
+      *to.table, row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values);
+  if (deleted) return {};
+  row->new_entry_bytes += catalog::EntryBytesOrZero(*to.table, values, key.size());
   for (const catalog::IndexInfo& index : to.table->indexes) {
     if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
     if (index.number <= last_entered) continue;
@@ -352,6 +359,7 @@ Command Transaction::TakeWrites() {
     // A tombstone shows its values to others, so it gets those that were committed.
     w.row = deleted && !w.replaced.empty() ? w.replaced : std::move(staged->row);
     w.words = std::move(staged->words);
+    w.entry_bytes = staged->old_entry_bytes + staged->new_entry_bytes;
     if (staged->replaces == 0 && staged->upserted) {
       w.op = WriteOp::kMutate;
       w.mutation = std::make_shared<FirstCommitterWins>(commands.back().table, /*inserts=*/true);

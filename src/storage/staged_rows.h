@@ -1,6 +1,7 @@
 // Rows that a transaction has written and not committed: what it alone sees above its snapshot.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -25,6 +26,8 @@ struct StagedRow {
   std::vector<std::string> entries;
   std::string replaced;  // the whole committed row, when the table compares rows
   std::string words;     // as shard::RowWrite::words
+  // As shard::RowWrite::entry_bytes: the entries of `replaced`, and the rest.
+  uint32_t old_entry_bytes = 0, new_entry_bytes = 0;
 
   [[nodiscard]] std::string_view scope() const {
     return std::string_view(key).substr(0, scope_bytes);
@@ -32,8 +35,9 @@ struct StagedRow {
   [[nodiscard]] size_t bytes() const {
     size_t n =
         sizeof *this + key.size() + seq_key.size() + row.size() + replaced.size() + words.size();
-    for (const std::string& entry : entries) n += sizeof entry + entry.size();
-    return n;
+    size_t of_entries = 0;
+    for (const std::string& entry : entries) of_entries += sizeof entry + entry.size();
+    return n + old_entry_bytes + std::max<size_t>(of_entries, new_entry_bytes);
   }
 };
 using StagedRowPtr = std::shared_ptr<StagedRow>;

@@ -91,6 +91,45 @@ class TestRules(AttackTest):
                   "ON CONFLICT (u) DO UPDATE SET n = LENGTH($1) + LENGTH($2) + LENGTH($3)")
         self.attack(upsert, ["x" * 500000] * 3)
 
+    def test_long_entries_count_on_every_way_to_the_writer(self):
+        """The stored rows are tiny: their long values are the defaults of added columns."""
+        columns = "c0, c1, c2"
+        self.mallory.sql("CREATE TABLE bag.e (id INT PRIMARY KEY, n INT) WITH (TYPE = 'USER'); INSERT INTO bag.e SELECT i, i FROM generate_series(1, 60) g(i)")
+        for i in range(3):
+            self.mallory.sql("ALTER TABLE bag.e ADD c%d TEXT DEFAULT '%s'" % (i, "x" * 1000))
+        self.assertIn("execution.max_user_writes", self.mallory.error(
+            "ALTER TABLE bag.e " + ", ".join("ADD CONSTRAINT u%d UNIQUE (n, %s)" % (i, columns) for i in range(4))).message)
+        for i in range(8):
+            self.mallory.sql("CREATE INDEX x%d ON bag.e (n, %s)" % (i, columns))
+        ids = [str(i) for i in range(1, 61)]
+        for sql in ("DELETE FROM bag.e WHERE id IN (%s)" % ", ".join(ids),
+                    "BEGIN; %s COMMIT" % "".join("DELETE FROM bag.e WHERE id = %s;" % i for i in ids),
+                    "INSERT INTO bag.e (id, %s) SELECT i, %s FROM generate_series(1, 60) g(i) ON CONFLICT (id) DO UPDATE SET %s" %
+                    (columns, ", ".join(["''"] * 3), ", ".join("c%d = ''" % i for i in range(3)))):
+            self.assertIn("execution.max_user_writes", self.mallory.error(sql).message, sql[:6])
+        self.mallory.sql("DELETE FROM bag.e WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8)")
+        self.assertEqual(self.mallory.value("SELECT COUNT(*) FROM bag.e"), "52")
+
+    def test_long_values_count_in_each_foreign_key(self):
+        keys = ", ".join("CONSTRAINT f%d FOREIGN KEY (p) REFERENCES bag.p (u)" % i for i in range(30))
+        self.mallory.sql("CREATE TABLE bag.p (id INT PRIMARY KEY, u TEXT UNIQUE, n INT) WITH (TYPE = 'USER'); INSERT INTO bag.p (id, u) VALUES (1, REPEAT('x', 1000)), (2, 'x');"
+                         "CREATE TABLE bag.c (id INT PRIMARY KEY, p TEXT, %s) WITH (TYPE = 'USER')" % keys)
+        insert = "INSERT INTO bag.c SELECT i + %d, REPEAT('x', %d) FROM generate_series(1, 40) g(i)"
+        self.mallory.sql(insert % (0, 1))
+        self.assertIn("execution.max_user_writes", self.mallory.error(insert % (40, 1000)).message)
+        # Nothing is looked up for a new parent, or for one that keeps its value.
+        self.mallory.sql("INSERT INTO bag.p (id, u) SELECT i, REPEAT('y', 990) || i FROM generate_series(3, 40) g(i); UPDATE bag.p SET n = 1 WHERE id > 0")
+
+    def test_many_sort_keys_over_a_view(self):
+        self.root.sql("CREATE TABLE bag.t (id INT PRIMARY KEY, n INT, v TEXT) WITH (TYPE = 'USER'); CREATE VIEW bag.w AS SELECT id, n, v FROM bag.t")
+        outputs = ", ".join("n AS %s%d" % ("n" * 400, i) for i in range(1000))
+        began = time.monotonic()
+        try:
+            self.mallory.sql("SELECT %s FROM bag.w WHERE id = 1 ORDER BY %s" % (outputs, ",".join(["v"] * 20000)))
+        except SqlError:
+            pass  # a refusal is an answer too
+        self.assertLess(time.monotonic() - began, 5)
+
     def test_long_keys_count_in_each_index(self):
         self.mallory.sql("CREATE TABLE bag.k (id TEXT PRIMARY KEY, n INT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.k (n)")
         insert = "INSERT INTO bag.k SELECT REPEAT('k', %d) || i, i FROM generate_series(1, 500) g(i)"

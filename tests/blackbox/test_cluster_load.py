@@ -62,8 +62,20 @@ class TestLoad(ClusterTest):
         transaction = "begin"
         for i in range(32):
             transaction = root.post({"sql": "CREATE INDEX i%d ON wide (v)" % i, "transaction": transaction})[1]["transaction"]
-        self.assertIn("to the other nodes", root.post({"sql": "COMMIT", "transaction": transaction}, False)[1]["error"]["message"])
+        self.assertIn("do not fit the transaction's memory", root.post({"sql": "COMMIT", "transaction": transaction}, False)[1]["error"]["message"])
         root.sql("CREATE INDEX i0 ON wide (v)")
+
+    def test_an_upsert_makes_no_long_entry(self):
+        """The writer finds these rows by itself, and nothing counts their old index entries before."""
+        self.serve()
+        root = self.at(self.cluster.leader())
+        root.sql("CREATE TABLE wide (id INT PRIMARY KEY); INSERT INTO wide SELECT i FROM generate_series(1, 600) g(i)")
+        for column in "abc":
+            root.sql("ALTER TABLE wide ADD %s TEXT DEFAULT '%s'" % (column, "x" * 1000))
+        for i in range(32):
+            root.sql("CREATE INDEX i%d ON wide (a, b, c)" % i)
+        upsert = "INSERT INTO wide SELECT i, '', '', '' FROM generate_series(1, 600) g(i) ON CONFLICT (id) DO UPDATE SET a = '', b = '', c = ''"
+        self.assertIn("to the other nodes", root.error(upsert).message)
 
     def test_a_large_write_on_a_slow_link_causes_no_election(self):
         network = self.enterContext(Network(3))
