@@ -243,6 +243,7 @@ void LiveSession::SendChange(Subscription& s, int64_t seq, const SharedBytes& bo
 void LiveSession::Detach(const SubscriptionPtr& s) {
   WithDelivery(s, [](auto&& delivery, const auto& its) { delivery.End(its); });
   s->session = nullptr;
+  s->removed.store(true, std::memory_order_relaxed);
 }
 
 bool LiveSession::Remove(std::string_view id) {

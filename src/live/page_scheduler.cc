@@ -15,10 +15,12 @@ constexpr size_t kMaxReadsOnWorkers = 4;
 // For worker threads, where no caller catches the exceptions of libraries.
 Result<Page> ReadPageAnyway(const query::Sources& sources, const PageRequest& request,
                             const storage::SnapshotPtr& snapshot, int64_t now_micros,
-                            const Clock* clock, uint64_t seconds) {
+                            const Clock* clock, uint64_t seconds, const Subscription& reader) {
   StopToken stop;
   stop.LimitTime(clock, seconds);
   stop.Join(sources.stop);
+  stop.WatchClient(&reader.removed);
+  KDB_RETURN_IF_ERROR(stop.Check());
   WorkMeter work(&stop);
   try {
     return ReadPage(sources, request, snapshot, now_micros, &work);
@@ -76,7 +78,7 @@ void PageScheduler::ReadOnWorker(const RowSubscriptionPtr& s, const PageRequest&
                         now = deps.clock->WallMicros(), sources = deps.sources, clock = deps.clock,
                         seconds = deps.config->execution.handler_timeout_seconds] {
         auto result = std::make_shared<Result<Page>>(
-            ReadPageAnyway(sources, request, snapshot, now, clock, seconds));
+            ReadPageAnyway(sources, request, snapshot, now, clock, seconds, *s));
         link.Post([this, s, request, result] {
           EndRead(*s);
           if (s->attached()) OnPage(s, request, std::move(*result));

@@ -2,6 +2,7 @@
 // and LiveSession::WithDelivery tells them apart. Belongs to its loop; guarded by the loop's lock.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -35,6 +36,7 @@ struct Subscription {
   Serialization serialization = Serialization::kJson;  // the connection's
   bool predecessor_failed : 1 = false;  // the one that it replaces; cleared when it is acknowledged
   bool unasked : 1 = false;             // a page was sent that the client had not asked for
+  std::atomic<bool> removed = false;    // tells a worker that reads a page for it
 
  protected:
   // No function is virtual, because every subscriber would pay for the pointer.

@@ -92,6 +92,7 @@ PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Lo
   PoolOptions o = Pool(name, kStatementNiceness, log);
   o.max_threads = std::max(kLeastLiveThreads, StatementThreads(config));
   o.share = share;
+  o.max_queued = o.max_queued_of_account * 5 / 4;  // so one account cannot fill the queue
   return o;
 }
 
