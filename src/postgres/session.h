@@ -40,10 +40,11 @@ class Host {
   virtual void Unlisten(const std::string& channel) = 0;  // empty: all
   // Takes so many statements from the account's rate; kTooMany.
   virtual Status Admit(size_t statements) = 0;
-  // The same for the price of one notification.
-  virtual Status AdmitNotification() = 0;
-  // Sends a notification of this session. Any thread may call it, also after the session has ended.
-  using Publisher = std::function<void(const Notify&)>;
+  // Takes the price of handing so many notifications to the account's present listeners. The
+  // account may go into debt for it; kTooMany: it is deep in debt already.
+  virtual Status AdmitDelivery(size_t notifications) = 0;
+  // Sends notifications of this session. Any thread may call it, also after the session has ended.
+  using Publisher = std::function<void(const std::vector<Notify>&)>;
   virtual Publisher publisher() = 0;
   // Ends the connection behind what out() has.
   virtual void End() = 0;

@@ -36,10 +36,18 @@ void Session::Commit(std::function<void()> then) {
   // The client may leave while the commit is written, and its listeners must still hear of it.
   ResultWriter::Options options;
   if (!block_->notifications.empty()) {
+    // Paid only now: listeners may have come, and many open blocks may commit at once.
+    if (const Status admitted = host_->AdmitDelivery(block_->notifications.size());
+        !admitted.ok()) {
+      block_->implicit = true;  // so the error ends it
+      return Fail(admitted);
+    }
     options.on_success =
         [publish = host_->publisher(),
          all = std::make_shared<Block::Notifications>(std::move(block_->notifications))] {
-          for (const auto& notification : *all) publish(notification.first);
+          std::vector<Notify> sent;
+          for (auto& notification : *all) sent.push_back(std::move(notification.first));
+          publish(sent);
         };
   }
   if (block_->keeper == nullptr || block_->keeper->id.empty()) {
@@ -125,7 +133,8 @@ bool Session::Change(const SetSetting& change) {
 }
 
 bool Session::Send(Notify notification) {
-  Status refused = host_->AdmitNotification();
+  Status refused = host_->Admit(1);
+  if (refused.ok() && block_ == nullptr) refused = host_->AdmitDelivery(1);
   if (notification.channel.size() > kMostChannelBytes ||
       notification.payload.size() > kMostPayloadBytes) {
     refused = LimitExceeded(fmt::format("a channel may have {} bytes, and a payload {}",
@@ -139,7 +148,7 @@ bool Session::Send(Notify notification) {
     return false;
   }
   if (block_ == nullptr) {
-    host_->publisher()(notification);
+    host_->publisher()({std::move(notification)});
     return true;
   }
   for (const auto& earlier : block_->notifications) {

@@ -398,9 +398,14 @@ void PostgresConnection::Unlisten(const std::string& channel) {
                                                     channels_ != nullptr && channels_->has_names());
 }
 
-Status PostgresConnection::AdmitNotification() {
-  return Admit(1 +
-               loop_->context()->postgres_sessions->Listeners(process_) / kListenersPerStatement);
+Status PostgresConnection::AdmitDelivery(size_t notifications) {
+  const size_t listeners = loop_->context()->postgres_sessions->Listeners(process_);
+  const size_t price = notifications * listeners / kListenersPerStatement;
+  // On credit, because the price of one commit may exceed what the account can ever save up.
+  ServerContext& context = *loop_->context();
+  const bool admitted = price == 0 || context.sql_limiter.AllowOnCredit(session_->account().user,
+                                                                        price, IoLoop::NowMillis());
+  return admitted ? Status() : context.TooManyStatements();
 }
 
 postgres::Host::Publisher PostgresConnection::publisher() {
@@ -409,7 +414,7 @@ postgres::Host::Publisher PostgresConnection::publisher() {
 
 void PostgresConnection::OnNotification(const std::string& channel,
                                         std::shared_ptr<const std::string> message) {
-  if (channels_ == nullptr) return;
+  if (channels_ == nullptr || phase_ == Phase::kEnding) return;
   const std::string_view why = ReasonToDisconnect();
   // An error must not land in the middle of a result. The session ends after that.
   const bool sends_result = channel_ != nullptr;

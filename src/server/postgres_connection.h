@@ -80,7 +80,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void Unlisten(const std::string& channel) override;
   // Ends the connection if the account has changed.
   Status Admit(size_t statements) override;
-  Status AdmitNotification() override;
+  Status AdmitDelivery(size_t notifications) override;
   Publisher publisher() override;
 
   // One pass: handles the messages that are complete, sends the answers, keeps the rest.

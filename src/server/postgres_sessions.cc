@@ -104,23 +104,29 @@ postgres::Host::Publisher PostgresSessions::PublisherOf(uint32_t process) {
 }
 
 void PostgresSessions::Publish(const std::string& user, uint32_t sender,
-                               const postgres::Notify& notification) {
-  std::string bytes;
-  postgres::MessageWriter(&bytes, 'A')
-      .Int32(sender)
-      .Text(notification.channel)
-      .Text(notification.payload);
+                               const std::vector<postgres::Notify>& notifications) {
   const std::lock_guard lock(mutex_);
   const auto account = accounts_.find(user);
   if (account == accounts_.end() || account->second.listeners.empty()) return;
   const std::set<uint32_t>& listeners = account->second.listeners;
   SendMemory* const memory = places_.at(*listeners.begin()).loop->context()->deps.send_memory;
-  const std::shared_ptr<const std::string> message =
-      memory != nullptr ? memory->Share(std::move(bytes))
-                        : std::make_shared<const std::string>(std::move(bytes));
+  // One list for all listeners, so that the tasks grow with their sum and not with their product.
+  using Message = std::pair<std::string, std::shared_ptr<const std::string>>;  // channel, bytes
+  const auto messages = std::make_shared<std::vector<Message>>();
+  for (const postgres::Notify& notification : notifications) {
+    std::string bytes;
+    postgres::MessageWriter(&bytes, 'A')
+        .Int32(sender)
+        .Text(notification.channel)
+        .Text(notification.payload);
+    messages->emplace_back(notification.channel,
+                           memory != nullptr
+                               ? memory->Share(std::move(bytes))
+                               : std::make_shared<const std::string>(std::move(bytes)));
+  }
   for (const uint32_t listener : listeners) {
-    Visit(listener, [message, channel = notification.channel](PostgresConnection* connection) {
-      connection->OnNotification(channel, message);
+    Visit(listener, [messages](PostgresConnection* connection) {
+      for (const auto& [channel, message] : *messages) connection->OnNotification(channel, message);
     });
   }
 }

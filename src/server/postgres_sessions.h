@@ -59,7 +59,8 @@ class PostgresSessions : public std::enable_shared_from_this<PostgresSessions> {
     PostgresConnection* connection;
     Accounts::iterator account;
   };
-  void Publish(const std::string& user, uint32_t sender, const postgres::Notify& notification);
+  void Publish(const std::string& user, uint32_t sender,
+               const std::vector<postgres::Notify>& notifications);
   // Calls `visit` on the session's thread, if it is still there then. The caller holds mutex_.
   void Visit(uint32_t process, std::function<void(PostgresConnection*)> visit);
 

@@ -13,7 +13,7 @@ constexpr int64_t kFullAgainMillis = 1000;
 
 }  // namespace
 
-bool TokenBucket::Take(uint32_t rate, int64_t now_millis, int64_t period_millis) {
+void TokenBucket::Refill(uint32_t rate, int64_t now_millis, int64_t period_millis) {
   if (at_millis == 0) {
     tokens = rate;
   } else if (now_millis > at_millis) {
@@ -21,24 +21,43 @@ bool TokenBucket::Take(uint32_t rate, int64_t now_millis, int64_t period_millis)
                                                  static_cast<double>(period_millis));
   }
   at_millis = std::max<int64_t>(now_millis, 1);
+}
+
+bool TokenBucket::Take(uint32_t rate, int64_t now_millis, int64_t period_millis) {
+  Refill(rate, now_millis, period_millis);
   if (tokens < 1.0) return false;
   tokens -= 1.0;
   return true;
 }
 
-bool KeyedLimiter::Allow(std::string_view key, int64_t now_millis) {
-  std::lock_guard lock(mutex_);
+TokenBucket& KeyedLimiter::BucketOf(std::string_view key, int64_t now_millis) {
   auto it = buckets_.find(key);
   if (it == buckets_.end()) {
     if (buckets_.size() >= sweep_at_) Sweep(now_millis);
     it = buckets_.emplace(std::string(key), TokenBucket{}).first;
   }
-  return it->second.Take(rate_, now_millis, period_millis_);
+  return it->second;
+}
+
+bool KeyedLimiter::Allow(std::string_view key, int64_t now_millis) {
+  std::lock_guard lock(mutex_);
+  return BucketOf(key, now_millis).Take(rate_, now_millis, period_millis_);
+}
+
+bool KeyedLimiter::AllowOnCredit(std::string_view key, size_t tokens, int64_t now_millis) {
+  std::lock_guard lock(mutex_);
+  TokenBucket& bucket = BucketOf(key, now_millis);
+  bucket.Refill(rate_, now_millis, period_millis_);
+  if (bucket.tokens < -static_cast<double>(rate_)) return false;
+  bucket.tokens -= static_cast<double>(tokens);
+  return true;
 }
 
 void KeyedLimiter::Sweep(int64_t now_millis) {
   std::erase_if(buckets_, [&](const auto& entry) {
-    return now_millis - entry.second.at_millis >= period_millis_;
+    const double periods = 1 + std::max(0.0, -entry.second.tokens) / rate_;  // until it is full
+    return static_cast<double>(now_millis - entry.second.at_millis) >=
+           periods * static_cast<double>(period_millis_);
   });
   // More keys than this within one period: start afresh rather than grow.
   if (buckets_.size() >= kMaxEntries) buckets_.clear();

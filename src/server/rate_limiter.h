@@ -23,6 +23,7 @@ struct TokenBucket {
   int64_t at_millis = 0;
   // False: nothing left.
   bool Take(uint32_t rate, int64_t now_millis, int64_t period_millis = 1000);
+  void Refill(uint32_t rate, int64_t now_millis, int64_t period_millis);
 };
 
 // One bucket per key. Thread-safe. An entry idle for a period is full again and can be forgotten,
@@ -32,6 +33,9 @@ class KeyedLimiter {
   explicit KeyedLimiter(uint32_t rate, std::chrono::milliseconds period = std::chrono::seconds(1))
       : rate_(rate), period_millis_(period.count()) {}
   bool Allow(std::string_view key, int64_t now_millis);
+  // Takes `tokens` also if the bucket has fewer; Allow then refuses until that debt is paid. False:
+  // the key owes more than one period's tokens already, and nothing is taken.
+  bool AllowOnCredit(std::string_view key, size_t tokens, int64_t now_millis);
   [[nodiscard]] size_t entries() const;
   void Trim(int64_t now_millis);
 
@@ -40,6 +44,7 @@ class KeyedLimiter {
     using is_transparent = void;
     size_t operator()(std::string_view s) const { return std::hash<std::string_view>()(s); }
   };
+  TokenBucket& BucketOf(std::string_view key, int64_t now_millis);
   void Sweep(int64_t now_millis);
 
   static constexpr size_t kMaxEntries = 65536;

@@ -818,6 +818,20 @@ class TestNotifications(PgTest):
             sender.close()
             self.assertEqual(self.heard(listener, 1), [("news", "sent")])
 
+    def test_a_commit_pays_for_the_listeners_that_came_after_its_notifications(self):
+        with PgServer("[rate_limit]\nmax_queries_per_sec = 600\nmax_auth_requests_per_ip_per_sec = 1000\n") as server:
+            first, second, *listeners = (Wire(server) for _ in range(102))
+            for sender in (first, second):
+                self.assertNotIn("E", sender.ask(message("Q", "BEGIN;" + "".join("NOTIFY news, '%d';" % i for i in range(200)))))
+            for wire in (first, second, *listeners):
+                self.addCleanup(wire.close)
+            for listener in listeners:
+                self.assertEqual(listener.ask(message("Q", "LISTEN news")), "C Z")
+            # It costs 2 500 statements, more than the account can save up.
+            self.assertEqual(first.ask(message("Q", "COMMIT")), "C Z")
+            self.assertEqual(second.ask(message("Q", "COMMIT")), "E53400 Z")
+            self.assertEqual([listeners[0].read()[0] for _ in range(200)], ["A"] * 200)
+
     def test_a_notification_waits_for_the_end_of_a_long_result(self):
         listener = Wire(self.server, "ann")
         self.addCleanup(listener.close)
