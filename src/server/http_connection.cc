@@ -96,6 +96,12 @@ void HttpConnection::OnReadable() {
   }
 }
 
+// Nothing is read while bytes are kept for a later request, so no read finds the end of the input.
+void HttpConnection::OnPeerEnded() {
+  const bool sent_ahead = pending_ && !pending_->bytes.empty() && !pending_->reading_body();
+  if (channel_ && sent_ahead) channel_->ClientEnded();
+}
+
 void HttpConnection::DrivePending() {
   if (!pending_ || pending_->bytes.empty()) return Drive({});
   std::string hold = std::move(pending_->bytes);
@@ -452,6 +458,7 @@ void HttpConnection::ChooseWait() {
     DisarmRead();
     // Notices when the client goes while its answer is computed. What it sends ahead is kept once.
     if (channel_ && (!pending_ || pending_->bytes.empty())) WaitReadable();
+    if (peer_ended()) OnPeerEnded();
     return;
   }
   if (pending_ && pending_->bytes.empty() && !pending_->reading_body()) pending_.reset();

@@ -76,6 +76,7 @@ class HttpConnection final : public AnsweredStream {
   static HttpConnection* Accept(IoLoop* loop, net::Transport transport, const IpAddress& peer);
 
   void OnReadable() override;
+  void OnPeerEnded() override;
   void OnResume() override { DrivePending(); }
   void OnReadDeadline(DeadlineClass which) override;
   void OnSendStalled() override { CloseUnlessReading(); }

@@ -85,6 +85,11 @@ void PostgresConnection::OnReadable() {
   Drive({});
 }
 
+// Nothing is read while so much is kept for later, so no read finds the end of the input.
+void PostgresConnection::OnPeerEnded() {
+  if (channel_ != nullptr && kept_.size() >= kSmallPgMessage) Close();
+}
+
 void PostgresConnection::Drive(std::string_view in) {
   const Hold alive(this);
   loop_->driver = this;
@@ -334,6 +339,7 @@ void PostgresConnection::ChooseWait() {
                      (session_ != nullptr && session_->busy());
   if (!waits || blocked()) arrived_micros_ = 0;  // the time of the client does not count
   if (!waits || kept_.size() < kSmallPgMessage) WaitReadable();
+  if (peer_ended()) OnPeerEnded();
 }
 
 void PostgresConnection::OnDrained() {

@@ -63,6 +63,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
 
   // --- Stream
   void OnReadable() override;
+  void OnPeerEnded() override;
   void OnResume() override { Drive({}); }
   void OnDrained() override;
   void OnReadDeadline(DeadlineClass which) override;

@@ -105,6 +105,7 @@ void Stream::OnEvents(uint32_t events) {
   if (events & (EPOLLIN | kEnded)) readable_ = true;
   Guard([&] {
     if (blocked_ && (events & (EPOLLOUT | EPOLLHUP | EPOLLERR))) Flush();
+    if ((events & kEnded) && !closed_) OnPeerEnded();
     if (!in_read_list_) ContinueReading();  // a queued stream keeps its place
   });
   loop_->SendHeldIfDue();

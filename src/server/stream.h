@@ -69,6 +69,8 @@ class Stream : private Deadline, private net::Pollable {
 
   // --- events
   virtual void OnReadable() = 0;
+  // When peer_ended() becomes true, also if the stream does not read at that time.
+  virtual void OnPeerEnded() {}
   // Others had their turn after Yield, or the queue has drained.
   virtual void OnResume() {}
   // The queue was blocked and is empty now, whoever flushed it. OnResume follows.
@@ -95,6 +97,8 @@ class Stream : private Deadline, private net::Pollable {
   void WaitReadable();
   // Nothing is read until OnResume, which comes when the loop has time for backlogs.
   void Yield();
+  // The peer has closed its side. Bytes that it sent before may still be unread.
+  [[nodiscard]] bool peer_ended() const { return peer_ended_; }
   [[nodiscard]] bool yielded() const { return yielded_; }
   // False when the connection broke; it is closed then.
   bool Flush();

@@ -128,6 +128,16 @@ class TestLogins(PgTest):
                 wire.cancel()
                 answers.add(wire.ask())
 
+    def test_a_client_that_leaves_ends_its_statement_however_much_it_has_sent_ahead(self):
+        with PgServer() as server:
+            root, wire = server.login(), Wire(server)
+            wire.send(message("Q", "SELECT count(*) FROM generate_series(1, 100000) a, generate_series(1, 100000) b, generate_series(1, 100000) c"),
+                      message("Q", "SELECT '%s'" % ("x" * 20000)))
+            running = lambda: root.rows("SELECT 1 FROM system.running_statements WHERE query LIKE 'SELECT count%'")
+            until(running, "the statement runs")
+            wire.close()
+            wait_for(lambda: not running(), 10)
+
     def test_a_client_that_leaves_while_it_waits_for_the_rate_is_rolled_back(self):
         with PgServer("[rate_limit]\nmax_queries_per_sec = 5\n") as server:
             root = server.login()

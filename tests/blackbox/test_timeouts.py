@@ -6,7 +6,7 @@ import socket
 import time
 import unittest
 
-from kalamdb import GENEROUS, Server
+from kalamdb import GENEROUS, Live, Server
 
 MEASURES = True
 WAITS = True
@@ -171,6 +171,26 @@ class TestGone(unittest.TestCase):
             deadline = time.monotonic() + 30
             while root.value("SELECT count(*) FROM d.t WHERE n = 1") != "1000":
                 self.assertLess(time.monotonic(), deadline)
+
+    def test_bytes_that_were_sent_ahead_do_not_hide_that_the_client_has_gone(self):
+        with server(0) as s:
+            client = send_only(s.login(), JOIN)
+            client.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
+            wait_until_busy(s)
+            client.close()
+            self.assertLess(seconds_until_calm(s), 5)
+
+    def test_the_snapshot_of_a_subscriber_that_has_gone_is_not_read(self):
+        with server(0) as s:
+            root = s.login()
+            fill(root)
+            for _ in range(3):
+                live = Live(s, root.token)
+                for i in range(4):
+                    live.send({"type": "subscribe", "subscription": {"id": "s%d" % i, "sql": "SELECT id FROM d.t WHERE " + SLOW, "options": {}}})
+                wait_until_busy(s)
+                live.close()
+            self.assertLess(seconds_until_calm(s), 5)
 
 
 class TestStop(unittest.TestCase):
