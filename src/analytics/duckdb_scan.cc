@@ -38,7 +38,10 @@ class BufferedRows {
     width_ = columns.size();
     Arena arena;
     expr::EvalFrame frame = query::MakeFrame(run.sources, run.context, &arena);
-    StopProbe stop(query::StopOf(run.sources, run.context));
+    const StopToken* const token = query::StopOf(run.sources, run.context);
+    // A scan may walk the whole catalog and emit nothing, and a query may have hundreds of scans.
+    if (token != nullptr) KDB_RETURN_IF_ERROR(token->Check());
+    StopProbe stop(token);
     Status error;
     Status scanned = source.lookup.virtual_table->Scan(
         query::CatalogOf(run.sources, run.context), run.context.user, run.context.role,
