@@ -171,9 +171,9 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   if (!error) fs::remove(rows, error);
   if (!error) fs::rename(scratch, path, error);
   if (error) return FileError("write", path, error);
-  KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
+  const std::string name = fs::path(path).lexically_relative(source.data.root());
+  KDB_RETURN_IF_ERROR(SyncFile(source.data.root(), name));
   if (source.replicas != nullptr) {
-    const std::string name = fs::path(path).lexically_relative(source.data.root());
     if (Status copied = source.replicas->Copy({&name, 1}, true, &stop); !copied.ok()) {
       // The other nodes may have a part of it, which nobody should download.
       (void)DeleteFiles(source.data, source.replicas, {path});
