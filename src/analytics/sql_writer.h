@@ -284,8 +284,8 @@ class SqlWriter {
   Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
                              RepeatedOperands operands);
   // Whether one array holds all or any elements of the other.
-  static Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
-                               RepeatedOperands operands);
+  Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
+                        RepeatedOperands operands);
   // x = ANY (array), x < ALL (array)
   Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope);
   Result<Fragment> WriteCase(const sql::Expr& e, const Scope& scope);
@@ -308,7 +308,7 @@ class SqlWriter {
   void TypeTextAsElement(const sql::Expr& ast, size_t position, const Fragment& array,
                          Fragment* operand);
   // The same for the arguments of a function that takes an array.
-  void TypeTextBesideArray(const expr::FunctionInfo& function,
+  void TypeTextBesideArray(const sql::Expr& call, const expr::FunctionInfo& function,
                            const std::vector<const sql::Expr*>& asts, Args* args);
   // Brings texts, whole numbers and written decimals to the type of what they meet.
   void Unify(const std::vector<const sql::Expr*>& asts, Args* args);

@@ -248,11 +248,18 @@ Result<std::vector<OrderKey>> SqlWriter::WritePercentileOrder(const sql::Expr& c
     key.value = Cast(key.value, DataType::Of(TypeKind::kDouble), false);
   }
   key.sql = Guarded(guard, key.value, *item.expr);
+  const sql::Expr& written = *call.args[0];
+  if (fraction->text_value) fraction->sql = fmt::format("CAST({} AS DOUBLE)", fraction->sql);
+  // DuckDB refuses a fraction that is NULL, as every parameter is while a statement is described.
+  if (written.kind != sql::ExprKind::kLiteral && IsConstant(written) &&
+      !fraction->Is(TypeKind::kList)) {
+    key.sql = fmt::format("(CASE WHEN {} IS NOT NULL THEN {} END)", fraction->sql, key.sql);
+    fraction->sql = fmt::format("coalesce({}, 0.5)", fraction->sql);
+  }
   // DuckDB 1.4.4 fails internally at an array that is NULL, and refuses a NULL within one.
   if (fraction->Is(TypeKind::kList))
     fraction->sql = fmt::format("coalesce({}, [NULL])", fraction->sql);
   // DuckDB notes DESC in the sign of the fraction, and 0 has none.
-  const sql::Expr& written = *call.args[0];
   const bool text = fraction->Is(TypeKind::kText);
   const bool number = fraction->type && IsNumeric(fraction->type->kind);
   const bool may_be_zero =

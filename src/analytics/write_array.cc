@@ -26,6 +26,7 @@ Fragment SqlWriter::WriteJoinedArrays(const std::vector<const sql::Expr*>& asts,
 
 Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
                                  RepeatedOperands operands) {
+  if (args[0].text_value || args[1].text_value) Unify(asts, &args);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
   const std::string a = operands.Add(args[0].sql, *asts[0]);
   const std::string b = operands.Add(args[1].sql, *asts[1]);

@@ -35,7 +35,34 @@ DataType WiderType(const DataType& a, const DataType& b) {
 DataType TypeOfArgument(const sql::Expr& call, size_t argument) {
   if (TakesCount(call, argument)) return DataType::Of(TypeKind::kInt);
   if (call.name == "to_timestamp" && call.args.size() == 1) return DataType::Of(TypeKind::kDouble);
+  if (call.name.starts_with("percentile_")) return DataType::Of(TypeKind::kDouble);
   return expr::FixedArgument(call.name, call.args.size(), argument).value_or(kUnknownType);
+}
+
+std::optional<size_t> ArrayBesideElement(const sql::Expr& call) {
+  if (call.args.size() != 2) return std::nullopt;
+  if (call.name == "array_prepend") return 1;
+  const bool first = IsOneOf(call.name, {"array_append", "array_position", "array_remove"});
+  return first ? std::optional<size_t>(0) : std::nullopt;
+}
+
+DataType ListOfKnown(const DataType& element) {
+  if (element.kind == TypeKind::kNull || element.kind == TypeKind::kList) return kUnknownType;
+  return DataType::ListOf(element);
+}
+
+DataType ElementOfKnown(const DataType& list) {
+  return list.kind == TypeKind::kList ? list.element() : kUnknownType;
+}
+
+DataType AsMoment(const DataType& time) {
+  return time.kind == TypeKind::kDate ? MarkedType(TypeMark::kZoned) : time;
+}
+
+DataType TypeAtTimeZone(const DataType& time) {
+  const DataType zoned = MarkedType(TypeMark::kZoned);
+  if (!IsInstant(time.kind)) return kUnknownType;
+  return time.kind == TypeKind::kDate || MarkOf(time) == TypeMark::kZoned ? Unmarked(zoned) : zoned;
 }
 
 DataType TypeInPlace(const DataType& common, const DataType& expected) {

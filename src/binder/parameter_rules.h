@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 
 #include "sql/ast.h"
 
@@ -15,6 +16,15 @@ inline constexpr DataType kFractionType{TypeKind::kDouble, 1};
 
 // What a function wants as this argument, whatever the others are.
 DataType TypeOfArgument(const sql::Expr& call, size_t argument);
+// For a function of an array and one element, the position of the array.
+std::optional<size_t> ArrayBesideElement(const sql::Expr& call);
+// These give kUnknownType for what is not known, or is no array.
+DataType ListOfKnown(const DataType& element);
+DataType ElementOfKnown(const DataType& list);
+// The type of a parameter beside `time`, for a function that makes an instant of a date.
+DataType AsMoment(const DataType& time);
+// AT TIME ZONE takes the zone from a time that has one, and gives one to a time that has none.
+DataType TypeAtTimeZone(const DataType& time);
 // The first known type, or the wider of two numbers or of two instants.
 DataType WiderType(const DataType& a, const DataType& b);
 // The type for operands whose common type is `common`, in a place that expects `expected`.

@@ -5,6 +5,7 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "binder/named_columns.h"
 #include "binder/parameter_rules.h"
 #include "binder/stored_view.h"
 #include "expr/functions.h"
@@ -98,21 +99,7 @@ class Inference {
   }
 
  private:
-  struct Table {
-    std::string name;
-    std::vector<std::pair<std::string, DataType>> columns;
-    std::string ns = {};  // empty: not known, or it is no stored table or view
-    [[nodiscard]] DataType Find(std::string_view column) const {
-      for (const auto& [name, type] : columns) {
-        if (name == column) return type;
-      }
-      return kUnknownType;
-    }
-    void Rename(const std::vector<std::string>& aliases) {
-      for (size_t i = 0; i < aliases.size() && i < columns.size(); ++i)
-        columns[i].first = aliases[i];
-    }
-  };
+  using Table = NamedColumns;
 
   bool Spend(size_t steps) { return (steps_left_ -= static_cast<int64_t>(steps)) > 0; }
 
@@ -134,6 +121,7 @@ class Inference {
       return view;
     }
     table.ns = found->table != nullptr ? found->table->ns : schema;
+    table.stored = found->table != nullptr;
     const SchemaPtr columns =
         found->table != nullptr ? found->table->schema : found->virtual_table->schema();
     if (!Spend(columns->size())) return table;
@@ -191,8 +179,7 @@ class Inference {
     for (const sql::SelectItem& item : select.items) {
       if (item.expr->kind == ExprKind::kStar) {
         for (size_t i = scopes; i < tables_.size() && Spend(1 + tables_[i].columns.size()); ++i) {
-          table.columns.insert(table.columns.end(), tables_[i].columns.begin(),
-                               tables_[i].columns.end());
+          if (tables_[i].IsNamedBy(item.expr->path)) tables_[i].ExpandStar(&table);
         }
         continue;
       }
@@ -322,15 +309,13 @@ class Inference {
   void VisitOperator(const sql::Expr& e, const DataType& expected) {
     const std::string_view op = e.name;
     const DataType text = DataType::Of(TypeKind::kText);
-    if (IsOneOf(op, {"and", "or", "not"})) {
+    if (IsOneOf(op, {"and", "or", "not", "is true", "is not true", "is false", "is not false"})) {
       for (const sql::ExprPtr& arg : e.args) Visit(arg, DataType::Of(TypeKind::kBoolean));
       return;
     }
     if ((op == "any" || op == "all") && e.args.size() == 2) {
-      const DataType element = TypeOf(*e.args[0]);
-      Visit(e.args[1], element.kind == TypeKind::kNull ? kUnknownType : DataType::ListOf(element));
-      const DataType list = TypeOf(*e.args[1]);
-      return Visit(e.args[0], list.kind == TypeKind::kList ? list.element() : kUnknownType);
+      Visit(e.args[1], ListOfKnown(TypeOf(*e.args[0])));
+      return Visit(e.args[0], ElementOfKnown(TypeOf(*e.args[1])));
     }
     if (op == "||") {
       // As a text, the backslashes and zeros of binary data would be read as escapes and errors.
@@ -382,7 +367,14 @@ class Inference {
       common = TypeInPlace(CommonType(e.args), expected);
     }
     if (e.name == "generate_series") common = TypeOfSeries(e);
+    if (e.name == "overlaps") common = AsMoment(CommonType(e.args));
     for (size_t i = 0; i < e.args.size(); ++i) {
+      if (e.name == "date_bin" && i > 0)
+        common = AsMoment(TypeOf(*e.args[i == 1 ? e.args.size() - 1 : 1]));
+      if (const std::optional<size_t> array = ArrayBesideElement(e)) {
+        const DataType other = TypeOf(*e.args[1 - i]);
+        common = i == *array ? ListOfKnown(other) : ElementOfKnown(other);
+      }
       if (i == 2 && IsInstant(common.kind) && e.name == "generate_series") common = kUnknownType;
       if (i == 2 && IsOneOf(e.name, {"lag", "lead"})) common = TypeOf(*e.args[0]);
       const DataType own = TypeOfArgument(e, i);
@@ -439,6 +431,7 @@ class Inference {
       case ExprKind::kOperator:
         return TypeOfOperator(e);
       case ExprKind::kSubquery: {
+        if (e.sublink == sql::SubLink::kExists) return DataType::Of(TypeKind::kBoolean);
         if (e.sublink != sql::SubLink::kScalar || e.subquery == nullptr) return kUnknownType;
         const Table rows = Columns("", *e.subquery, {});
         return rows.columns.empty() ? kUnknownType : rows.columns[0].second;
@@ -510,10 +503,9 @@ class Inference {
       const bool exact = number == TypeKind::kDecimal || IsInteger(number);
       return DataType::Of(exact ? TypeKind::kDecimal : TypeKind::kDouble);
     }
-    if (e.name == "unnest") {
-      const DataType list = of_argument(0);
-      return list.kind == TypeKind::kList ? list.element() : kUnknownType;
-    }
+    if (e.name == "unnest") return ElementOfKnown(of_argument(0));
+    if (e.name == "timezone") return TypeAtTimeZone(of_argument(1));
+    if (e.name == "string_to_array") return DataType::ListOf(DataType::Of(TypeKind::kText));
     const expr::ResultRule rule = expr::ResultRuleOf(e.name);
     if (rule.of_argument()) return e.within_group ? kUnknownType : of_argument(0);
     return rule.kind == TypeKind::kList ? kUnknownType : rule.type().value_or(kUnknownType);
@@ -524,8 +516,7 @@ class Inference {
     for (size_t i = tables_.size(); i-- > 0;) {
       const Table& table = tables_[i];
       if (!Spend(1 + table.columns.size() / 16)) break;
-      if (path.size() > 1 && path[path.size() - 2] != table.name) continue;
-      if (path.size() > 2 && !table.ns.empty() && path[path.size() - 3] != table.ns) continue;
+      if (!table.IsNamedBy(std::span(path).first(path.size() - 1))) continue;
       if (const DataType type = table.Find(path.back()); type.kind != TypeKind::kNull) return type;
     }
     return kUnknownType;

@@ -23,8 +23,12 @@ void Session::OnParse(std::string_view body) {
     if (statements.size() > 1)
       return InvalidSql("cannot insert multiple commands into a prepared statement");
     CompleteParameterTypes(statements[0].sql, &parse.types);
-    return Named(parse.name, std::make_shared<Prepared>(
-                                 Prepared{std::move(statements[0]), std::move(parse.types)}));
+    auto prepared =
+        std::make_shared<Prepared>(Prepared{std::move(statements[0]), std::move(parse.types)});
+    if (prepared->statement.own == nullptr) {
+      prepared->compared = ComparedParameters(prepared->statement.sql, prepared->types.size());
+    }
+    return Named(parse.name, std::move(prepared));
   };
   Read<Named>(body, read, [this](const Named& made) {
     if (Keep(made.first, made.second)) MessageWriter(&host_->out(), '1');
@@ -100,6 +104,10 @@ bool Session::OnBind(std::string_view body) {
     Describe(prepared, [] {});
     return false;
   }
+  if (!prepared->described && !prepared->compared.empty()) {
+    TypeCompared(prepared);
+    return false;
+  }
   const auto read = [prepared](std::string_view bytes) -> Result<PortalPtr> {
     KDB_ASSIGN_OR_RETURN(Bind bind, ReadBind(bytes));
     KDB_ASSIGN_OR_RETURN(PortalPtr portal, BindValues(prepared, bind));
@@ -116,6 +124,21 @@ bool Session::OnBind(std::string_view body) {
     }
   });
   return true;
+}
+
+// As in DropOffsets, the other parameters stay without a type.
+void Session::TypeCompared(const PreparedPtr& prepared) {
+  if (!CheckBlock(prepared->statement)) return;
+  engine::SqlRequest request = DescribingRequest(*prepared);
+  request.skips_columns = true;
+  Submit(std::move(request), {.before = prepared->statement.before}, [prepared](Outcome& outcome) {
+    const std::vector<bool> compared = std::exchange(prepared->compared, {});
+    for (size_t i = 0; i < compared.size() && i < outcome.parameters.size(); ++i) {
+      const DataType& type = outcome.parameters[i];
+      if (compared[i] && prepared->types[i] == 0 && type.kind != TypeKind::kText)
+        prepared->types[i] = WireTypeOf(type).oid;
+    }
+  });
 }
 
 // The other parameters stay without a type: an inferred one may be wrong, and a statement must not

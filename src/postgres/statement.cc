@@ -128,4 +128,27 @@ void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types) 
   }
 }
 
+std::vector<bool> ComparedParameters(std::string_view text, size_t count) {
+  std::vector<bool> compared;
+  std::vector<sql::Token> tokens;
+  if (count < 2 || !sql::Lex(text, &tokens).ok()) return compared;
+  for (sql::TokenCursor cursor(text, tokens); !cursor.AtEnd(); cursor.Skip()) {
+    const auto is_param = [&](size_t i) { return cursor.Peek(i).kind == sql::TokenKind::kParam; };
+    const auto word = [&](size_t i) { return AsciiUpper(cursor.Text(cursor.Peek(i))); };
+    if (!is_param(1) || !is_param(3) || !IsAmong(word(2), "< <= > >= BETWEEN")) continue;
+    // Neither of them may be the operand of something else, as in x + $1 < $2.
+    if (!IsAmong(word(0), "( , SELECT WHERE HAVING ON WHEN AND OR NOT") ||
+        IsAmong(word(4), "+ - * / % ^ || :: [ -> ->> AT")) {
+      continue;
+    }
+    compared.resize(count);
+    for (const size_t i : {1, 3, 5}) {
+      if (i == 5 && !(cursor.Is("BETWEEN", 2) && is_param(5))) break;
+      const size_t number = sql::ParameterNumber(cursor.Text(cursor.Peek(i)));
+      if (number >= 1 && number <= count) compared[number - 1] = true;
+    }
+  }
+  return compared;
+}
+
 }  // namespace kalamdb::postgres

@@ -664,6 +664,14 @@ class TestValues(PgTest):
                                  ("z::timestamp BETWEEN $1 AND now()", "timestamp"), ("date_bin('1 hour', z) = $1", "timestamptz"),
                                  ("(SELECT max(i) FROM (%s) u)" % " UNION ALL ".join(["SELECT i FROM operands WHERE i = $1"] * 150), "int4"),
                                  ("(SELECT 1 UNION SELECT * FROM " * 10 + "(SELECT i FROM operands WHERE i = $1)" + " x)" * 10, "int4"),
+                                 ("z AT TIME ZONE 'UTC' > $1", "timestamp"), ("z::timestamp AT TIME ZONE 'UTC' > $1", "timestamptz"),
+                                 ("date_bin('1 hour', z, $1)", "timestamptz"), ("(z, z) OVERLAPS ($1, z)", "timestamptz"), ("$1 IS TRUE", "bool"),
+                                 ("EXISTS (SELECT 1) = $1", "bool"), ("array_position($1, i)", "int4[]"), ("array_append(ARRAY[i], $1)", "int4"),
+                                 ("string_to_array(s, ' ') && $1", "text[]"), ("percentile_cont($1) WITHIN GROUP (ORDER BY i)", "float8"),
+                                 ("(SELECT 1 FROM (SELECT b.* FROM (SELECT 1 z) a, operands b) x WHERE z > $1)", "timestamptz"),
+                                 ("(SELECT 1 FROM (SELECT *, true FROM operands) x(a, b, c, d, e, f) WHERE f = $1)", "bool"),
+                                 ("(z::date, z::date) OVERLAPS ($1, $1)", "timestamptz"), ("date_bin('1 day', z::date, $1)", "timestamptz"),
+                                 ("percentile_cont($1::float8 / 100) WITHIN GROUP (ORDER BY i)", "float8"),
                                  ("i ^ $1", "float8"), ("mod(i, 2) = $1", "int4"),
                                  ("coalesce(z::timestamp, now()) < $1", "timestamptz"), ("sum(CASE WHEN i > 0 THEN $1 ELSE 0 END)", "int4"),
                                  ("$1 IN (SELECT i UNION SELECT i::float8)", "float8"), ("stddev(i) > $1", "float8"), ("ARRAY[i, $1]", "int4"),
@@ -677,6 +685,20 @@ class TestValues(PgTest):
             self.assertEqual(described.error_message, b"", expression)
             wanted = psycopg.postgres.types[name.rstrip("[]")]
             self.assertEqual(described.param_type(0), wanted.array_oid if name.endswith("[]") else wanted.oid, expression)
+
+    def test_texts_without_a_type_give_the_answers_of_postgresql(self):
+        self.db.execute("CREATE TABLE untyped (id INT PRIMARY KEY, s TEXT, z TIMESTAMPTZ)")
+        self.db.execute("INSERT INTO untyped VALUES (1, 'a', '2024-01-01 10:00Z'), (2, 'b,c', '2024-01-01 14:00Z')")
+        for rest, values, ids in (("WHERE id BETWEEN $1 AND $2 AND $1 <= $2", ["2", "10"], "2"),
+                                  ("WHERE z + $1 > $2", ["1 hour", "2024-01-01 12:00Z"], "2"),
+                                  ("WHERE id >= $1 AND id <= $2 AND $1 < $2 AND z + $3 > z", ["2", "10", "1 day"], "2"),
+                                  ("WHERE z AT TIME ZONE 'UTC' > $1", ["2024-01-01 12:00+05"], "2"),
+                                  ("WHERE id = ANY($1) ORDER BY array_position($1, id)", ["{2,1}"], "21"),
+                                  ("WHERE ARRAY[s] @> $1", ["{a}"], "1"), ("WHERE $1 && string_to_array(s, ',')", ["{c,d}"], "2"),
+                                  ("WHERE id > (SELECT percentile_cont($1) WITHIN GROUP (ORDER BY id) FROM untyped)", ["0.5"], "2")):
+            result = self.db.pgconn.exec_params(b"SELECT id FROM untyped " + rest.encode(), [value.encode() for value in values])
+            self.assertEqual(result.error_message, b"", rest)
+            self.assertEqual("".join(result.get_value(i, 0).decode() for i in range(result.ntuples)), ids, rest)
 
     def test_bytes_without_a_type_are_appended_as_they_are(self):
         self.db.execute("CREATE TABLE appended (id INT PRIMARY KEY, y BYTEA); INSERT INTO appended VALUES (1, '')")

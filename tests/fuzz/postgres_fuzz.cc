@@ -20,6 +20,7 @@ void FuzzStatements(std::string_view text) {
   for (const Statement& statement : *statements) {
     std::vector<int32_t> types;
     CompleteParameterTypes(statement.sql, &types);
+    (void)ComparedParameters(statement.sql, types.size());
     if (const auto* set = std::get_if<SetSettings>(statement.own.get())) {
       for (const SetSetting& change : set->changes)
         (void)settings.Set(change.name, change.value.value_or(""));
