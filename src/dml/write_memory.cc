@@ -1,5 +1,7 @@
 #include "dml/write_memory.h"
 
+#include <algorithm>
+
 #include "base/error_words.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
@@ -25,9 +27,12 @@ Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows
     changed += part.writes.size();
     writes += part.writes.size() * part.table->writes_per_row();
     for (const shard::RowWrite& w : part.writes) {
+      // A delete may bring its old row twice: for the tombstone, and as the row that it replaces.
+      const size_t versions = w.op == shard::WriteOp::kDelete
+                                  ? std::max(w.row.size(), w.replaced.size())
+                                  : w.row.size() + w.replaced.size();
       writes += catalog::WritesOfWords(w.words) + w.entry_bytes / catalog::kEntryBytesOfWrite +
-                part.table->ComputedBytes(w.row.size() + w.replaced.size()) /
-                    catalog::kComputedBytesOfWrite;
+                part.table->ComputedBytes(versions) / catalog::kComputedBytesOfWrite;
     }
   }
   // One row cannot be split, and the limits of rows and documents bound it.

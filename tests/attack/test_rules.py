@@ -110,6 +110,12 @@ class TestRules(AttackTest):
         self.mallory.sql("DELETE FROM bag.e WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8)")
         self.assertEqual(self.mallory.value("SELECT COUNT(*) FROM bag.e"), "52")
 
+    def test_a_delete_counts_the_same_in_a_transaction(self):
+        self.mallory.sql("CREATE TABLE bag.d (id INT PRIMARY KEY, a TEXT) WITH (TYPE = 'USER'); CREATE INDEX ON bag.d ((LENGTH(a)))")
+        for first in (1, 301):
+            self.mallory.sql("INSERT INTO bag.d SELECT i, REPEAT('x', 3000) FROM generate_series(%d, %d) g(i)" % (first, first + 299))
+        self.mallory.sql("BEGIN; DELETE FROM bag.d WHERE id > 0; COMMIT")
+
     def test_long_values_count_in_each_foreign_key(self):
         keys = ", ".join("CONSTRAINT f%d FOREIGN KEY (p) REFERENCES bag.p (u)" % i for i in range(30))
         self.mallory.sql("CREATE TABLE bag.p (id INT PRIMARY KEY, u TEXT UNIQUE, n INT) WITH (TYPE = 'USER'); INSERT INTO bag.p (id, u) VALUES (1, REPEAT('x', 1000)), (2, 'x');"
