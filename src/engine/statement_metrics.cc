@@ -18,6 +18,7 @@ std::string_view ErrorName(ErrorCode code) {
     case ErrorCode::kConstraintViolation:
       return "constraint";
     case ErrorCode::kConflict:
+    case ErrorCode::kRetry:
     case ErrorCode::kIdempotentConflict:
       return "conflict";
     case ErrorCode::kLimit:
