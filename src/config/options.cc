@@ -29,7 +29,7 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
       {"server.port", &c.server.port, "Port that HTTP listens on",
        {.variables = "KALAMDB_SERVER_PORT"}},
       {"server.workers", &c.server.workers, "I/O threads; 0: cores - 1, from 1 to 4",
-       {.least = 0, .most = 64, .variables = "KALAMDB_SERVER_WORKERS"}},
+       {.least = 0, .most = kMostIoThreads, .variables = "KALAMDB_SERVER_WORKERS"}},
       {"server.enable_http2", Ignored{"false"}, "only HTTP/1.1 is served"},
       {"server.public_origin", &c.server.public_origin,
        "Origin under which browsers reach the server",

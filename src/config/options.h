@@ -12,6 +12,8 @@
 
 namespace kalamdb::config {
 
+inline constexpr int kMostIoThreads = 64;
+
 // Seconds, hours and days stay far from overflow when rooms turn them into microseconds.
 inline constexpr int64_t kMaxDuration = 3'155'760'000;  // 100 years of seconds
 

@@ -4,12 +4,14 @@
 
 #include <algorithm>
 
+#include "config/options.h"
 #include "live/live_session.h"
 #include "live/loop_hub.h"
 
 namespace kalamdb::live {
 
 Hub::Hub(const HubDeps& deps) : deps_(deps), answers_(std::make_unique<AnswerBook>(&deps_)) {
+  static_assert(config::kMostIoThreads <= kMaxLoops);
   loops_.resize(kMaxLoops);
 }
 
