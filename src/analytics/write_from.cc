@@ -230,6 +230,12 @@ Result<SqlWriter::FromItem> SqlWriter::WriteView(query::View view, const sql::Ta
   Result<FromItem> item = WriteDerived(derived, alone);
   default_ns_ = default_ns;
   --view_depth_;
+  if (item.ok() && table.alias.empty()) {
+    Relation& relation = *item->relations.front();
+    relation.aliased = false;
+    relation.ns = view.info.ns;
+    relation.table = table.table;
+  }
   if (item.ok()) return item;
   // Positions in its text say nothing about the statement.
   return Status(item.code(), item.status().message(), item.status().reason());

@@ -201,6 +201,12 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
     column.shape = Larger(column.shape, right.columns[i].shape);
     column.type = TypeOfBoth(column.type, right.columns[i].type);
   }
+  // DuckDB 1.4.4 fails internally at a side that has a WITH, if ORDER BY or LIMIT follows.
+  for (Query* const side : {&left, &right}) {
+    if (!side->sql.starts_with("WITH ")) continue;
+    side->sql =
+        fmt::format("SELECT * FROM ({}) AS {}", side->sql, QuoteIdentifier(UniqueName("side")));
+  }
   left.only_output = {};
   left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
   left.sql = fmt::format("({}) {}{} ({})", left.sql, word, select.set_all ? " ALL" : "", right.sql);

@@ -24,27 +24,21 @@ std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
   return finer ? std::optional(numeric) : std::nullopt;
 }
 
-// The tables that a query names without a namespace.
+// The tables that a query names without a namespace, and that none of its own WITH queries hides.
 class BareNames final : public sql::TreeWalk {
  public:
   explicit BareNames(sql::Select* query) { Walk(query); }
   [[nodiscard]] bool Has(const sql::CommonTable& table) const {
     return names_.contains(table.name);
   }
-  // Whether a WITH within the query has the same name, and so may be what is meant.
-  [[nodiscard]] bool Hides(const sql::CommonTable& table) const {
-    return inner_.contains(table.name);
-  }
 
  private:
-  void EnterSelect(sql::Select* select) override {
-    for (const sql::CommonTable& table : select->with) inner_.insert(table.name);
-  }
   void EnterTable(sql::TableRef* table) override {
-    if (table->kind == sql::TableRef::Kind::kTable && table->schema.empty())
+    if (table->kind == sql::TableRef::Kind::kTable && table->schema.empty() &&
+        !NamesWithQuery(*table))
       names_.insert(table->table);
   }
-  std::set<std::string_view> names_, inner_;
+  std::set<std::string_view> names_;
 };
 
 // RECURSIVE stands before all queries of a WITH, but only those that name themselves recurse.
@@ -54,11 +48,15 @@ Result<bool> Recurses(const sql::Select& select, const sql::CommonTable& table) 
   const BareNames names(table.query.get());
   // The name would otherwise mean a stored table.
   for (const sql::CommonTable* later = &select.with.back(); later != &table; --later) {
-    if (!names.Has(*later) || names.Hides(*later)) continue;
+    if (!names.Has(*later)) continue;
     return NotImplemented(fmt::format(R"(WITH query "{}" must stand before "{}", which names it)",
                                       later->name, table.name));
   }
-  return table.query->set_op == sql::SetOp::kUnion && names.Has(table);
+  if (!names.Has(table)) return false;
+  if (table.query->set_op == sql::SetOp::kUnion && !BareNames(table.query->left.get()).Has(table))
+    return true;
+  return InvalidSql(
+      fmt::format(R"(recursive query "{}" may name itself only behind its UNION)", table.name));
 }
 
 }  // namespace

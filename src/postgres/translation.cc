@@ -186,6 +186,7 @@ class Translation final : public sql::TreeWalk {
     open_subqueries_ -= table->lateral;
     if (table->kind != Kind::kTable && table->kind != Kind::kFunction) return;
     const std::string name = table->kind == Kind::kTable ? table->table : table->function->name;
+    if (!in_definition_ && NamesWithQuery(*table)) return;
     if (table->schema.empty() && name.starts_with("pg_")) table->schema = "pg_catalog";
     if (table->kind == Kind::kFunction && name == "unnest") return ZipArrays(table);
     if (table->kind == Kind::kFunction && name == "generate_subscripts" &&

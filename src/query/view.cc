@@ -183,32 +183,10 @@ class RelationNames final : public sql::TreeWalk {
   std::vector<sql::TableName> tables;
 
  private:
-  struct Level {
-    const std::vector<sql::CommonTable>* with;
-    size_t visible;  // without RECURSIVE a WITH query sees only those before it
-  };
-
-  void EnterSelect(sql::Select* s) override {
-    levels_.push_back({&s->with, s->recursive ? s->with.size() : 0});
-  }
-  void LeaveSelect(sql::Select*) override {
-    levels_.pop_back();
-    // The WITH queries are the first ones that are visited.
-    if (!levels_.empty() && levels_.back().visible < levels_.back().with->size())
-      ++levels_.back().visible;
-  }
   void LeaveTable(sql::TableRef* t) override {
-    const auto defines_it = [&](const Level& level) {
-      return std::any_of(level.with->begin(),
-                         level.with->begin() + static_cast<ptrdiff_t>(level.visible),
-                         [&](const sql::CommonTable& common) { return common.name == t->table; });
-    };
-    if (t->kind != sql::TableRef::Kind::kTable) return;
-    if (t->schema.empty() && std::ranges::any_of(levels_, defines_it)) return;
-    tables.push_back({t->schema, t->table});
+    if (t->kind == sql::TableRef::Kind::kTable && !NamesWithQuery(*t))
+      tables.push_back({t->schema, t->table});
   }
-
-  std::vector<Level> levels_;
 };
 
 }  // namespace

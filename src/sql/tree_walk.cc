@@ -38,8 +38,16 @@ void TreeWalk::Walk(Select* select) {
   if (select == nullptr || !Descend()) return;
   Select& s = *select;
   EnterSelect(&s);
-  WalkEach(s.with, s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by,
-           s.having, s.windows, s.order_by, s.limit, s.offset);
+  std::vector<std::string> names;
+  for (const CommonTable& table : s.with) names.push_back(table.name);
+  if (s.recursive) with_names_.insert(names.begin(), names.end());
+  for (CommonTable& table : s.with) {
+    Walk(&table.query);
+    if (!s.recursive) with_names_.insert(table.name);
+  }
+  WalkEach(s.left, s.right, s.values, s.from, s.distinct_on, s.items, s.where, s.group_by, s.having,
+           s.windows, s.order_by, s.limit, s.offset);
+  for (const std::string& name : names) with_names_.erase(with_names_.find(name));
   LeaveSelect(&s);
   ++levels_left_;
 }

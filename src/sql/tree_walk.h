@@ -1,6 +1,9 @@
 // Visits every query, table and expression of a syntax tree, and lets a subclass replace them.
 #pragma once
 
+#include <set>
+#include <string>
+
 #include "sql/statement.h"
 
 namespace kalamdb::sql {
@@ -26,6 +29,12 @@ class TreeWalk {
   virtual void LeaveExpr(ExprPtr*) {}
   virtual void LeaveTable(TableRef*) {}
   virtual void LeaveSelect(Select*) {}
+  // Whether the table at hand names a WITH query of the walked tree. Without RECURSIVE, a WITH
+  // query sees only those before it.
+  [[nodiscard]] bool NamesWithQuery(const TableRef& table) const {
+    return table.kind == TableRef::Kind::kTable && table.schema.empty() &&
+           with_names_.contains(table.table);
+  }
 
  private:
   // False: the node lies too deep.
@@ -36,7 +45,6 @@ class TreeWalk {
   void Walk(SelectItem* item);
   void Walk(OrderItem* item) { Walk(&item->expr); }
   void Walk(Assignment* assignment) { Walk(&assignment->value); }
-  void Walk(CommonTable* table) { Walk(&table->query); }
   void Walk(GroupItem* item) {
     EnterGroup(item);
     WalkEach(item->expr, item->sets);
@@ -52,6 +60,7 @@ class TreeWalk {
 
   uint32_t levels_left_;
   bool met_too_deep_ = false;
+  std::multiset<std::string> with_names_;  // those that are visible
 };
 
 }  // namespace kalamdb::sql

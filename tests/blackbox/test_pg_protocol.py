@@ -507,6 +507,9 @@ class TestMessages(PgTest):
                     db.execute("%s %s" % (verb, query))
             self.assertEqual(db.execute("SELECT count(*) FROM system.live").fetchall(), [(0,)])
 
+    def test_a_with_query_may_have_the_name_of_a_catalog_table(self):
+        self.assertEqual(self.rows("WITH pg_tables AS (SELECT 7 AS id), pg_x AS (TABLE pg_tables) SELECT id FROM pg_x"), [(7,)])
+
     def test_a_type_may_begin_with_reg(self):
         self.assertEqual(self.rows("SELECT 'north'::public.region"), [("north",)])
 

@@ -744,3 +744,20 @@ SELECT id + 1 AS y, id + 1 AS y FROM v WHERE id < 3 ORDER BY y DESC
 ----
 3|3
 2|2
+
+query
+(WITH c AS (SELECT 2 AS id) SELECT id FROM c) UNION ALL SELECT 1 ORDER BY 1
+----
+1
+2
+
+query
+WITH RECURSIVE r AS (SELECT * FROM (VALUES (1), (1)) x(a) UNION (WITH r AS (SELECT 1 AS a) SELECT a FROM r)) SELECT * FROM r
+----
+1
+
+statement error only behind its UNION
+WITH RECURSIVE v AS (SELECT * FROM v) SELECT * FROM v
+
+statement error must stand before
+WITH RECURSIVE a AS (SELECT * FROM v WHERE EXISTS (WITH v AS (SELECT 1) SELECT 1 FROM v)), v AS (SELECT 1) SELECT COUNT(*) FROM a

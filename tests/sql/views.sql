@@ -297,3 +297,13 @@ user alice
 
 statement error not found
 DESCRIBE TABLE described
+
+user root
+
+statement ok
+CREATE NAMESPACE IF NOT EXISTS of_views; CREATE OR REPLACE VIEW of_views.w AS SELECT 1 AS one
+
+query
+SELECT of_views.w.one, COUNT(*) FROM of_views.w GROUP BY 1
+----
+1|1
