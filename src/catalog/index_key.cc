@@ -245,4 +245,13 @@ Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const Ind
   return std::optional(std::move(entry));
 }
 
+Status CheckEntryLength(const IndexInfo& index, size_t bytes) {
+  // Clearly less than a block of the store, or each block of data and index would hold one key.
+  constexpr size_t kMostEntryBytes = 3072;
+  if (bytes <= kMostEntryBytes) return {};
+  return ExecutionError(
+      fmt::format("Index '{}' takes {} bytes of a row at most", index.name, kMostEntryBytes),
+      Reason::kIndexValueTooLong);
+}
+
 }  // namespace kalamdb::catalog

@@ -63,6 +63,10 @@ Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const Ind
                                                std::string_view prefix, const StoredRow& row,
                                                std::string_view key);
 
+// Refuses a new entry that is too long; `bytes` is its size without the prefix. The store keeps the
+// first and the last key of each of its files in memory.
+Status CheckEntryLength(const IndexInfo& index, size_t bytes);
+
 // Evaluates a table's expressions over one row, within what the writer may spend on them. What is
 // computed lives as long as this.
 class RowTerms {

@@ -63,6 +63,11 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
     }
     // An index that is being built may lack the entry of a row that keeps its values.
     if (old_entry && new_entry && old_entry->key == new_entry->key && !index.building) continue;
+    // An earlier version of the server may have stored a longer one.
+    if (new_entry &&
+        !(old_entry && new_entry->key.size() <= old_entry->key.size() && !index.building)) {
+      KDB_RETURN_IF_ERROR(CheckEntryLength(index, new_entry->key.size() - prefix.size()));
+    }
     if (old_entry) {
       KDB_RETURN_IF_ERROR(Remove(table, index, row, old_entry->key, old_entry->unique, writes));
     }

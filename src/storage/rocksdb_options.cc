@@ -12,6 +12,7 @@
 #include "base/process_memory.h"
 #include "base/thread_priority.h"
 #include "storage/block.h"
+#include "storage/long_keys.h"
 #include "storage/memtable_order.h"
 #include "storage/rocksdb_log.h"
 
@@ -180,6 +181,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   cf.target_file_size_multiplier = 2;
   cf.max_bytes_for_level_base = kLevelBaseBytes;
   cf.num_levels = kLevels;
+  if (family != Family::kMeta) cf.sst_partitioner_factory = NewLongKeyPartitioning();
   cf.level_compaction_dynamic_level_bytes = true;
   cf.compression = family == Family::kMeta ? rocksdb::kNoCompression : rocksdb::kLZ4Compression;
 
@@ -190,7 +192,6 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   // small blocks and not a whole filter.
   table.cache_index_and_filter_blocks = true;
   table.cache_index_and_filter_blocks_with_high_priority = true;
-  table.pin_top_level_index_and_filter = true;
   table.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
   table.partition_filters = true;
   table.metadata_block_size = 4 << 10;
@@ -222,7 +223,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
     table.filter_policy.reset(rocksdb::NewBloomFilterPolicy(kBloomBitsPerKey));
     table.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
   }
-  cf.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+  cf.table_factory = NewTablesWithBoundedPins(std::move(table));
   return cf;
 }
 

@@ -9,6 +9,7 @@ import unittest
 
 from kalamdb import Live, SqlError
 from test_history import flush
+from test_jobs import wait_for
 from test_memory import MemoryTest, anonymous, fill, status
 
 MEASURES = True
@@ -214,6 +215,17 @@ class TestBudget(MemoryTest):
         for sql in ("UPDATE m.counts SET n = length(repeat('x', n)) WHERE id = 1", "DELETE FROM m.counts WHERE id = 1 AND length(repeat('x', n)) = 0",
                     "INSERT INTO m.counts VALUES (1, 0) ON CONFLICT (id) DO UPDATE SET n = length(repeat('x', counts.n))"):
             self.assertRegex(root.error(sql).message, "memory|MiB")
+
+    def test_long_keys_take_no_memory_for_good(self):
+        server, root = self.start("")
+        root.sql("CREATE TABLE m.wide (id INT PRIMARY KEY, %s); CREATE INDEX ON m.wide (v0, v1, v2)" %
+                 ", ".join("v%d TEXT DEFAULT '%s'" % (i, "x" * 1000) for i in range(4)))
+        # Each pair of entries has a long common prefix, which the index of a file must then keep.
+        for i in range(0, 40000, 100):
+            root.sql("INSERT INTO m.wide (id, v0) SELECT i, i / 2 FROM generate_series(%d, %d) g(i)" % (i, i + 99))
+        self.assertEqual(root.value("SELECT COUNT(*) FROM m.wide WHERE v0 = '777'"), "2")
+        wait_for(lambda: int(root.value("SELECT bytes FROM system.memory WHERE part = 'block_cache'")) < 6 << 20, 20)
+        self.assertIn("3072 bytes", root.error("CREATE INDEX ON m.wide (v1, v2, v3, (v3 || 'y'))").message)
 
     def test_only_a_statement_that_can_fit_is_told_to_retry(self):
         _, root = self.start(WITH_BUDGET)

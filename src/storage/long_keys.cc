@@ -1,0 +1,93 @@
+#include "storage/long_keys.h"
+
+#include <rocksdb/cache.h>
+
+#include <algorithm>
+#include <utility>
+
+namespace kalamdb::storage {
+namespace {
+
+constexpr char kPartitionerName[] = "kalamdb.long_keys";
+
+class LongKeyPartitioner final : public rocksdb::SstPartitioner {
+ public:
+  const char* Name() const override { return kPartitionerName; }
+  bool CanDoTrivialMove(const rocksdb::Slice&, const rocksdb::Slice&) override { return true; }
+
+  rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
+    // A file ends when its keys have kMostBytes beyond the first kShortKeyBytes of each.
+    constexpr size_t kShortKeyBytes = 256, kMostBytes = 2 << 20;
+    const uint64_t file_bytes = request.current_output_file_size;
+    if (file_bytes < std::exchange(file_bytes_, file_bytes)) bytes_ = 0;  // a new file has begun
+    bytes_ += std::max(request.current_user_key->size(), kShortKeyBytes) - kShortKeyBytes;
+    if (bytes_ < kMostBytes) return rocksdb::kNotRequired;
+    bytes_ = 0;
+    return rocksdb::kRequired;
+  }
+
+ private:
+  uint64_t file_bytes_ = 0;
+  size_t bytes_ = 0;
+};
+
+class LongKeyPartitioning final : public rocksdb::SstPartitionerFactory {
+ public:
+  const char* Name() const override { return kPartitionerName; }
+  std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(
+      const rocksdb::SstPartitioner::Context&) const override {
+    return std::make_unique<LongKeyPartitioner>();
+  }
+};
+
+class TablesWithBoundedPins final : public rocksdb::TableFactory {
+ public:
+  explicit TablesWithBoundedPins(rocksdb::BlockBasedTableOptions options)
+      : cache_(options.block_cache) {
+    options.pin_top_level_index_and_filter = true;
+    pinning_.reset(rocksdb::NewBlockBasedTableFactory(options));
+    options.pin_top_level_index_and_filter = false;
+    evicting_.reset(rocksdb::NewBlockBasedTableFactory(options));
+  }
+
+  // RocksDB treats tables by their name, and finds their options through Inner.
+  const char* Name() const override { return pinning_->Name(); }
+  const rocksdb::Customizable* Inner() const override { return pinning_.get(); }
+  bool IsDeleteRangeSupported() const override { return pinning_->IsDeleteRangeSupported(); }
+  rocksdb::Status ValidateOptions(const rocksdb::DBOptions& db,
+                                  const rocksdb::ColumnFamilyOptions& family) const override {
+    return pinning_->ValidateOptions(db, family);
+  }
+  rocksdb::TableBuilder* NewTableBuilder(const rocksdb::TableBuilderOptions& options,
+                                         rocksdb::WritableFileWriter* file) const override {
+    return pinning_->NewTableBuilder(options, file);
+  }
+
+  using TableFactory::NewTableReader;
+  rocksdb::Status NewTableReader(const rocksdb::ReadOptions& read,
+                                 const rocksdb::TableReaderOptions& options,
+                                 std::unique_ptr<rocksdb::RandomAccessFileReader>&& file,
+                                 uint64_t file_bytes, std::unique_ptr<rocksdb::TableReader>* reader,
+                                 bool prefetch) const override {
+    const bool has_room = cache_->GetPinnedUsage() < cache_->GetCapacity();
+    return (has_room ? pinning_ : evicting_)
+        ->NewTableReader(read, options, std::move(file), file_bytes, reader, prefetch);
+  }
+
+ private:
+  const std::shared_ptr<rocksdb::Cache> cache_;
+  std::unique_ptr<rocksdb::TableFactory> pinning_, evicting_;
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::SstPartitionerFactory> NewLongKeyPartitioning() {
+  return std::make_shared<LongKeyPartitioning>();
+}
+
+std::shared_ptr<rocksdb::TableFactory> NewTablesWithBoundedPins(
+    rocksdb::BlockBasedTableOptions options) {
+  return std::make_shared<TablesWithBoundedPins>(std::move(options));
+}
+
+}  // namespace kalamdb::storage
