@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/work_meter.h"
+#include "catalog/index_key.h"
 #include "catalog/meta_keys.h"
 #include "shard/file_references.h"
 #include "shard/purge_queue.h"
@@ -164,12 +165,16 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
     if (table == nullptr) return rows;  // its own clean-up erases them
     const bool stream = table->kind == TableKind::kStream;
     RowCommand part{table, owner_, {}, false};
+    catalog::StoredRow values(*table);
     storage::RowWalk walk(*store_, all, store_->GetSnapshot(), &work);
     for (size_t bytes = 0; part.writes.size() < kBackgroundWrites && bytes < kBackgroundBytes;) {
       KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
       if (!found) break;
       KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(walk.row()));
       bytes += walk.row().size();
+      if (!table->indexes.empty() && !row.deleted() && !row.cold() && values.Set(walk.row()).ok()) {
+        bytes += catalog::EntryBytesOrZero(*table, values, walk.key().size());
+      }
       RowWrite& erase = part.writes.emplace_back();
       erase.op = stream ? WriteOp::kStreamDelete : WriteOp::kErase;
       if (!stream) erase.key = walk.key();
