@@ -2,12 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
+#include <optional>
 #include <utility>
 
 #include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "scan/scan.h"
+#include "shard/shard_map.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::ddl {
@@ -90,31 +93,75 @@ Status CheckSameRows(const storage::ReadView& before, const storage::ReadView& a
   return work.status();
 }
 
+namespace {
+
+// Adds the write for one row to `parts`, and calls `added`.
+Status PresentRow(const catalog::TablePtr& table, uint32_t index, std::string_view key,
+                  const query::StoredRow& row, const StopToken& stop,
+                  std::vector<shard::RowCommand>* parts,
+                  const std::function<Status(const shard::RowWrite&)>& added) {
+  std::string owner;
+  if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
+  if (parts->empty() || parts->back().table != table || parts->back().owner != owner) {
+    parts->push_back({table, std::move(owner), {}, false});
+    parts->back().entered_index = index;
+  }
+  shard::RowWrite& enter = parts->back().writes.emplace_back();
+  enter.op = shard::WriteOp::kEnterIndexes;
+  enter.key = key;
+  enter.row = row.view().bytes();
+  enter.expected_seq = row.view().seq();
+  enter.entry_bytes = catalog::BuildingEntryBytes(*table, row, key.size(), index);
+  if (index == 0) enter.entry_bytes += catalog::ForeignKeyBytes(*table, nullptr, &row);
+  // Some seconds. A job has no time limit.
+  constexpr uint64_t kUnitsOfRow = 10'000'000'000;
+  WorkMeter work(&stop, kUnitsOfRow, ErrorCode::kExecution,
+                 "the words of a row take too long to find");
+  KDB_RETURN_IF_ERROR(catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words,
+                                            {.building = true, .number = index}));
+  return added(enter);
+}
+
+// As PresentRows, but with a new snapshot every few seconds: a build may take hours, and erasures
+// and clean-ups wait for old snapshots. Rows that are written meanwhile enter the index by
+// themselves.
+Status PresentOnFreshSnapshots(const Deps& deps, uint32_t index, const StopToken& stop,
+                               const std::function<Result<catalog::TablePtr>()>& renew,
+                               std::vector<shard::RowCommand>* parts,
+                               const std::function<Status(const shard::RowWrite&)>& added) {
+  constexpr std::chrono::seconds kSnapshotTime(2);
+  // Only rows up to this are presented, so the build ends however fast rows are added.
+  KDB_ASSIGN_OR_RETURN(const int64_t newest,
+                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
+  std::string after;
+  for (bool more = true; std::exchange(more, false);) {
+    // From the first row on, because a slow storage may take longer for the first batch.
+    std::optional<std::chrono::steady_clock::time_point> until;
+    const storage::ReadView rows = storage::ReadView(deps.sources.store).Fixed();
+    // After the snapshot, so that it can read all rows of that.
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, renew());
+    const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
+      if (!until) until = std::chrono::steady_clock::now() + kSnapshotTime;
+      if (row.view().seq() <= newest) {
+        KDB_RETURN_IF_ERROR(PresentRow(table, index, key, row, stop, parts, added));
+      }
+      more = std::chrono::steady_clock::now() >= *until;
+      if (more) after = key;
+      return !more;
+    };
+    KDB_RETURN_IF_ERROR(query::ScanAllOwners(rows, *table, stop, present, after));
+  }
+  return {};
+}
+
+}  // namespace
+
 Status PresentRows(const storage::ReadView& rows, const catalog::TablePtr& table, uint32_t index,
                    const StopToken& stop, std::vector<shard::RowCommand>* parts,
                    const std::function<Status(const shard::RowWrite&)>& added) {
   const auto present = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
     if (rows.Replaces(storage::TablePrefix(table->id).append(key))) return true;
-    std::string owner;
-    if (!ReadEscaped(&key, &owner)) return Corruption("the key of a row is damaged");
-    if (parts->empty() || parts->back().table != table || parts->back().owner != owner) {
-      parts->push_back({table, std::move(owner), {}, false});
-      parts->back().entered_index = index;
-    }
-    shard::RowWrite& enter = parts->back().writes.emplace_back();
-    enter.op = shard::WriteOp::kEnterIndexes;
-    enter.key = key;
-    enter.row = row.view().bytes();
-    enter.expected_seq = row.view().seq();
-    enter.entry_bytes = catalog::BuildingEntryBytes(*table, row, key.size(), index);
-    if (index == 0) enter.entry_bytes += catalog::ForeignKeyBytes(*table, nullptr, &row);
-    // Some seconds. A job has no time limit.
-    constexpr uint64_t kUnitsOfRow = 10'000'000'000;
-    WorkMeter work(&stop, kUnitsOfRow, ErrorCode::kExecution,
-                   "the words of a row take too long to find");
-    KDB_RETURN_IF_ERROR(catalog::PrepareWords(*table, {nullptr, &row}, &work, &enter.words,
-                                              {.building = true, .number = index}));
-    KDB_RETURN_IF_ERROR(added(enter));
+    KDB_RETURN_IF_ERROR(PresentRow(table, index, key, row, stop, parts, added));
     return true;
   };
   return query::ScanAllOwners(rows, *table, stop, present);
@@ -164,8 +211,11 @@ Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, 
     writes = 0;
     return submit();
   };
+  // A later version of a row may keep a wrong reference, so references need one snapshot.
   KDB_RETURN_IF_ERROR(
-      PresentRows(storage::ReadView(deps.sources.store), table, index, stop, &parts, added));
+      proves_references
+          ? PresentRows(storage::ReadView(deps.sources.store), table, index, stop, &parts, added)
+          : PresentOnFreshSnapshots(deps, index, stop, renew, &parts, added));
   KDB_RETURN_IF_ERROR(submit());
   return rows;
 }

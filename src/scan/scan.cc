@@ -120,8 +120,9 @@ void RecordDeadRange(const Sources& sources, const catalog::TablePtr& table,
 }
 
 Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
-                     const StopToken& stop, const RowVisitor& visit) {
+                     const StopToken& stop, const RowVisitor& visit, std::string_view after) {
   storage::RowRange all = storage::RowsWithPrefix(storage::TablePrefix(table.id));
+  if (!after.empty()) all.lower = all.prefix + std::string(after) + '\0';
   WorkMeter work(&stop);
   storage::ViewWalk walk(rows, std::move(all), &work);
   StoredRow row(table);

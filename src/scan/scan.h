@@ -134,9 +134,10 @@ void RecordDeadRange(const Sources& sources, const catalog::TablePtr& table,
                      const RunContext& context, size_t deleted);
 
 // Visits the newest version of every live row of a table, of all owners. Use it for DDL, never for
-// an answer. Skips rows that were written by a table version newer than `table`.
+// an answer. Skips rows that were written by a table version newer than `table`. `after`: a key
+// that an earlier scan has visited; this one begins behind it.
 Status ScanAllOwners(const storage::ReadView& rows, const catalog::TableInfo& table,
-                     const StopToken& stop, const RowVisitor& visit);
+                     const StopToken& stop, const RowVisitor& visit, std::string_view after = {});
 
 // The frame that a statement's expressions run in. `context` and `arena` outlive it.
 expr::EvalFrame MakeFrame(IdSource* ids, MemoryBudget* memory, const RunContext& context,

@@ -5,6 +5,7 @@ import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Live, Server
 from test_history import flush
+from test_jobs import ended, job_of, wait_for
 
 SECONDS = 4
 
@@ -71,6 +72,26 @@ class IndexChanges(unittest.TestCase):
             thread.join()
         self.assertEqual(wrong, [])
         self.assertGreater(counts[0], 100)
+
+    def test_a_long_build_delays_no_erasure_and_misses_no_row(self):
+        self.root.sql("CREATE TABLE t.slow (id INT PRIMARY KEY, v TEXT, n INT) WITH (TYPE = 'SHARED'); CREATE USER 'gone' WITH PASSWORD '%s' ROLE user;"
+                      "CREATE TABLE t.own (id INT PRIMARY KEY) WITH (TYPE = 'USER'); EXECUTE AS USER 'gone' (INSERT INTO t.own VALUES (1));"
+                      "INSERT INTO t.slow SELECT g, 'a', 0 FROM generate_series(1, 700) AS s(g)" % PASSWORD)
+        words = "to_tsvector('simple', left(regexp_replace(repeat(v, 20000), '(a|b)(c?)', 'x', 'g'), 3))"
+        builder = threading.Thread(target=self.server.login().sql, args=["CREATE INDEX slowly ON t.slow USING gin (%s)" % words])
+        builder.start()
+        building = lambda: self.root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'index' AND status = 'running'")
+        wait_for(building)
+        # The rows that the build meets from now on are newer than its first snapshot, and of another version of the table.
+        self.root.sql("ALTER TABLE t.slow ADD more INT; UPDATE t.slow SET n = 1 WHERE id % 100 = 0")
+        flush(self.root, "t.slow")
+        self.assertEqual(ended(self.root, job_of(self.root.sql("DROP USER 'gone' CASCADE")))["status"], "completed")
+        self.assertTrue(building())
+        builder.join()
+        wait_for(lambda: not building())
+        query = "SELECT COUNT(*) FROM t.slow WHERE %s @@ to_tsquery('simple', 'xxx')" % words
+        self.assertIn("slowly", str(self.root.rows("EXPLAIN " + query)))
+        self.assertEqual(self.root.value(query), "700")
 
     def test_a_live_query_is_told_that_flushed_rows_went_with_truncate(self):
         self.root.sql("CREATE TABLE t.told (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO t.told VALUES (1)")
