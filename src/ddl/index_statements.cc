@@ -63,17 +63,24 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
   return fmt::format("{}_{}", CutAtCharacter(stem, kLongestStem), spec.unique ? "key" : "idx");
 }
 
-// Checks what was given and finds a name for what was not. `others`: indexes made along with it.
-Result<std::string> NameFor(const Deps& deps, sql::Dialect dialect, const std::string& ns,
-                            const std::string& table, const sql::IndexSpec& spec,
-                            const std::vector<catalog::IndexInfo>& others) {
-  std::set<std::string, std::less<>> names;
-  for (const catalog::IndexInfo& other : others) names.insert(other.name);
+using IndexNames = std::set<std::string, std::less<>>;
+
+// Those of the namespace, or of `only_table` if it is not empty.
+Result<IndexNames> TakenNames(const Deps& deps, const std::string& ns,
+                              std::string_view only_table) {
+  IndexNames names;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& info) {
-    if (spec.of_reference && info.name != table) return true;
+    if (!only_table.empty() && info.name != only_table) return true;
     for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
     return true;
   }));
+  return names;
+}
+
+// Checks what was given and finds a name for what was not.
+Result<std::string> NameFor(const Deps& deps, sql::Dialect dialect, const std::string& ns,
+                            const std::string& table, const sql::IndexSpec& spec,
+                            const IndexNames& names) {
   const auto is_taken = [&](const std::string& name) { return names.contains(name); };
   if (!spec.name.empty() && !spec.of_reference) {
     if (std::string reason = sql::BadTableNameReason(spec.name, dialect); !reason.empty()) {
@@ -235,6 +242,7 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
                                                           const std::string& ns,
                                                           const sql::CreateTable& s) {
   std::vector<catalog::IndexInfo> indexes;
+  IndexNames taken;
   for (const sql::IndexSpec& spec : s.indexes) {
     KDB_RETURN_IF_ERROR(CheckParts(spec.columns.size()));
     catalog::IndexInfo index;
@@ -253,10 +261,13 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
       only_key = only_key && column->primary_key;
     }
     if (only_key) continue;  // it is unique as it is
-    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, s.name.table, spec, indexes));
+    if (indexes.empty()) {
+      KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns, ""));
+    }
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, s.name.table, spec, taken));
+    taken.insert(index.name);
     index.number = static_cast<uint32_t>(indexes.size()) + 1;
     indexes.push_back(std::move(index));
-    // At once, because each name costs a walk through the namespace.
     KDB_RETURN_IF_ERROR(CheckIndexCount(indexes.size()));
   }
   return indexes;
@@ -355,7 +366,9 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
-    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, {}));
+    KDB_ASSIGN_OR_RETURN(const IndexNames taken,
+                         TakenNames(deps, ns, s.index.of_reference ? table->name : ""));
+    KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, taken));
     index.unique = s.index.unique;
     index.standalone = s.index.standalone;
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
