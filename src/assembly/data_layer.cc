@@ -248,8 +248,10 @@ void DataLayer::ReserveIds(int64_t mark) {
                                    catalog::EncodeCounter(mark));
   command.done = [this](const shard::CommandOutcome& outcome) {
     if (outcome.status.ok()) return;
-    runtime_.log->Repeated(LogLevel::kError, "ids", "cannot reserve ids: {}",
-                           outcome.status.message());
+    // kUnavailable passes by itself; it also comes with each planned change of the leader.
+    const bool passes = outcome.status.code() == ErrorCode::kUnavailable;
+    runtime_.log->Repeated(passes ? LogLevel::kDebug : LogLevel::kError, "ids",
+                           "cannot reserve ids: {}", outcome.status.message());
     ids->ReserveFailed();
   };
   executor->Submit(std::move(command));
