@@ -26,21 +26,22 @@ class LoginRoute final : public AuthRoute {
     auth::LoginAttempt attempt{*user, *password, x->network(), x->local};
     const auth::LoginOutlook ahead = deps.authenticator->LookAhead(attempt);
     if (ahead.wait_seconds != 0) return x->Answer(RateLimited(ahead.wait_seconds));
-    x->AnswerFrom(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
-                  ahead.share,
-                  [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
-                   ip = x->client.ToString()] {
-                    const auth::LoginResult login = deps.authenticator->Login(attempt);
-                    if (login.failure == AuthFailure::kTooMany) {
-                      return RateLimited(login.wait_seconds);
-                    }
-                    if (login.failure == AuthFailure::kInvalid)
-                      deps.logins().WrongPassword(login, ip);
-                    if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-                    if (IsAdmin(login.user->role))
-                      deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
-                    return TokensAnswer(*login.user, login.tokens, secure);
-                  });
+    x->AnswerAfterHashing(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
+                          ahead.share,
+                          [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
+                           ip = x->client.ToString()] {
+                            const auth::LoginResult login = deps.authenticator->Login(attempt);
+                            if (login.failure == AuthFailure::kTooMany) {
+                              return RateLimited(login.wait_seconds);
+                            }
+                            if (login.failure == AuthFailure::kInvalid)
+                              deps.logins().WrongPassword(login, ip);
+                            if (login.failure != AuthFailure::kNone)
+                              return AuthError(login.failure);
+                            if (IsAdmin(login.user->role))
+                              deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
+                            return TokensAnswer(*login.user, login.tokens, secure);
+                          });
   }
 };
 

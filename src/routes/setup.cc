@@ -77,8 +77,8 @@ class SetupRoute final : public AuthRoute {
     }
     request.ip = x->client.ToString();
     const ServerDeps& deps = x->context->deps;
-    x->AnswerFrom(&deps.workers->passwords, x->network(),
-                  [&deps, request = std::move(request)] { return SetUp(deps, request); });
+    x->AnswerAfterHashing(&deps.workers->passwords, x->network(),
+                          [&deps, request = std::move(request)] { return SetUp(deps, request); });
   }
 };
 

@@ -99,10 +99,10 @@ class SignupRoute final : public AuthRoute {
     }
     account.ip = x->client.ToString();
     account.network = x->network();
-    x->AnswerFrom(&deps.workers->passwords, x->network(),
-                  [&deps, account, invitation, secure = SecureCookies(*x)] {
-                    return SignUp(deps, account, invitation, secure);
-                  });
+    x->AnswerAfterHashing(&deps.workers->passwords, x->network(),
+                          [&deps, account, invitation, secure = SecureCookies(*x)] {
+                            return SignUp(deps, account, invitation, secure);
+                          });
   }
 };
 
@@ -174,13 +174,13 @@ class ResetRoute final : public AuthRoute {
                                   .password = password.Take(),
                                   .ip = x->client.ToString(),
                                   .network = std::string(x->network())};
-    x->AnswerFrom(&deps.workers->passwords, x->network(),
-                  [&deps, account, token = *token, secure = SecureCookies(*x)] {
-                    const Result<auth::User> user =
-                        EnrollmentOf(deps).ResetPassword(account, token);
-                    if (user.code() == ErrorCode::kUnauthorized) return Spent();
-                    return user.ok() ? LoggedIn(deps, *user, secure) : NotStored("password");
-                  });
+    x->AnswerAfterHashing(
+        &deps.workers->passwords, x->network(),
+        [&deps, account, token = *token, secure = SecureCookies(*x)] {
+          const Result<auth::User> user = EnrollmentOf(deps).ResetPassword(account, token);
+          if (user.code() == ErrorCode::kUnauthorized) return Spent();
+          return user.ok() ? LoggedIn(deps, *user, secure) : NotStored("password");
+        });
   }
 
  private:

@@ -68,6 +68,16 @@ void Exchange::AnswerFrom(workers::WorkerPool* pool, std::string account,
                  [make = std::move(make)](const auto& channel) { channel->Complete(make()); }});
 }
 
+void Exchange::AnswerAfterHashing(workers::WorkerPool* pool, std::string account,
+                                  std::function<Response()> make) {
+  Response refusal = EnvelopeError(*this, 503, "NOT_LEADER", "The leader is changing; try again");
+  refusal.headers = kRetrySoon;
+  AnswerFrom(
+      pool, std::move(account),
+      [server = context, refusal = std::make_shared<Response>(std::move(refusal)),
+       make = std::move(make)] { return server->has_successor ? std::move(*refusal) : make(); });
+}
+
 std::string DescribeBodyFault(BodyFault fault, size_t limit) {
   if (fault == BodyFault::kTooLarge)
     return fmt::format("{} {} bytes", error_words::kBodyTooLarge, limit);

@@ -72,6 +72,10 @@ struct Exchange {
   void DeferTo(workers::WorkerPool* pool, Work work);
   // The same for an answer in one piece.
   void AnswerFrom(workers::WorkerPool* pool, std::string account, std::function<Response()> make);
+  // The same for work that hashes a password, which nothing can interrupt. While the leader of a
+  // cluster changes it is refused, because this node hears no other node until all work has ended.
+  void AnswerAfterHashing(workers::WorkerPool* pool, std::string account,
+                          std::function<Response()> make);
 };
 
 enum class BodyFault : uint8_t {

@@ -16,7 +16,7 @@ import unittest
 
 import uploads
 from clusters import Cluster, until
-from kalamdb import GENEROUS, Client, Live, SqlError
+from kalamdb import GENEROUS, PASSWORD, Client, Live, SqlError
 from s3server import S3Server
 from test_history import compact, flush
 from test_jobs import ended, fill, job_of
@@ -157,6 +157,18 @@ class TestLeaders(ClusterTest):
         self.assert_unnoticed(counters)
         self.assertFalse(self.root.dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
         self.assertEqual(self.root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'CLUSTER'"), "13")
+
+    def test_logins_that_wait_do_not_delay_a_hand_over(self):
+        nodes = self.serve(bcrypt_cost=12)
+        leader, statuses = self.cluster.leader(), []
+        connections = [leader.connect() for _ in range(16)]
+        for connection in connections:
+            self.addCleanup(connection.close)
+            connection.request("POST", "/v1/api/auth/login", json.dumps({"user": "root", "password": PASSWORD}), {"Content-Type": "application/json"})
+        statuses.append(connections[0].getresponse().status)
+        self.at(leader).sql("CLUSTER TRANSFER-LEADER %d" % self.cluster.number(next(node for node in nodes if node is not leader)))
+        statuses += [connection.getresponse().status for connection in connections[1:]]
+        self.assertEqual(set(statuses), {200, 503})
 
     def test_half_a_request_goes_on_under_the_next_leader(self):
         nodes = self.serve()
