@@ -1,10 +1,15 @@
 #include "postgres/column_labels.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
+#include "base/ascii.h"
 #include "postgres/words.h"
+#include "sql/lexer.h"
 #include "sql/parser.h"
+#include "sql/tree_walk.h"
 #include "types/pg_types.h"
 
 namespace kalamdb::postgres {
@@ -43,6 +48,77 @@ std::string NameOf(const Expr& e) {
   }
 }
 
+// Finds the calls that are outputs without an alias, and the names of all columns.
+class UnnamedCalls final : public sql::TreeWalk {
+ public:
+  std::map<size_t, std::string> labels;  // by the call's position in the text
+  std::set<std::string> columns;
+
+ private:
+  // No label may repeat the name of another output, and a star may stand for any name.
+  void EnterSelect(sql::Select* select) override {
+    std::map<std::string, size_t> uses;
+    for (const sql::SelectItem& item : select->items) {
+      if (item.expr->kind == ExprKind::kStar) return;
+      ++uses[item.alias.empty() ? LabelOf(*item.expr) : AsciiLower(item.alias)];
+    }
+    for (const sql::SelectItem& item : select->items) {
+      const Expr* e = item.expr.get();
+      while (e->kind == ExprKind::kCast) e = e->args[0].get();
+      if (!item.alias.empty() || e->kind != ExprKind::kCall || e->location < 0) continue;
+      std::string label = LabelOf(*item.expr);
+      if (uses[label] == 1 && label.find('"') == std::string::npos)
+        labels.emplace(static_cast<size_t>(e->location), std::move(label));
+    }
+  }
+  void EnterExpr(sql::ExprPtr* e) override {
+    if ((*e)->kind == ExprKind::kColumn) columns.insert((*e)->path.back());
+  }
+};
+
+// The stored text of a view is read as over HTTP, where count(*) is not called `count`. So this
+// writes the label behind each call whose label the query also uses as a name.
+void WriteLabels(std::string* text) {
+  Result<sql::Statement> query = sql::ParseStatement(*text);
+  std::vector<sql::Token> tokens;
+  if (!query.ok() || !sql::Lex(*text, &tokens).ok()) return;
+  UnnamedCalls calls;
+  calls.Walk(&query->body);
+  std::erase_if(calls.labels, [&](const auto& c) { return !calls.columns.contains(c.second); });
+  if (calls.labels.empty()) return;
+  std::string labelled;
+  size_t copied = 0;
+  std::vector<const std::string*> open(1);  // for each bracket: the label of the item at hand
+  const auto end_item = [&](size_t at) {
+    const std::string* const label = std::exchange(open.back(), nullptr);
+    if (label == nullptr) return;
+    labelled += text->substr(copied, at - copied) + " AS \"" + *label + "\"";
+    copied = at;
+  };
+  std::string before;
+  size_t end = 0;  // of the token before
+  for (const sql::Token& token : tokens) {
+    const std::string_view spelled = token.In(*text);
+    const auto at = static_cast<size_t>(spelled.data() - text->data());
+    std::string word = AsciiUpper(spelled);
+    if (IsAmong(word,
+                ", ) ; FROM WHERE HAVING WINDOW ORDER LIMIT OFFSET FETCH UNION INTERSECT EXCEPT") ||
+        (word == "GROUP" && before != "WITHIN")) {
+      end_item(end);
+    }
+    if (const auto call = calls.labels.find(at); call != calls.labels.end())
+      open.back() = &call->second;
+    if (word == "(" || word == "[") open.push_back(nullptr);
+    if ((word == ")" || word == "]") && open.size() > 1) open.pop_back();
+    before = std::move(word);
+    end = at + spelled.size();
+  }
+  end_item(end);
+  labelled += text->substr(copied);
+  // A call within parentheses or CAST has got its label too early.
+  if (sql::ParseStatement(labelled).ok()) *text = std::move(labelled);
+}
+
 }  // namespace
 
 std::string LabelOf(const Expr& e) {
@@ -54,6 +130,7 @@ std::string LabelOf(const Expr& e) {
 }
 
 void NameColumns(sql::CreateView* view) {
+  WriteLabels(&view->query);
   if (!view->columns.empty()) return;
   const Result<sql::Statement> query = sql::ParseStatement(view->query);
   const auto* const root = query.ok() ? std::get_if<sql::SelectPtr>(&query->body) : nullptr;

@@ -510,6 +510,18 @@ class TestMessages(PgTest):
     def test_a_with_query_may_have_the_name_of_a_catalog_table(self):
         self.assertEqual(self.rows("WITH pg_tables AS (SELECT 7 AS id), pg_x AS (TABLE pg_tables) SELECT id FROM pg_x"), [(7,)])
 
+    def test_a_view_may_use_the_labels_of_its_calls(self):
+        self.db.execute("CREATE TABLE tallies (id INT PRIMARY KEY, g TEXT, count INT); INSERT INTO tallies VALUES (1, 'a', 1), (2, 'a', 1), (3, 'b', 9)")
+        for query in ("SELECT g, count(*) FROM tallies GROUP BY g, count ORDER BY count DESC LIMIT 1",
+                      "SELECT g, sum(id) FILTER (WHERE id IN (1, 2))::int -- a comment\nFROM tallies GROUP BY g ORDER BY sum",
+                      "SELECT id, (SELECT count FROM (SELECT count(*) FROM tallies) s) FROM tallies ORDER BY id",
+                      "SELECT (length(g)), g AS length2 FROM tallies ORDER BY id"):
+            self.db.execute("CREATE VIEW tallied AS " + query)
+            self.assertEqual(self.rows("TABLE tallied"), self.rows(query), query)
+            self.db.execute("DROP VIEW tallied")
+        self.db.execute("CREATE VIEW tallied AS SELECT count, count(*) FROM tallies GROUP BY count")
+        self.assertEqual(self.rows("SELECT count FROM tallied ORDER BY 1"), [(1,), (9,)])
+
     def test_a_type_may_begin_with_reg(self):
         self.assertEqual(self.rows("SELECT 'north'::public.region"), [("north",)])
 
