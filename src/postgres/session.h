@@ -95,7 +95,8 @@ class Session {
     // For a client that has not asked for the types: that of each parameter whose place wants a
     // date or a time without a zone, else 0. Empty until a value with an offset comes.
     std::vector<int32_t> zoneless;
-    std::vector<bool> compared = {};  // ComparedParameters; empty once they have their types
+    std::vector<bool> compared =
+        {};  // see CompleteParameterTypes; empty once they have their types
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
   // A statement with all that it needs to run; also a cursor.
@@ -189,8 +190,9 @@ class Session {
   PortalPtr FindPortal(std::string_view name);
   bool Keep(const std::string& name, const PreparedPtr& prepared);
   bool Keep(const std::string& name, const PortalPtr& portal);
-  // Fills Prepared::zoneless, and then parses the values of the portal again that need it.
+  // Gives the parameters of Prepared::compared their inferred types.
   void TypeCompared(const PreparedPtr& prepared);
+  // Fills Prepared::zoneless, and then parses the values of the portal again that need it.
   void DropOffsets(const PortalPtr& portal);
   static Status Retype(Portal* portal);
   // For the engine; without SQL if the session answers the statement itself.

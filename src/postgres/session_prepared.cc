@@ -22,12 +22,11 @@ void Session::OnParse(std::string_view body) {
     KDB_ASSIGN_OR_RETURN(std::vector<Statement> statements, ReadStatements(parse.sql));
     if (statements.size() > 1)
       return InvalidSql("cannot insert multiple commands into a prepared statement");
-    CompleteParameterTypes(statements[0].sql, &parse.types);
     auto prepared =
         std::make_shared<Prepared>(Prepared{std::move(statements[0]), std::move(parse.types)});
-    if (prepared->statement.own == nullptr) {
-      prepared->compared = ComparedParameters(prepared->statement.sql, prepared->types.size());
-    }
+    const Statement& statement = prepared->statement;
+    CompleteParameterTypes(statement.sql, &prepared->types,
+                           statement.own == nullptr ? &prepared->compared : nullptr);
     return Named(parse.name, std::move(prepared));
   };
   Read<Named>(body, read, [this](const Named& made) {

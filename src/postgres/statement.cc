@@ -109,30 +109,11 @@ std::string TagOfRows(std::string_view tag, uint64_t rows) {
                      rows);
 }
 
-void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types) {
-  std::ranges::replace(*types, kUnknownOid, 0);
-  std::vector<sql::Token> tokens;
-  if (text.find('$') == std::string_view::npos || !sql::Lex(text, &tokens).ok()) return;
-  sql::TokenCursor cursor(text, tokens);
-  if (cursor.Is("PREPARE")) return;  // they are those of the statement within
-  for (; !cursor.AtEnd(); cursor.Skip()) {
-    if (cursor.Peek().kind != sql::TokenKind::kParam) continue;
-    const uint16_t number = sql::ParameterNumber(cursor.Text(cursor.Peek()));
-    // A text cannot name all parameters up to a higher one; the engine refuses it.
-    if (number == 0 || number > text.size()) continue;
-    if (types->size() < number) types->resize(number);
-    int32_t& type = (*types)[number - 1U];
-    if (type == 0 && cursor.Text(cursor.Peek(1)) == "::" && cursor.Is("OID", 2)) {
-      type = cursor.IsSymbol('[', 3) ? kOidArrayOid : kOidOid;
-    }
-  }
-}
+namespace {
 
-std::vector<bool> ComparedParameters(std::string_view text, size_t count) {
+std::vector<bool> ComparedParameters(sql::TokenCursor cursor, size_t count) {
   std::vector<bool> compared;
-  std::vector<sql::Token> tokens;
-  if (count < 2 || !sql::Lex(text, &tokens).ok()) return compared;
-  for (sql::TokenCursor cursor(text, tokens); !cursor.AtEnd(); cursor.Skip()) {
+  for (; count >= 2 && !cursor.AtEnd(); cursor.Skip()) {
     const auto is_param = [&](size_t i) { return cursor.Peek(i).kind == sql::TokenKind::kParam; };
     const auto word = [&](size_t i) { return AsciiUpper(cursor.Text(cursor.Peek(i))); };
     if (!is_param(1) || !is_param(3) || !IsAmong(word(2), "< <= > >= BETWEEN")) continue;
@@ -149,6 +130,29 @@ std::vector<bool> ComparedParameters(std::string_view text, size_t count) {
     }
   }
   return compared;
+}
+
+}  // namespace
+
+void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types,
+                            std::vector<bool>* compared) {
+  std::ranges::replace(*types, kUnknownOid, 0);
+  std::vector<sql::Token> tokens;
+  if (text.find('$') == std::string_view::npos || !sql::Lex(text, &tokens).ok()) return;
+  sql::TokenCursor cursor(text, tokens);
+  if (cursor.Is("PREPARE")) return;  // they are those of the statement within
+  for (; !cursor.AtEnd(); cursor.Skip()) {
+    if (cursor.Peek().kind != sql::TokenKind::kParam) continue;
+    const uint16_t number = sql::ParameterNumber(cursor.Text(cursor.Peek()));
+    // A text cannot name all parameters up to a higher one; the engine refuses it.
+    if (number == 0 || number > text.size()) continue;
+    if (types->size() < number) types->resize(number);
+    int32_t& type = (*types)[number - 1U];
+    if (type == 0 && cursor.Text(cursor.Peek(1)) == "::" && cursor.Is("OID", 2)) {
+      type = cursor.IsSymbol('[', 3) ? kOidArrayOid : kOidOid;
+    }
+  }
+  if (compared != nullptr) *compared = ComparedParameters({text, tokens}, types->size());
 }
 
 }  // namespace kalamdb::postgres

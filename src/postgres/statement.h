@@ -33,9 +33,9 @@ std::string TagOfRows(std::string_view tag, uint64_t rows);
 
 // Gives each $n of `sql` a place in `types`: 0, or the type of $n::oid, for which the engine has no
 // word.
-void CompleteParameterTypes(std::string_view sql, std::vector<int32_t>* types);
-// For each of `count` parameters, whether `sql` compares it with another one by order, as in
-// $1 <= $2. Without types they would be compared as texts. Empty: none is.
-std::vector<bool> ComparedParameters(std::string_view sql, size_t count);
+// `compared`, if given, tells for each parameter whether `sql` compares it with another one by
+// order, as in $1 <= $2. Without types they would be compared as texts. It stays empty if none is.
+void CompleteParameterTypes(std::string_view sql, std::vector<int32_t>* types,
+                            std::vector<bool>* compared = nullptr);
 
 }  // namespace kalamdb::postgres

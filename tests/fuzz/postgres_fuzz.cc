@@ -19,8 +19,8 @@ void FuzzStatements(std::string_view text) {
   const DataType declared[] = {TypeOfOid(kOidArrayOid), TypeOfOid(kNumericOid)};
   for (const Statement& statement : *statements) {
     std::vector<int32_t> types;
-    CompleteParameterTypes(statement.sql, &types);
-    (void)ComparedParameters(statement.sql, types.size());
+    std::vector<bool> compared;
+    CompleteParameterTypes(statement.sql, &types, &compared);
     if (const auto* set = std::get_if<SetSettings>(statement.own.get())) {
       for (const SetSetting& change : set->changes)
         (void)settings.Set(change.name, change.value.value_or(""));
