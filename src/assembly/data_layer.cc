@@ -72,17 +72,15 @@ Status DataLayer::OpenFiles() {
     runtime_.log->Info("storage", "there is no database in {}: a new, empty one begins",
                        data.root());
   }
-  const shard::ShardMap shards;
-  KDB_RETURN_IF_ERROR(
-      storage::CheckOrCreateFormat(data, shards.user_shards, [&](int earlier) -> Status {
-        KDB_ASSIGN_OR_RETURN(
-            const std::string kept,
-            backup::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
-        runtime_.log->Warn("storage",
-                           "the data was of format {} and becomes {}; what was there is in {}/",
-                           earlier, storage::kFormatVersion, kept);
-        return {};
-      }));
+  KDB_RETURN_IF_ERROR(storage::CheckOrCreateFormat(data, [&](int earlier) -> Status {
+    KDB_ASSIGN_OR_RETURN(
+        const std::string kept,
+        backup::KeepData(data, fmt::format("before-format-{}", storage::kFormatVersion)));
+    runtime_.log->Warn("storage",
+                       "the data was of format {} and becomes {}; what was there is in {}/",
+                       earlier, storage::kFormatVersion, kept);
+    return {};
+  }));
   storage::StoreOptions options = StoreOptionsOf(runtime_.config);
   options.max_open_files = runtime_.files.store;
   options.log = runtime_.log;
@@ -114,7 +112,6 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   const storage::DataDirectory& data = runtime_.data;
   store = std::move(kept);
   if (store == nullptr) KDB_RETURN_IF_ERROR(OpenFiles());
-  const shard::ShardMap shards;
   CleanTemporary(data.Path(storage::part::kTemporary));
   if (runtime_.node != nullptr) KDB_RETURN_IF_ERROR(runtime_.node->Open(store.get()));
   catalog =
@@ -146,7 +143,6 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
           }},
       runtime_.config.storage.rocksdb.accept_lost_writes);
   shard::PipelineOptions pipeline;
-  pipeline.shards = shards;
   pipeline.catalog = catalog.get();
   pipeline.retention = RetentionRules();
   pipeline.max_queued_bytes = runtime_.config.memory.write_queue_bytes;
@@ -174,7 +170,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
     KDB_RETURN_IF_ERROR(executor->Execute(std::move(seed)).status);
   }
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
-  KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get(), shards));
+  KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get()));
   KDB_ASSIGN_OR_RETURN(const bool rewound, NoteRewind());
   KDB_ASSIGN_OR_RETURN(int64_t mark,
                        catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));

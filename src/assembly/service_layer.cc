@@ -58,8 +58,7 @@ Status ServiceLayer::OpenJobs() {
   KDB_ASSIGN_OR_RETURN(jobs, jobs::Jobs::Open(d));
   uploads = std::make_unique<cold::Uploads>(
       cold::UploadDeps{data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                       data_.executor.get(), data_.ids.get(), &runtime_.clock,
-                       data_.executor->shards(), StorageOfUser(),
+                       data_.executor.get(), data_.ids.get(), &runtime_.clock, StorageOfUser(),
                        runtime_.config.files.max_files_per_folder},
       jobs.get());
   const auto remove_files = [this](TableId first, TableId last,

@@ -60,7 +60,6 @@ void SqlLayer::OpenLive() {
   hub_deps.sources = sources;
   hub_deps.sources.virtual_tables = nullptr;  // system tables report no changes
   hub_deps.send_memory = runtime_.send_memory.get();
-  hub_deps.shards = data_.executor->shards();
   hub_deps.restored_millis = data_.restored_millis;
   hub_deps.authenticator = services_.authenticator.get();
   if (!runtime_.follows) hub_deps.topics = services_.broker.get();
@@ -124,7 +123,6 @@ Status SqlLayer::OpenAnalytics() {
   flush_deps.files = segment_files.get();
   flush_deps.reader = segment_reader.get();
   flush_deps.clock = &runtime_.clock;
-  flush_deps.shards = data_.executor->shards();
   flush_deps.storage_of_user = services_.StorageOfUser();
   KDB_ASSIGN_OR_RETURN(flush_deps.first_number, backup::FirstSegmentNumber(runtime_.data));
   if (runtime_.node != nullptr) flush_deps.writer = cold::NewFileMark();
@@ -174,7 +172,6 @@ Status SqlLayer::Open() {
   transaction_deps.config = &runtime_.config;
   transaction_deps.clock = &runtime_.clock;
   transaction_deps.store = data_.store.get();
-  transaction_deps.shards = data_.executor->shards();
   transaction_deps.ids = data_.ids.get();
   transaction_deps.memory = runtime_.statement_memory.get();
   transaction_deps.expire_by = [this](int64_t unix_millis) {

@@ -15,7 +15,6 @@
 #include "cold/checksum.h"
 #include "cold/segment.h"
 #include "cold/upload_record.h"
-#include "shard/shard_map.h"
 #include "storage/checkpoint_check.h"
 #include "storage/data_directory.h"
 #include "storage/format_file.h"
@@ -135,8 +134,7 @@ class Backup {
     KDB_RETURN_IF_ERROR(storage::VerifyCheckpoint(copy_ / part::kStore.name, &stop_));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
     KDB_RETURN_IF_ERROR(CopyUploads(after));
-    KDB_RETURN_IF_ERROR(
-        storage::WriteFormat(storage::DataDirectory(copy_), shard::ShardMap().user_shards));
+    KDB_RETURN_IF_ERROR(storage::WriteFormat(storage::DataDirectory(copy_)));
     return SyncFileSystem(directory_);
   }
 

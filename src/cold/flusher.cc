@@ -13,6 +13,7 @@
 #include "cold/manifest_writer.h"
 #include "cold/segment_paths.h"
 #include "shard/command.h"
+#include "shard/shard_map.h"
 #include "storage/keys.h"
 #include "storage/row_walk.h"
 
@@ -298,10 +299,10 @@ Result<std::optional<Flusher::Directory>> Flusher::FindUnnamedFiles(std::string_
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
                        deps_.storages->For(*table, part.owner, deps_.storage_of_user));
   if (InDirectory(storage)) {
-    found = Directory{
-        storage.id,
-        SegmentDirectory(storage, *table, part.owner, deps_.shards.Of(*table, part.owner)),
-        table->schema->has_files()};
+    found =
+        Directory{storage.id,
+                  SegmentDirectory(storage, *table, part.owner, shard::ShardOf(*table, part.owner)),
+                  table->schema->has_files()};
   }
   return found;
 }

@@ -7,6 +7,7 @@
 #include "base/local_files.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
+#include "shard/shard_map.h"
 #include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
@@ -47,7 +48,7 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.path = last && last->storage_id == storage.id
                ? last->directory()
                : SegmentDirectory(storage, *rows.table, rows.owner,
-                                  deps.shards.Of(*rows.table, rows.owner));
+                                  shard::ShardOf(*rows.table, rows.owner));
   // A PUT that has timed out may still arrive, and must not replace the file of a later attempt.
   s.path += "/" + SegmentFileName(number, InDirectory(storage) ? deps.writer : NewFileMark());
   KDB_ASSIGN_OR_RETURN(const std::string path, deps.storages->NewFile(storage, s.path));

@@ -13,7 +13,6 @@
 #include "cold/segment_reader.h"
 #include "cold/storages.h"
 #include "shard/executor.h"
-#include "shard/shard_map.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::cold {
@@ -27,7 +26,6 @@ struct FlushDeps {
   SegmentFiles* files = nullptr;
   SegmentReader* reader = nullptr;
   const Clock* clock = nullptr;
-  shard::ShardMap shards;
   // The storage that an account prefers for its rows; empty: none.
   std::function<Result<std::string>(const std::string& user)> storage_of_user;
   // The lowest number for new files: no name is used again after a restore.

@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
 #include "shard/file_references.h"
+#include "shard/shard_map.h"
 #include "storage/prefix_walk.h"
 
 namespace kalamdb::cold {
@@ -77,7 +78,7 @@ Result<Uploads::Hold> Uploads::Add(const catalog::TableInfo& table, const std::s
   KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo storage,
                        deps_.storages->For(table, owner, deps_.storage_of_user));
   const std::string directory =
-      SegmentDirectory(storage, table, owner, deps_.shards.Of(table, owner));
+      SegmentDirectory(storage, table, owner, shard::ShardOf(table, owner));
   const std::string scope = storage::OwnerPrefix(table.id, owner);
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(scope));
   std::vector<int64_t> ids;

@@ -19,7 +19,6 @@
 #include "cold/upload_record.h"
 #include "jobs/jobs.h"
 #include "shard/executor.h"
-#include "shard/shard_map.h"
 
 namespace kalamdb::cold {
 
@@ -31,7 +30,6 @@ struct UploadDeps {
   shard::CommandExecutor* executor = nullptr;
   IdSource* ids = nullptr;
   const Clock* clock = nullptr;
-  shard::ShardMap shards;
   Storages::StorageOfUser storage_of_user;
   uint64_t files_per_folder = 5000;
 };

@@ -131,8 +131,7 @@ Status PresentOnFreshSnapshots(const Deps& deps, uint32_t index, const StopToken
                                const std::function<Status(const shard::RowWrite&)>& added) {
   constexpr std::chrono::seconds kSnapshotTime(2);
   // Only rows up to this are presented, so the build ends however fast rows are added.
-  KDB_ASSIGN_OR_RETURN(const int64_t newest,
-                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
+  KDB_ASSIGN_OR_RETURN(const int64_t newest, shard::NewestSeq(*deps.sources.store, nullptr));
   std::string after;
   for (bool more = true; std::exchange(more, false);) {
     // From the first row on, because a slow storage may take longer for the first batch.

@@ -23,8 +23,7 @@ void CorrectIfLate(const Deps& deps, int64_t guessed_millis,
 }  // namespace
 
 Result<int64_t> NewestTime(const Deps& deps) {
-  KDB_ASSIGN_OR_RETURN(const int64_t newest,
-                       shard::NewestSeq(*deps.sources.store, shard::ShardMap(), nullptr));
+  KDB_ASSIGN_OR_RETURN(const int64_t newest, shard::NewestSeq(*deps.sources.store, nullptr));
   return std::max(SnowflakeMillis(newest), deps.clock->WallMillis());
 }
 

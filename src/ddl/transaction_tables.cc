@@ -273,7 +273,7 @@ Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken&
   if (deps.committer->stages()) return steps(deps);
   for (int attempt = 1;; ++attempt) {
     KDB_RETURN_IF_ERROR(stop.Check());
-    shard::Transaction no_rows(deps.sources.store, shard::ShardMap(), 0, nullptr);
+    shard::Transaction no_rows(deps.sources.store, 0, nullptr);
     TransactionTables tables(deps, scope.role, &no_rows, deps.sources.memory);
     KDB_ASSIGN_OR_RETURN(Report report, steps(tables.deps()));
     const Status outcome = tables.Commit(scope, stop);

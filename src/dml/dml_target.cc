@@ -80,10 +80,9 @@ Status NoteLookUps(const Sources& sources, const RunContext& context, const RowR
       rules->looked_up().empty() || context.view.snapshot() == nullptr) {
     return {};
   }
-  // Policies belong to SHARED tables, whose shard has the same name in every map.
-  KDB_ASSIGN_OR_RETURN(command->judged_at,
-                       shard::SnapshotBoundary(*sources.store, shard::ShardMap(),
-                                               *context.view.snapshot(), table, ""));
+  KDB_ASSIGN_OR_RETURN(
+      command->judged_at,
+      shard::SnapshotBoundary(*sources.store, *context.view.snapshot(), table, ""));
   return {};
 }
 

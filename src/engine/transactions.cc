@@ -1,4 +1,5 @@
 #include "engine/transactions.h"
+#include "shard/shard_map.h"
 
 #include <fmt/format.h>
 
@@ -37,7 +38,7 @@ Result<TransactionPtr> TransactionBook::Begin(const std::string& owner, Role rol
     KDB_RETURN_IF_ERROR(TakePlace(t.get()));
   }
   t->work = std::make_unique<shard::Transaction>(
-      deps_.store, deps_.shards,
+      deps_.store,
       std::min(deps_.config->max_transaction_buffer_bytes, deps_.config->execution.max_write_bytes),
       lasting ? t->memory.get() : deps_.memory);
   if (!lasting) lock.lock();
@@ -231,7 +232,7 @@ std::vector<TransactionBook::Info> TransactionBook::List() const {
   // Without the lock: I/O threads and the commit thread wait for it, and this reads the store.
   for (size_t i = 0; i < all.size(); ++i) {
     if (views[i].snapshot() == nullptr) continue;
-    const Result<int64_t> seq = shard::NewestSeq(*deps_.store, deps_.shards, views[i].snapshot());
+    const Result<int64_t> seq = shard::NewestSeq(*deps_.store, views[i].snapshot());
     if (seq.ok()) all[i].snapshot_seq = *seq;
   }
   return all;

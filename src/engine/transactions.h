@@ -71,7 +71,6 @@ struct TransactionDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
   const storage::HotStore* store = nullptr;
-  shard::ShardMap shards;
   IdSource* ids = nullptr;
   MemoryBudget* memory = nullptr;
   // Schedules ExpireIdle for that time (Unix ms) at the latest. May be called with any later time.

@@ -7,6 +7,7 @@
 #include "base/withheld_errors.h"
 #include "live/live_session.h"
 #include "live/sight.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 
@@ -60,8 +61,7 @@ FrameWriter* Delivery::frames() const { return &session_->frames(); }
 
 Result<int64_t> Delivery::Boundary(const RowSubscription& s,
                                    const storage::Snapshot& snapshot) const {
-  return shard::SnapshotBoundary(*deps().sources.store, deps().shards, snapshot, *s.query->table,
-                                 s.query->owner);
+  return shard::SnapshotBoundary(*deps().sources.store, snapshot, *s.query->table, s.query->owner);
 }
 
 // ---- pages

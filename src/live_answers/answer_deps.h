@@ -8,7 +8,6 @@
 #include "base/send_memory.h"
 #include "binder/context.h"
 #include "config/config.h"
-#include "shard/shard_map.h"
 
 namespace kalamdb::query {
 class AnalyticalEngine;
@@ -21,7 +20,6 @@ struct AnswerDeps {
   const Clock* clock = nullptr;
   query::Sources sources;
   SendMemory* send_memory = nullptr;
-  shard::ShardMap shards;
   // Runs the query of an answer on a worker; false when the queue is full. One job of a queue runs
   // at a time.
   std::function<bool(const std::string& queue, std::function<void()>)> run_answer;

@@ -4,6 +4,7 @@
 
 #include "base/snowflake.h"
 #include "query/kept_groups.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 
@@ -82,10 +83,9 @@ Status AnswerRunner::TakeSnapshot(query::RunContext* context) {
   context->view = storage::ReadView(deps_.sources.store).Fixed();
   seq_ = 0;
   for (const catalog::TablePtr& table : query_->tables) {
-    KDB_ASSIGN_OR_RETURN(
-        const int64_t boundary,
-        shard::SnapshotBoundary(*deps_.sources.store, deps_.shards, *context->view.snapshot(),
-                                *table, question_.user));
+    KDB_ASSIGN_OR_RETURN(const int64_t boundary,
+                         shard::SnapshotBoundary(*deps_.sources.store, *context->view.snapshot(),
+                                                 *table, question_.user));
     seq_ = std::max(seq_, boundary);
   }
   return {};

@@ -13,13 +13,11 @@
 #include "shard/record_applier.h"
 #include "shard/record_log.h"
 #include "shard/retention_rules.h"
-#include "shard/shard_map.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::shard {
 
 struct PipelineOptions {
-  ShardMap shards;
   RetentionRules retention;
   // Is told of table changes, and finds the tables of changed rows. Not owned; null if there are no
   // tables.
@@ -62,7 +60,6 @@ class Pipeline : public CommandExecutor {
   }
   // Set before clients connect, while nothing is being committed; not owned. Null: none.
   void set_listener(ChangeListener* listener) { applier_.set_change_listener(listener); }
-  [[nodiscard]] const ShardMap& shards() const { return options_.shards; }
 
  protected:
   Pipeline(storage::HotStore* store, const Clock* clock, Logger* log,

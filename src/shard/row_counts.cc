@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "catalog/meta_keys.h"
+#include "shard/shard_map.h"
 #include "storage/keys.h"
 #include "types/row_codec.h"
 
@@ -42,11 +43,10 @@ Result<StoredRows> CountStoredRows(const storage::HotStore& store, std::string_v
 }
 
 Result<std::unique_ptr<RowCounts>> RowCounts::Open(storage::HotStore* store,
-                                                   CommandExecutor* executor,
-                                                   const ShardMap& shards) {
+                                                   CommandExecutor* executor) {
   std::unique_ptr<RowCounts> counts(new RowCounts(store, executor));
-  for (int i = 0; i < shards.Count(); ++i) {
-    counts->position_keys_.push_back(shards.CounterKey(i));
+  for (int i = 0; i < kShards; ++i) {
+    counts->position_keys_.push_back(ShardCounterKey(i));
   }
   std::string newest;
   KDB_ASSIGN_OR_RETURN(

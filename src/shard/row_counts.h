@@ -50,7 +50,7 @@ class RowCounts {
   // Call it before anything is submitted to `executor`. `store` and `executor` must outlive the
   // result.
   static Result<std::unique_ptr<RowCounts>> Open(storage::HotStore* store,
-                                                 CommandExecutor* executor, const ShardMap& shards);
+                                                 CommandExecutor* executor);
 
   // On the commit thread, for each record before the next one is written.
   void Add(const CommitRecord& record) noexcept;

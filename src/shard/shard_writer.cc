@@ -10,6 +10,7 @@
 #include "shard/decision.h"
 #include "shard/evictor.h"
 #include "shard/file_references.h"
+#include "shard/shard_map.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -86,8 +87,8 @@ Result<std::unique_ptr<ShardWriter>> ShardWriter::Open(storage::HotStore* store,
                                                        const PipelineOptions& options) {
   std::unique_ptr<ShardWriter> writer(new ShardWriter(store, clock, options));
   bool has_rows = false;
-  for (int i = 0; i < options.shards.Count(); ++i) {
-    std::string key = options.shards.CounterKey(i);
+  for (int i = 0; i < kShards; ++i) {
+    std::string key = ShardCounterKey(i);
     KDB_ASSIGN_OR_RETURN(const int64_t last, catalog::ReadCounter(*store, key));
     has_rows |= last != 0;
     writer->shards_.push_back(
@@ -174,7 +175,7 @@ Status ShardWriter::AddRows(RowCommand* rows, uint32_t index) {
   }
   if (!fenced_owners_.empty()) KDB_RETURN_IF_ERROR(CheckNotFenced(*rows));
   table.watch.NoteWrite();
-  const auto shard = static_cast<size_t>(shards_map_.Of(table, rows->owner));
+  const auto shard = static_cast<size_t>(ShardOf(table, rows->owner));
   const Target to{&table,
                   rows->owner,
                   storage::OwnerPrefix(table.id, rows->owner),

@@ -92,7 +92,6 @@ class ShardWriter {
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
       : store_(store),
         clock_(clock),
-        shards_map_(options.shards),
         rules_(options.retention),
         max_added_bytes_(options.max_added_bytes),
         replicates_(options.log != nullptr),
@@ -140,7 +139,6 @@ class ShardWriter {
 
   storage::HotStore* store_;
   const Clock* clock_;
-  ShardMap shards_map_;
   RetentionRules rules_;
   const uint64_t max_added_bytes_;
   const bool replicates_;

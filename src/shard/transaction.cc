@@ -12,6 +12,7 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "shard/decision.h"
+#include "shard/shard_map.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -50,15 +51,13 @@ Status TableChangedSinceBegin(const catalog::TableInfo& table) {
 
 }  // namespace
 
-Transaction::Transaction(const storage::HotStore* store, const ShardMap& shards, uint64_t max_bytes,
-                         MemoryBudget* memory)
+Transaction::Transaction(const storage::HotStore* store, uint64_t max_bytes, MemoryBudget* memory)
     : store_(store),
-      shards_(shards),
       max_bytes_(max_bytes),
       snapshot_(store->GetSnapshot()),
       memory_(ClaimOfTransaction(memory)),
       references_(view(), &staged_, [this](TableId id) { return WrittenSharedTable(id); }),
-      last_seqs_(static_cast<size_t>(shards.Count())) {}
+      last_seqs_(kShards) {}
 
 CommandOutcome Transaction::Write(std::vector<RowCommand> rows, WorkMeter* work) {
   CommandOutcome outcome;
@@ -120,9 +119,9 @@ catalog::TablePtr Transaction::WrittenSharedTable(TableId id) const {
 }
 
 Result<int64_t*> Transaction::LastSeq(const catalog::TableInfo& table, std::string_view owner) {
-  int64_t& last = last_seqs_[static_cast<size_t>(shards_.Of(table, owner))];
+  int64_t& last = last_seqs_[static_cast<size_t>(ShardOf(table, owner))];
   if (last == 0) {
-    KDB_ASSIGN_OR_RETURN(last, SnapshotBoundary(*store_, shards_, *snapshot_, table, owner));
+    KDB_ASSIGN_OR_RETURN(last, SnapshotBoundary(*store_, *snapshot_, table, owner));
   }
   return &last;
 }

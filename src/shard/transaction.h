@@ -17,7 +17,6 @@
 #include "base/memory_budget.h"
 #include "base/status.h"
 #include "shard/command.h"
-#include "shard/shard_map.h"
 #include "shard/staged_references.h"
 #include "storage/read_view.h"
 
@@ -27,8 +26,7 @@ namespace kalamdb::shard {
 class Transaction {
  public:
   // `store` and `memory` outlive it. `max_bytes`: of all rows that it writes. `memory` may be null.
-  Transaction(const storage::HotStore* store, const ShardMap& shards, uint64_t max_bytes,
-              MemoryBudget* memory);
+  Transaction(const storage::HotStore* store, uint64_t max_bytes, MemoryBudget* memory);
   Transaction(const Transaction&) = delete;
   Transaction& operator=(const Transaction&) = delete;
 
@@ -131,7 +129,6 @@ class Transaction {
   [[nodiscard]] std::vector<Savepoint>::iterator Find(std::string_view name);
 
   const storage::HotStore* const store_;
-  const ShardMap shards_;
   const uint64_t max_bytes_;
   const storage::SnapshotPtr snapshot_;
   MemoryClaim memory_;

@@ -17,8 +17,8 @@ namespace {
 namespace fs = std::filesystem;
 constexpr size_t kMaxFormatBytes = 4096;
 
-std::string Expected(int user_shards, int format = kFormatVersion) {
-  return fmt::format("kalamdb-data\nformat {}\nuser_shards {}\nhash {}\n", format, user_shards,
+std::string Expected(int format = kFormatVersion) {
+  return fmt::format("kalamdb-data\nformat {}\nuser_shards {}\nhash {}\n", format, kUserShards,
                      kOwnerHashName);
 }
 
@@ -92,17 +92,17 @@ Status CheckHasCurrent(const std::string& store) {
   return {};
 }
 
-Status WriteFormat(const DataDirectory& data, int user_shards) {
-  return WriteFileDurably(data.Path(part::kFormat), Expected(user_shards), 0644);
+Status WriteFormat(const DataDirectory& data) {
+  return WriteFileDurably(data.Path(part::kFormat), Expected(), 0644);
 }
 
-Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
+Status CheckOrCreateFormat(const DataDirectory& data,
                            const std::function<Status(int earlier)>& before_change) {
   const std::string& directory = data.root();
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   std::error_code ec;
   const std::string path = data.Path(part::kFormat);
-  const std::string expected = Expected(user_shards);
+  const std::string expected = Expected();
 
   if (!fs::exists(path, ec) && !ec) {
     // The directory alone may be a mount point.
@@ -112,14 +112,14 @@ Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
           "data directory '{}' holds a store but no FORMAT file: it was not made by this program",
           directory));
     }
-    return WriteFormat(data, user_shards);
+    return WriteFormat(data);
   }
   KDB_ASSIGN_OR_RETURN(const std::string found, ReadSmallFile(path));
   if (found == expected) return Status::Ok();
   for (int earlier = 1; earlier < kFormatVersion; ++earlier) {
-    if (found != Expected(user_shards, earlier)) continue;
+    if (found != Expected(earlier)) continue;
     KDB_RETURN_IF_ERROR(before_change(earlier));
-    return WriteFormat(data, user_shards);
+    return WriteFormat(data);
   }
   return InvalidOperation(
       fmt::format("data directory '{}' has an unknown format: found '{}', this program needs '{}'",

@@ -21,17 +21,18 @@ namespace kalamdb::storage {
 // Data of an earlier format is opened and marked with this version, so that no earlier program
 // touches it.
 inline constexpr int kFormatVersion = 5;
+inline constexpr int kUserShards = 8;
 inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 
 // Makes the file (and the directory) on first start; later compares it. Before data of an earlier
 // format is upgraded, `before_change` is called with that format; an error from it prevents the
 // upgrade. kInvalidOperation, with what was found and what is needed, when this program must not
 // touch the directory; kStorage when it cannot be read or written.
-Status CheckOrCreateFormat(const DataDirectory& data, int user_shards,
+Status CheckOrCreateFormat(const DataDirectory& data,
                            const std::function<Status(int earlier)>& before_change);
 
 // Writes the file for data that this program has written.
-Status WriteFormat(const DataDirectory& data, int user_shards);
+Status WriteFormat(const DataDirectory& data);
 
 // kInvalidOperation if the directory has had a store, and has none now. An empty one would hide the
 // loss, and its flushes would overwrite the files of the real one. The sign is storage/, which the

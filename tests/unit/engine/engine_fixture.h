@@ -148,7 +148,6 @@ class EngineFixture : public query::QueryTest {
     t.config = &config_;
     t.clock = &clock_;
     t.store = store_.get();
-    t.shards = executor_->shards();
     t.ids = ids_.get();
     t.memory = &memory_;
     t.expire_by = [](int64_t) {};

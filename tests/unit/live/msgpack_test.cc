@@ -4,6 +4,7 @@
 #include "live_fixture.h"
 #include "live_protocol/gzip.h"
 #include "live_protocol/wire_writer.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 namespace {
@@ -125,9 +126,7 @@ TEST_F(MsgpackTest, EveryMessageSaysWhatItsJsonSays) {
       "10:00:00', '1969-01-01 00:00:00', '2024-05-01', '23:59:59', '{{\"a\": [1]}}', "
       "'\\x00ff', '00112233-4455-6677-8899-aabbccddeeff', '[0.5, 1, -2]')";
   const auto boundary = [&] {
-    return shard::SnapshotBoundary(*store_, executor_->shards(), *store_->GetSnapshot(),
-                                   *Table("every"), "")
-        .Take();
+    return shard::SnapshotBoundary(*store_, *store_->GetSnapshot(), *Table("every"), "").Take();
   };
   int64_t first_page = 0;
   for (int i = 1; i <= 5; ++i) {

@@ -2,6 +2,7 @@
 #include "live/page_reader.h"
 
 #include "../query/query_fixture.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 namespace {
@@ -23,9 +24,7 @@ class PageReader : public query::QueryTest {
     return request;
   }
   int64_t Boundary() {
-    return shard::SnapshotBoundary(*store_, executor_->shards(), *store_->GetSnapshot(),
-                                   *Table("t"), "ann")
-        .Take();
+    return shard::SnapshotBoundary(*store_, *store_->GetSnapshot(), *Table("t"), "ann").Take();
   }
   Page Read(const PageRequest& request) {
     return ReadPage(sources_, request, store_->GetSnapshot(), clock_.WallMicros(), nullptr).Take();

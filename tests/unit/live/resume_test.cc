@@ -2,6 +2,7 @@
 #include <set>
 
 #include "live_fixture.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 namespace {
@@ -9,9 +10,7 @@ namespace {
 class ResumeTest : public LiveTest {
  protected:
   int64_t Boundary() {
-    return shard::SnapshotBoundary(*store_, executor_->shards(), *store_->GetSnapshot(),
-                                   *Table("t"), "")
-        .Take();
+    return shard::SnapshotBoundary(*store_, *store_->GetSnapshot(), *Table("t"), "").Take();
   }
   // Those behind each `name`.
   static std::vector<int64_t> Numbers(const std::string& message, const std::string& name) {

@@ -2,6 +2,7 @@
 // tables meanwhile.
 #include "base/json_text.h"
 #include "live_fixture.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 namespace {
@@ -154,8 +155,7 @@ TEST_F(LiveTest, TooManyDeletesAreToldAfterTheSnapshotIsReady) {
   for (int i = 1; i <= kRows; ++i) values += fmt::format("{}({})", i > 1 ? "," : "", i);
   Change("INSERT INTO t (id) VALUES " + values);
   const int64_t seen =
-      shard::SnapshotBoundary(*store_, executor_->shards(), *store_->GetSnapshot(), *Table("t"), "")
-          .Take();
+      shard::SnapshotBoundary(*store_, *store_->GetSnapshot(), *Table("t"), "").Take();
   Change("DELETE FROM t WHERE id > 0");
   Change("INSERT INTO t (id) VALUES (20001), (20002), (20003)");
   Subscribe("s", "SELECT id FROM app.t", fmt::format(R"({{"batch_size":10051,"from":{}}})", seen));

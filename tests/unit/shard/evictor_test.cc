@@ -13,7 +13,7 @@ class Eviction : public ShardFixture {
   void SetUp() override {
     clock_ = &manual_;
     Open();
-    counts_ = RowCounts::Open(store_.get(), executor_.get(), options_.shards).Take();
+    counts_ = RowCounts::Open(store_.get(), executor_.get()).Take();
   }
   void OnApplied(const CommitRecord& record) override {
     ShardFixture::OnApplied(record);

@@ -4,6 +4,7 @@
 #include "base/snowflake.h"
 #include "pipeline_fixture.h"
 #include "shard/owner_eraser.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::shard {
 namespace {
@@ -391,7 +392,7 @@ TEST_F(PipelineTest, ASnapshotKnowsUpToWhichVersionItSees) {
   const int64_t first = Execute(table_, "u", {Insert(*table_, 1, "a")}).last_seq;
   const storage::SnapshotPtr snapshot = store_->GetSnapshot();
   const int64_t second = Execute(table_, "u", {Insert(*table_, 2, "a")}).last_seq;
-  EXPECT_EQ(*SnapshotBoundary(*store_, options_.shards, *snapshot, *table_, "u"), first);
+  EXPECT_EQ(*SnapshotBoundary(*store_, *snapshot, *table_, "u"), first);
   EXPECT_EQ(Boundary(*table_, "u"), second);
   const TablePtr shared = Create("s", TableKind::kShared);
   EXPECT_EQ(Boundary(*shared, ""), 0);

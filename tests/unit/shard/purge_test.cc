@@ -1,6 +1,7 @@
 // Tombstones leave after their time, and nothing else does.
 #include "shard/purger.h"
 
+#include "shard/shard_map.h"
 #include "shard_fixture.h"
 
 namespace kalamdb::shard {

@@ -19,7 +19,7 @@ class Counts : public ShardFixture {
   }
   void Start() {
     Open();
-    counts_ = RowCounts::Open(store_.get(), executor_.get(), options_.shards).Take();
+    counts_ = RowCounts::Open(store_.get(), executor_.get()).Take();
   }
   void End() {
     EXPECT_TRUE(counts_->Save().ok());

@@ -14,6 +14,7 @@
 #include "catalog/meta_keys.h"
 #include "replica.h"
 #include "shard/local_executor.h"
+#include "shard/shard_map.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::shard {
@@ -278,7 +279,7 @@ class ShardFixture : public ::testing::Test, protected CommitObserver {
     return seqs;
   }
   int64_t Boundary(const catalog::TableInfo& table, std::string_view owner) {
-    auto seq = SnapshotBoundary(*store_, options_.shards, *store_->GetSnapshot(), table, owner);
+    auto seq = SnapshotBoundary(*store_, *store_->GetSnapshot(), table, owner);
     EXPECT_TRUE(seq.ok());
     return seq.ok() ? *seq : -1;
   }

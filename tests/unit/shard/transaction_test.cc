@@ -13,7 +13,7 @@ class TransactionTest : public ShardFixture {
     table_ = Create("t");
   }
   std::unique_ptr<Transaction> Begin(uint64_t max_bytes = 1 << 20) {
-    return std::make_unique<Transaction>(store_.get(), executor_->shards(), max_bytes, nullptr);
+    return std::make_unique<Transaction>(store_.get(), max_bytes, nullptr);
   }
   CommandOutcome Write(Transaction& t, std::vector<RowWrite> writes) {
     return t.Write(std::move(CommandOf(table_, "ann", std::move(writes)).rows));

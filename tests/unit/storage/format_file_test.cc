@@ -16,24 +16,24 @@ void Overwrite(const std::string& directory, std::string_view text) {
   std::ofstream(directory + "/FORMAT", std::ios::binary | std::ios::trunc) << text;
 }
 
-Status Check(const std::string& directory, int user_shards) {
-  return CheckOrCreateFormat(DataDirectory(directory), user_shards,
-                             [](int) { return Status::Ok(); });
+Status Check(const std::string& directory) {
+  return CheckOrCreateFormat(DataDirectory(directory), [](int) { return Status::Ok(); });
 }
 
 TEST(FormatFile, IsMadeOnFirstStartAndAcceptedLater) {
   const TempDir dir;
   const std::string data = dir.path() + "/not/yet";
-  ASSERT_TRUE(Check(data, 8).ok());
+  ASSERT_TRUE(Check(data).ok());
   EXPECT_TRUE(std::filesystem::exists(data + "/FORMAT"));
   EXPECT_FALSE(std::filesystem::exists(data + "/FORMAT.tmp"));
-  EXPECT_TRUE(Check(data, 8).ok());
+  EXPECT_TRUE(Check(data).ok());
 }
 
 TEST(FormatFile, AnotherNumberOfShardsIsRefused) {
   const TempDir dir;
-  ASSERT_TRUE(Check(dir.path(), 8).ok());
-  const Status status = Check(dir.path(), 4);
+  ASSERT_TRUE(Check(dir.path()).ok());
+  Overwrite(dir.path(), "kalamdb-data\nformat 1\nuser_shards 4\nhash fnv1a64\n");
+  const Status status = Check(dir.path());
   EXPECT_EQ(status.code(), ErrorCode::kInvalidOperation);
   EXPECT_NE(status.message().find("user_shards 8"), std::string_view::npos) << status.message();
 }
@@ -44,17 +44,17 @@ TEST(FormatFile, WhatItDoesNotKnowIsRefused) {
        {"", "kalamdb-data\nformat 99\nuser_shards 8\nhash fnv1a64\n",
         "kalamdb-data\nformat 1\nuser_shards 8\nhash murmur\n", "\x01\x02\n\n"}) {
     Overwrite(dir.path(), text);
-    EXPECT_EQ(Check(dir.path(), 8).code(), ErrorCode::kInvalidOperation) << text;
+    EXPECT_EQ(Check(dir.path()).code(), ErrorCode::kInvalidOperation) << text;
   }
 }
 
 TEST(FormatFile, EarlierFormatsAreOpenedAndBelongToThisProgramThen) {
   const TempDir dir;
-  ASSERT_TRUE(Check(dir.path(), 8).ok());
+  ASSERT_TRUE(Check(dir.path()).ok());
   std::stringstream current;
   current << std::ifstream(dir.path() + "/FORMAT").rdbuf();
   Overwrite(dir.path(), "kalamdb-data\nformat 1\nuser_shards 8\nhash fnv1a64\n");
-  EXPECT_TRUE(Check(dir.path(), 8).ok());
+  EXPECT_TRUE(Check(dir.path()).ok());
   std::stringstream now;
   now << std::ifstream(dir.path() + "/FORMAT").rdbuf();
   EXPECT_EQ(now.str(), current.str());
@@ -69,7 +69,7 @@ TEST(FormatFile, NothingChangesUnlessWhatIsThereCouldBeKept) {
     return StorageError("no room");
   };
   for (int i = 0; i < 2; ++i) {
-    EXPECT_EQ(CheckOrCreateFormat(DataDirectory(dir.path()), 8, refuse).message(), "no room");
+    EXPECT_EQ(CheckOrCreateFormat(DataDirectory(dir.path()), refuse).message(), "no room");
     EXPECT_EQ(std::exchange(earlier, 0), 2);
   }
 }
@@ -79,17 +79,17 @@ TEST(FormatFile, AStoreWithoutItIsNotOurs) {
   std::filesystem::create_directory(dir.path() + "/rocksdb");
   for (const char* file : {"/rocksdb/CURRENT", "/rocksdb/000007.sst"}) {
     std::ofstream(dir.path() + file) << "x";
-    EXPECT_EQ(Check(dir.path(), 8).code(), ErrorCode::kInvalidOperation);
+    EXPECT_EQ(Check(dir.path()).code(), ErrorCode::kInvalidOperation);
     EXPECT_FALSE(std::filesystem::exists(dir.path() + "/FORMAT"));
     std::filesystem::remove(dir.path() + file);
   }
-  EXPECT_TRUE(Check(dir.path(), 8).ok()) << "the empty directory may be a mount point";
+  EXPECT_TRUE(Check(dir.path()).ok()) << "the empty directory may be a mount point";
 }
 
 TEST(FormatFile, ADirectoryThatCannotBeMadeIsAStorageError) {
   const TempDir dir;
   std::ofstream(dir.path() + "/file") << "x";
-  EXPECT_EQ(Check(dir.path() + "/file", 8).code(), ErrorCode::kStorage);
+  EXPECT_EQ(Check(dir.path() + "/file").code(), ErrorCode::kStorage);
 }
 
 }  // namespace
