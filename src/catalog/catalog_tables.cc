@@ -129,7 +129,6 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
     KDB_RETURN_IF_ERROR(CheckRules(old.get(), *table));
   }
   if (options.access_level != old->options.access_level) {
-    ++table->policy_version;
     // New readers must not resume from before, or they would learn the keys of deleted rows.
     if (old->options.access_level != AccessLevel::kPublic && !old->row_security) {
       table->policies_millis = std::max(now_millis, old->policies_millis + 1);
@@ -165,7 +164,6 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   for (IndexInfo& index : table->indexes) {
     if (index.number == 0) index.number = ++table->last_index;
   }
-  ++table->policy_version;
   MetaChange change;
   const TableInfo gone = WithoutReferencesOf(*old, *table);
   const TableInfo added = WithoutReferencesOf(*table, *old);

@@ -217,7 +217,6 @@ struct TableInfo {
   // Rows that a client saw under this name before this time may be others; 0: never. TRUNCATE and
   // RENAME set it, and so does a CREATE under a name that another table or view may have had.
   int64_t replaced_millis = 0;
-  uint32_t policy_version = 1;  // rises with every change of rights
   std::vector<IndexInfo> indexes;
   uint32_t last_index = 0;  // the highest number that one ever had
   std::vector<CheckInfo> checks;

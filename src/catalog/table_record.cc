@@ -393,7 +393,7 @@ std::string EncodeTable(const TableInfo& table) {
   AppendLengthPrefixed(&out, table.ns);
   AppendLengthPrefixed(&out, table.name);
   AppendVarint(&out, static_cast<uint64_t>(table.created_millis));
-  AppendVarint(&out, table.policy_version);
+  AppendVarint(&out, 1);  // unused
   EncodeOptions(&out, table.options);
   AppendVarint(&out, table.versions.size());
   std::string columns;
@@ -430,7 +430,7 @@ Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view reco
   table->ns = in.LengthPrefixed();
   table->name = in.LengthPrefixed();
   table->created_millis = static_cast<int64_t>(in.Varint());
-  table->policy_version = static_cast<uint32_t>(in.Varint());
+  (void)in.Varint();  // unused
   table->options = DecodeOptions(version, &in);
   const uint64_t versions = in.Varint();
   if (versions == 0 || versions > kMaxVersions) {

@@ -5,7 +5,7 @@
 //   byte      kind (TableKind)
 //   text      namespace, name                   text: varint length, bytes
 //   varint    created, milliseconds
-//   varint    policy version
+//   varint    unused
 //   options   text storage id; byte use_user_storage; varint flush rows, flush seconds;
 //             text compression; byte access level; varint ttl seconds; text eviction strategy;
 //             varint max stream bytes; 2: varint hours that deleted rows leave a mark, plus one,

@@ -142,7 +142,6 @@ TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
   EXPECT_EQ(altered->schema->version(), 2u);
   EXPECT_EQ(altered->version(1), old->schema.get());
   EXPECT_EQ(altered->version_millis.at(1), 77);
-  EXPECT_EQ(altered->policy_version, old->policy_version);
   EXPECT_EQ(catalog_->PrepareAlterTable(old, old->schema, old->options, 78, &altered).code(),
             ErrorCode::kRetry);
   EXPECT_EQ(catalog_->PrepareDropTable(old).code(), ErrorCode::kRetry);
@@ -151,7 +150,7 @@ TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
   EXPECT_EQ(told, expected);
 }
 
-TEST_F(CatalogTest, NewRightsMakeANewPolicyVersionWithoutANewSchema) {
+TEST_F(CatalogTest, NewRightsMakeANewTableVersionWithoutANewSchema) {
   const TablePtr old = Create("default", "t", IdAndText(), TableKind::kShared);
   TableOptions options = old->options;
   options.access_level = AccessLevel::kPublic;
@@ -159,12 +158,10 @@ TEST_F(CatalogTest, NewRightsMakeANewPolicyVersionWithoutANewSchema) {
   Commit(catalog_->PrepareAlterTable(old, old->schema, options, 77, &altered));
   EXPECT_EQ(altered->schema, old->schema);
   EXPECT_EQ(altered->versions.size(), 1u);
-  EXPECT_EQ(altered->policy_version, old->policy_version + 1);
   EXPECT_TRUE(old->stale);
   altered.reset();
   Open();
   EXPECT_EQ(Find("default", "t")->options.access_level, AccessLevel::kPublic);
-  EXPECT_EQ(Find("default", "t")->policy_version, old->policy_version + 1);
 }
 
 TEST_F(CatalogTest, ASchemaVersionCannotBeSkipped) {

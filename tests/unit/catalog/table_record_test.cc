@@ -45,7 +45,6 @@ std::vector<Column> EveryKind() {
 TableInfo EveryField() {
   TableInfo t = Named("space", "every", TableKind::kStream);
   t.id = 9;
-  t.policy_version = 3;
   t.options.storage_id = "other";
   t.options.use_user_storage = true;
   t.options.flush_rows = 7;
