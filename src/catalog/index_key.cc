@@ -6,8 +6,6 @@
 #include <cmath>
 #include <utility>
 
-#include "base/error_words.h"
-
 namespace kalamdb::catalog {
 
 std::vector<std::string_view> ColumnNames(const TableInfo& table,
@@ -45,14 +43,6 @@ Status AppendIndexValue(const Datum& d, std::string* out) {
   const Status bad = AppendKey(d, out);
   if (!bad.ok()) out->pop_back();
   return bad;
-}
-
-Status CheckComputedBytes(const TableInfo& table, size_t row_bytes, size_t computed_bytes,
-                          uint64_t most_writes) {
-  if (most_writes == 0 || computed_bytes / kComputedBytesOfWrite <= most_writes) return {};
-  return InvalidOperation(
-      fmt::format("A row of {} bytes is too large for the expressions of the indexes of {} ({})",
-                  row_bytes, table.qualified(), error_words::kTooManyWrites));
 }
 
 RowTerms::RowTerms(const StoredRow& row, const char* too_long)
@@ -145,9 +135,10 @@ Datum IndexedVector(const TableInfo& table, const IndexInfo& index, const Stored
   return row.Column(*table.schema->FindById(index.columns[0]));
 }
 
-namespace {
+namespace {}  // namespace
 
-Result<size_t> BytesInIndex(const TableInfo& table, const IndexInfo& index, const StoredRow& row) {
+Result<size_t> IndexEntryBytes(const TableInfo& table, const IndexInfo& index,
+                               const StoredRow& row) {
   constexpr size_t kPrefixBytes = 48;                // and what the store keeps of a key beside it
   if (index.method == IndexMethod::kText) return 0;  // postings.h counts those
   if (index.method == IndexMethod::kVector) {
@@ -164,63 +155,6 @@ Result<size_t> BytesInIndex(const TableInfo& table, const IndexInfo& index, cons
         return {};
       }));
   return bytes;
-}
-
-// Eight of these can be added.
-uint32_t Capped(size_t bytes) { return static_cast<uint32_t>(std::min<size_t>(bytes, 1 << 28)); }
-
-// The bytes of `row` in these columns; 0 if `other` has the same values there.
-size_t ChangedBytes(const TableInfo& table, const std::vector<uint32_t>& columns,
-                    const StoredRow* row, const StoredRow* other) {
-  if (row == nullptr) return 0;
-  size_t bytes = 0;
-  bool same = other != nullptr;
-  for (const uint32_t id : columns) {
-    const std::optional<size_t> ordinal = table.schema->FindById(id);
-    const Datum value = ordinal ? row->Column(*ordinal) : Datum::Null();
-    if (value.null) return 0;
-    if (value.has_bytes()) bytes += value.text().size();
-    same = same && SameValue(value, other->Column(*ordinal));
-  }
-  return same ? 0 : bytes;
-}
-
-}  // namespace
-
-uint32_t ForeignKeyBytes(const TableInfo& table, const StoredRow* before, const StoredRow* after) {
-  size_t bytes = 0;
-  for (const ReferenceInfo& r : table.references)
-    bytes += ChangedBytes(table, r.columns, after, before);
-  // The writer looks for the key itself, and for the rows that refer to it.
-  for (const ReferrerInfo& r : table.referrers)
-    bytes += 2 * ChangedBytes(table, r.columns, before, after);
-  return Capped(bytes);
-}
-
-Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes) {
-  size_t bytes = table.indexes.size() * key_bytes;
-  for (const IndexInfo& index : table.indexes) {
-    const Result<size_t> entry = BytesInIndex(table, index, row);
-    if (!entry.ok() && !index.building) return entry;
-    if (entry.ok()) bytes += *entry;
-  }
-  return bytes;
-}
-
-uint32_t EntryBytesOrZero(const TableInfo& table, const StoredRow& row, size_t key_bytes) {
-  const Result<size_t> bytes = EntryBytes(table, row, key_bytes);
-  return bytes.ok() ? Capped(*bytes) : 0;
-}
-
-uint32_t BuildingEntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes,
-                            uint32_t index_number) {
-  size_t bytes = 0;
-  for (const IndexInfo& index : table.indexes) {
-    if (!index.building || (index_number != 0 && index.number != index_number)) continue;
-    const Result<size_t> entry = BytesInIndex(table, index, row);
-    if (entry.ok()) bytes += key_bytes + *entry;  // the writer reports a failure
-  }
-  return Capped(bytes);
 }
 
 Result<std::optional<IndexEntry>> IndexEntryOf(const TableInfo& table, const IndexInfo& index,

@@ -16,13 +16,8 @@
 namespace kalamdb::catalog {
 
 inline constexpr char kIndexedValue = 1, kIndexedNull = 2;
-// This many computed bytes (TableInfo::ComputedBytes) count as one write, and each computed byte
-// counts as kUnitsPerComputedByte units of work.
-inline constexpr size_t kComputedBytesOfWrite = 2048;
+// Each computed byte (TableInfo::ComputedBytes) counts as this many units of a WorkMeter.
 inline constexpr uint64_t kUnitsPerComputedByte = 8;
-// Refuses a row whose computed bytes alone count as more than `most_writes`; 0 sets no limit.
-Status CheckComputedBytes(const TableInfo& table, size_t row_bytes, size_t computed_bytes,
-                          uint64_t most_writes);
 
 std::vector<std::string_view> ColumnNames(const TableInfo& table, const std::vector<uint32_t>& ids);
 // The parts of the index, as CREATE INDEX writes them: names of columns, and expressions in
@@ -38,19 +33,9 @@ Status AppendIndexValue(const Datum& d, std::string* out);
 // the writer can afford.
 Result<std::vector<Value>> IndexedValues(const TableInfo& table, const IndexInfo& index,
                                          const StoredRow& row);
-// The approximate size of a row's index entries. `key_bytes` is the size of the row's own key. The
-// size of a stored row is no measure for this, because it lacks the defaults of added columns.
-Result<size_t> EntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes);
-// The same, where somebody else reports an expression that fails.
-uint32_t EntryBytesOrZero(const TableInfo& table, const StoredRow& row, size_t key_bytes);
-// The same for one index that is being built, or for all of these (0).
-uint32_t BuildingEntryBytes(const TableInfo& table, const StoredRow& row, size_t key_bytes,
-                            uint32_t index_number);
-// The size of the values that the writer looks up for foreign keys when a row changes. Null: there
-// is no row before, or none afterwards.
-uint32_t ForeignKeyBytes(const TableInfo& table, const StoredRow* before, const StoredRow* after);
-// Each so many of these bytes count as one more write.
-inline constexpr size_t kEntryBytesOfWrite = 256;
+// The approximate size of a row's entry, without the row's own key. Fails as IndexedValues does.
+Result<size_t> IndexEntryBytes(const TableInfo& table, const IndexInfo& index,
+                               const StoredRow& row);
 struct IndexEntry {
   std::string key;
   bool unique = false;  // no other row may have it

@@ -9,6 +9,7 @@
 #include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
+#include "catalog/write_cost.h"
 #include "scan/scan.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
@@ -111,8 +112,7 @@ Status PresentRow(const catalog::TablePtr& table, uint32_t index, std::string_vi
   enter.key = key;
   enter.row = row.view().bytes();
   enter.expected_seq = row.view().seq();
-  enter.entry_bytes = catalog::BuildingEntryBytes(*table, row, key.size(), index);
-  if (index == 0) enter.entry_bytes += catalog::ForeignKeyBytes(*table, nullptr, &row);
+  enter.entry_bytes = catalog::MeasureBuildingEntries(*table, row, key.size(), index);
   // Some seconds. A job has no time limit.
   constexpr uint64_t kUnitsOfRow = 10'000'000'000;
   WorkMeter work(&stop, kUnitsOfRow, ErrorCode::kExecution,
@@ -202,9 +202,11 @@ Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, 
   size_t rows = 0, writes = 0;
   const auto added = [&](const shard::RowWrite& write) {
     ++rows;
-    writes += 1 + catalog::WritesOfWords(write.words) +
-              write.row.size() / catalog::kComputedBytesOfWrite +
-              write.entry_bytes / catalog::kEntryBytesOfWrite;
+    const catalog::WriteCost cost{.fixed = 1,
+                                  .entry_bytes = write.entry_bytes,
+                                  .computed_bytes = write.row.size(),
+                                  .words = write.words};
+    writes += cost.writes();
     // The table may have been dropped, which only a step notices.
     if (writes < shard::kBackgroundWrites && !current->stale) return Status();
     writes = 0;

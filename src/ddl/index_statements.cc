@@ -12,6 +12,7 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "catalog/table_rules.h"
+#include "catalog/write_cost.h"
 #include "ddl/existing_rows.h"
 #include "ddl/free_name.h"
 #include "ddl/reference_statements.h"

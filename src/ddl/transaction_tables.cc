@@ -3,6 +3,7 @@
 #include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
+#include "catalog/write_cost.h"
 #include "ddl/existing_rows.h"
 #include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
@@ -14,7 +15,6 @@
 #include <algorithm>
 #include <map>
 #include <utility>
-#include "catalog/index_key.h"
 
 namespace kalamdb::ddl {
 
@@ -198,13 +198,10 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
     if (replaces) KDB_RETURN_IF_ERROR(before.Set(w.replaced));
     KDB_RETURN_IF_ERROR(after.Set(w.row));
     const size_t held = w.words.size() + w.entry_bytes;
-    w.entry_bytes = (replaces ? catalog::EntryBytesOrZero(*part->table, before, w.key.size()) : 0) +
-                    (deletes ? 0 : catalog::EntryBytesOrZero(*part->table, after, w.key.size()));
-    const bool compares = replaces && (deletes || !part->proves_references);
-    w.entry_bytes += catalog::ForeignKeyBytes(*part->table, compares ? &before : nullptr,
-                                              deletes ? nullptr : &after);
-    KDB_RETURN_IF_ERROR(catalog::PrepareWords(
-        *part->table, {replaces ? &before : nullptr, deletes ? nullptr : &after}, &work, &w.words));
+    const catalog::RowChangeSides change{replaces ? &before : nullptr, deletes ? nullptr : &after};
+    w.entry_bytes =
+        catalog::MeasureEntries(*part->table, change, w.key.size(), part->proves_references).bytes;
+    KDB_RETURN_IF_ERROR(catalog::PrepareWords(*part->table, change, &work, &w.words));
     presented_bytes_ += std::max(held, w.words.size() + w.entry_bytes) - held;
     KDB_RETURN_IF_ERROR(Hold(0));
   }

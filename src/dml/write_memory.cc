@@ -5,6 +5,7 @@
 #include "base/error_words.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
+#include "catalog/write_cost.h"
 #include "shard/decision.h"
 
 namespace kalamdb::query {
@@ -25,14 +26,17 @@ Status CheckWriteCount(uint64_t most, const std::vector<shard::RowCommand>& rows
   uint64_t changed = 0, writes = 0;
   for (const shard::RowCommand& part : rows) {
     changed += part.writes.size();
-    writes += part.writes.size() * part.table->writes_per_row();
+    const size_t fixed = part.table->writes_per_row();
     for (const shard::RowWrite& w : part.writes) {
       // A delete may bring its old row twice: for the tombstone, and as the row that it replaces.
       const size_t versions = w.op == shard::WriteOp::kDelete
                                   ? std::max(w.row.size(), w.replaced.size())
                                   : w.row.size() + w.replaced.size();
-      writes += catalog::WritesOfWords(w.words) + w.entry_bytes / catalog::kEntryBytesOfWrite +
-                part.table->ComputedBytes(versions) / catalog::kComputedBytesOfWrite;
+      const catalog::WriteCost cost{.fixed = fixed,
+                                    .entry_bytes = w.entry_bytes,
+                                    .computed_bytes = part.table->ComputedBytes(versions),
+                                    .words = w.words};
+      writes += cost.writes();
     }
   }
   // One row cannot be split, and the limits of rows and documents bound it.
@@ -50,22 +54,18 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
     first_table_ = &table;
     first_key_ = write.key;
   }
-  if (!table.indexes.empty()) {
+  if (catalog::HasEntries(table)) {
     KDB_RETURN_IF_ERROR(AddComputed(table, write.row.size(), old));
-    size_t entries = 0;
-    if (old != nullptr) {
-      KDB_ASSIGN_OR_RETURN(const size_t former, catalog::EntryBytes(table, *old, write.key.size()));
-      entries += former;
-    }
-    StoredRow row(table);
-    if (!write.row.empty()) {
-      KDB_RETURN_IF_ERROR(row.Set(write.row));
-      KDB_ASSIGN_OR_RETURN(const size_t bytes, catalog::EntryBytes(table, row, write.key.size()));
-      entries += bytes;
-    }
-    entries += catalog::ForeignKeyBytes(table, old, deletes || write.row.empty() ? nullptr : &row);
-    bytes_ += entries;
-    writes_ += entries / catalog::kEntryBytesOfWrite;
+    StoredRow carried(table);
+    const StoredRow* const row = write.row.empty() ? nullptr : &carried;
+    if (row != nullptr) KDB_RETURN_IF_ERROR(carried.Set(write.row));
+    // A delete may carry the last values of its row.
+    const catalog::RowChangeSides change{deletes && old == nullptr ? row : old,
+                                         deletes ? nullptr : row};
+    const catalog::EntrySize entries = catalog::MeasureEntries(table, change, write.key.size());
+    KDB_RETURN_IF_ERROR(entries.error);
+    bytes_ += entries.bytes;
+    writes_ += catalog::WriteCost{.entry_bytes = entries.bytes}.writes();
   }
   if (table.schema->has_files()) {
     StoredRow row(table);
@@ -83,7 +83,7 @@ Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_byte
       fresh + (old == nullptr ? 0 : table.ComputedBytes(old->view().bytes().size()));
   // A row that is there can always be deleted.
   KDB_RETURN_IF_ERROR(catalog::CheckComputedBytes(table, row_bytes, fresh, max_writes_));
-  writes_ += both / catalog::kComputedBytesOfWrite;
+  writes_ += catalog::WriteCost{.computed_bytes = both}.writes();
   KDB_RETURN_IF_ERROR(Check());
   const size_t entries = table.computed_indexes() * (old == nullptr ? 1 : 2);
   const uint64_t units =
@@ -102,7 +102,7 @@ Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* o
   if (write->words.empty()) return {};
   bytes_ += write->words.size() +
             catalog::CountPostings(write->words) * KeyBytes(table, deletes ? *old : fresh);
-  writes_ += catalog::WritesOfWords(write->words);
+  writes_ += catalog::WriteCost{.words = write->words}.writes();
   return Check();
 }
 

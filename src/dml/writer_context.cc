@@ -1,6 +1,5 @@
 #include "dml/writer_context.h"
 
-#include "catalog/index_key.h"
 #include "scan/scan.h"
 
 namespace kalamdb::query {
@@ -21,14 +20,13 @@ Status WriterContext::CountWrites(const StoredRow& old, std::string_view row) co
   const std::optional<size_t> ordinal = table->schema->primary_key();
   const Datum key = ordinal ? old.Column(*ordinal) : Datum::Null();
   const size_t key_bytes = key.has_bytes() ? key.text().size() : 0;
-  size_t bytes = catalog::EntryBytesOrZero(*table, old, key_bytes);
   StoredRow fresh(*table);
-  if (!row.empty()) {
-    KDB_RETURN_IF_ERROR(fresh.Set(row));
-    bytes += catalog::EntryBytesOrZero(*table, fresh, key_bytes);
-  }
-  bytes += catalog::ForeignKeyBytes(*table, &old, row.empty() ? nullptr : &fresh);
-  writes += bytes / catalog::kEntryBytesOfWrite;
+  if (!row.empty()) KDB_RETURN_IF_ERROR(fresh.Set(row));
+  const catalog::RowChangeSides change{&old, row.empty() ? nullptr : &fresh};
+  const catalog::WriteCost cost{
+      .entry_bytes = catalog::MeasureEntries(*table, change, key_bytes).bytes,
+      .computed_bytes = table->ComputedBytes(old.view().bytes().size() + row.size())};
+  writes += cost.writes();
   return writes <= max_writes ? Status() : Status(ErrorCode::kDecideOutside, "too many writes");
 }
 

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "binder/context.h"
+#include "catalog/write_cost.h"
 #include "scan/row_rules.h"
 
 namespace kalamdb::query {
@@ -51,8 +52,9 @@ struct WriterContext {
         rules(std::move(its_rules)),
         writer_work(nullptr, kWriterUnits + found_rows * kWriterUnitsPerFoundRow,
                     ErrorCode::kDecideOutside, "too much work to write"),
-        max_writes(context.decide_before_submit || table->indexes.empty() ? 0
-                                                                          : context.max_writes) {}
+        max_writes(
+            context.decide_before_submit || !catalog::HasEntries(*table) ? 0 : context.max_writes) {
+  }
   [[nodiscard]] expr::EvalFrame Frame(Arena* arena) const;
   // For each row that a mutation changes, or deletes (`row` is empty). kDecideOutside: with their
   // long index entries the rows may exceed the run's limit of writes, so the statement must count.

@@ -66,8 +66,8 @@ class Mutation {
 
 struct RowWrite {
   WriteOp op = WriteOp::kInsert;
-  // catalog::EntryBytes of the row before and afterwards, and ForeignKeyBytes. Only transactions
-  // and DDL set it; a statement counts these bytes while it prepares its writes.
+  // catalog::MeasureEntries. Only transactions and DDL set it; a statement counts these bytes while
+  // it prepares its writes.
   uint32_t entry_bytes = 0;
   std::string key;  // AppendKey of the primary key
   std::string row;  // EncodeRow, version fields unset

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "base/process_memory.h"
-#include "catalog/postings.h"
+#include "catalog/write_cost.h"
 #include "shard/commit_delay.h"
 #include "shard/local_executor.h"
 #include "shard/shard_writer.h"
@@ -42,11 +42,10 @@ bool IsLong(const Command& command) {
   size_t bytes = 0;
   for (const RowCommand& rows : command.rows) {
     const size_t per_row = rows.table->writes_per_row();
-    writes += rows.writes.size() * per_row;
     // An index entry can be as long as its row.
     for (const RowWrite& w : rows.writes) {
       bytes += std::max<size_t>(BytesOf(w) * per_row, w.entry_bytes);
-      if (!w.words.empty()) writes += catalog::WritesOfWords(w.words);
+      writes += catalog::WriteCost{.fixed = per_row, .words = w.words}.writes();
     }
   }
   return writes > kManyWrites || bytes > kManyBytes;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/work_meter.h"
-#include "catalog/index_key.h"
 #include "catalog/meta_keys.h"
+#include "catalog/write_cost.h"
 #include "shard/file_references.h"
 #include "shard/purge_queue.h"
 #include "shard/shard_map.h"
@@ -172,8 +172,9 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
       if (!found) break;
       KDB_ASSIGN_OR_RETURN(const RowView row, RowView::Parse(walk.row()));
       bytes += walk.row().size();
-      if (!table->indexes.empty() && !row.deleted() && !row.cold() && values.Set(walk.row()).ok()) {
-        bytes += catalog::EntryBytesOrZero(*table, values, walk.key().size());
+      if (catalog::HasEntries(*table) && !row.deleted() && !row.cold() &&
+          values.Set(walk.row()).ok()) {
+        bytes += catalog::MeasureEntries(*table, {&values, nullptr}, walk.key().size()).bytes;
       }
       RowWrite& erase = part.writes.emplace_back();
       erase.op = stream ? WriteOp::kStreamDelete : WriteOp::kErase;

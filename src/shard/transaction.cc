@@ -11,6 +11,7 @@
 #include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
+#include "catalog/write_cost.h"
 #include "shard/decision.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
@@ -173,7 +174,6 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
     row->upserted = row->upserted || before->upserted;
     row->replaced = before->replaced;
-    row->old_entry_bytes = before->old_entry_bytes;
     row->words += before->words;
   } else if (found && !newest.deleted()) {
     row->replaces = newest.seq();
@@ -183,7 +183,7 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
       row->replaced = IsColdHeader(newest_row) ? row->row : newest_row;
     }
   }
-  if (!to.table->indexes.empty()) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
+  if (catalog::HasEntries(*to.table)) KDB_RETURN_IF_ERROR(EnterIndexes(to, row.get()));
   // TakeWrites needs the committed values of a row that was changed and then deleted.
   if (deleted && before != nullptr && row->replaces != 0 && row->replaced.empty()) {
     KDB_RETURN_IF_ERROR(FirstView().Get(key_, &row->replaced, work).status());
@@ -237,18 +237,13 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row, uint
   const bool deleted = IsTombstone(row->row);
   if (!row->replaced.empty()) KDB_RETURN_IF_ERROR(replaced.Set(row->replaced));
   KDB_RETURN_IF_ERROR(values.Set(row->row));
+  const catalog::RowChangeSides change{row->replaced.empty() ? nullptr : &replaced,
+                                       deleted ? nullptr : &values};
   // Statements bring the words. COMMIT adds those for indexes that the transaction has made.
-  catalog::TrimWords(*to.table,
-                     {row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values},
-                     &row->words);
+  catalog::TrimWords(*to.table, change, &row->words);
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
-  if (!row->replaced.empty() && row->old_entry_bytes == 0) {
-    row->old_entry_bytes = catalog::EntryBytesOrZero(*to.table, replaced, key.size());
-  }
-  row->new_entry_bytes = catalog::ForeignKeyBytes(
-      *to.table, row->replaced.empty() ? nullptr : &replaced, deleted ? nullptr : &values);
+  row->entry_bytes = catalog::MeasureEntries(*to.table, change, key.size()).bytes;
   if (deleted) return {};
-  row->new_entry_bytes += catalog::EntryBytesOrZero(*to.table, values, key.size());
   for (const catalog::IndexInfo& index : to.table->indexes) {
     if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
     if (index.number <= last_entered) continue;
@@ -358,7 +353,7 @@ Command Transaction::TakeWrites() {
     // A tombstone shows its values to others, so it gets those that were committed.
     w.row = deleted && !w.replaced.empty() ? w.replaced : std::move(staged->row);
     w.words = std::move(staged->words);
-    w.entry_bytes = staged->old_entry_bytes + staged->new_entry_bytes;
+    w.entry_bytes = staged->entry_bytes;
     if (staged->replaces == 0 && staged->upserted) {
       w.op = WriteOp::kMutate;
       w.mutation = std::make_shared<FirstCommitterWins>(commands.back().table, /*inserts=*/true);

@@ -24,10 +24,9 @@ struct StagedRow {
   bool upserted = false;   // ON CONFLICT has found no row under the key, and inserted it
   // Keys of kSeqs under which the table's indexes find the row; none of a deleted one.
   std::vector<std::string> entries;
-  std::string replaced;  // the whole committed row, when the table compares rows
-  std::string words;     // as shard::RowWrite::words
-  // As shard::RowWrite::entry_bytes: the entries of `replaced`, and the rest.
-  uint32_t old_entry_bytes = 0, new_entry_bytes = 0;
+  std::string replaced;      // the whole committed row, when the table compares rows
+  std::string words;         // as shard::RowWrite::words
+  uint32_t entry_bytes = 0;  // as shard::RowWrite::entry_bytes
 
   [[nodiscard]] std::string_view scope() const {
     return std::string_view(key).substr(0, scope_bytes);
@@ -37,7 +36,7 @@ struct StagedRow {
         sizeof *this + key.size() + seq_key.size() + row.size() + replaced.size() + words.size();
     size_t of_entries = 0;
     for (const std::string& entry : entries) of_entries += sizeof entry + entry.size();
-    return n + old_entry_bytes + std::max<size_t>(of_entries, new_entry_bytes);
+    return n + std::max<size_t>(of_entries, entry_bytes);
   }
 };
 using StagedRowPtr = std::shared_ptr<StagedRow>;
