@@ -442,9 +442,9 @@ void SqlWriter::RankScan(const sql::Select& select, const Scope& scope) {
   if (source.lookup.table == nullptr || !query::CanRank(*source.lookup.table)) return;
   query::PlanOptions options = options_;
   options.default_ns = default_ns_;
-  const Result<query::SelectPlanPtr> plan = query::PlanRowSelect(select, sources_, options);
+  const Result<query::RowPlanPtr> plan = query::PlanRowSelect(select, sources_, options);
   if (!plan.ok()) return;
-  const query::ScanSpec& scan = static_cast<const query::RowPlan&>(**plan).scan();
+  const query::ScanSpec& scan = (*plan)->scan();
   if (scan.ranking != nullptr && scan.table == source.lookup.table) source.spec = scan;
 }
 

@@ -109,9 +109,10 @@ class RowPlan final : public SelectPlan {
   uint64_t units_per_key_ = 0;     // to compute the sort key of one row
   size_t memory_ = 0;
 };
+using RowPlanPtr = std::shared_ptr<const RowPlan>;
 
 // kNeedsAnalytics for what the row engine does not do.
-Result<SelectPlanPtr> PlanRowSelect(const sql::Select& select, const Sources& sources,
-                                    const PlanOptions& options);
+Result<RowPlanPtr> PlanRowSelect(const sql::Select& select, const Sources& sources,
+                                 const PlanOptions& options);
 
 }  // namespace kalamdb::query

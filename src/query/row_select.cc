@@ -17,7 +17,7 @@ class RowPlanner {
     plan_->sources_ = sources;
   }
 
-  Result<SelectPlanPtr> Plan() {
+  Result<RowPlanPtr> Plan() {
     KDB_RETURN_IF_ERROR(CheckShape());
     KDB_RETURN_IF_ERROR(BindFrom());
     KDB_RETURN_IF_ERROR(BindScanPredicate(select_.where.get(), scope_, &plan_->scan_));
@@ -36,7 +36,7 @@ class RowPlanner {
       plan_->aggregated_ ? ChooseWalksForExtremes() : ChooseWalkForPage();
     }
     plan_->memory_ = Measure();
-    return SelectPlanPtr(std::move(plan_));
+    return RowPlanPtr(std::move(plan_));
   }
 
  private:
@@ -326,8 +326,8 @@ class RowPlanner {
   BindScope scope_ = BindScope::Of(options_);
 };
 
-Result<SelectPlanPtr> PlanRowSelect(const sql::Select& select, const Sources& sources,
-                                    const PlanOptions& options) {
+Result<RowPlanPtr> PlanRowSelect(const sql::Select& select, const Sources& sources,
+                                 const PlanOptions& options) {
   return RowPlanner(select, sources, options).Plan();
 }
 

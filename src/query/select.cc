@@ -12,9 +12,9 @@ namespace {
 
 // If a view only selects rows and columns of one table, the row engine reads that table.
 // `of_table` then gets the query that was planned.
-Result<SelectPlanPtr> PlanForRows(const sql::Select& select, const Sources& sources,
-                                  const PlanOptions& options, sql::SelectPtr* of_table) {
-  Result<SelectPlanPtr> plan = PlanRowSelect(select, sources, options);
+Result<RowPlanPtr> PlanForRows(const sql::Select& select, const Sources& sources,
+                               const PlanOptions& options, sql::SelectPtr* of_table) {
+  Result<RowPlanPtr> plan = PlanRowSelect(select, sources, options);
   if (plan.code() != ErrorCode::kTableNotFound) return plan;
   KDB_ASSIGN_OR_RETURN(ThroughViews through, ReadThroughViews(sources, select, options.default_ns));
   if (through.views.versions.empty()) return plan;
@@ -41,9 +41,9 @@ sql::SelectPtr InOrderOfRowEngine(const sql::Select& select, const Sources& sour
                                   const PlanOptions& options) {
   if (select.limit == nullptr && select.offset == nullptr) return nullptr;
   sql::SelectPtr of_table;
-  const Result<SelectPlanPtr> plan = PlanForRows(select, sources, options, &of_table);
+  const Result<RowPlanPtr> plan = PlanForRows(select, sources, options, &of_table);
   if (!plan.ok()) return nullptr;
-  const auto& rows = static_cast<const RowPlan&>(**plan);
+  const RowPlan& rows = **plan;
   const std::vector<size_t> order = rows.OrderOfTies();
   if (order.empty()) return nullptr;
   if (of_table == nullptr) of_table = sql::CloneSelect(select);
@@ -88,10 +88,10 @@ Result<SelectPlanPtr> PlanSelect(const sql::Select& select, const Sources& sourc
   std::string what = "the statement";
   if (options.engine != EngineChoice::kAnalyticsOnly) {
     sql::SelectPtr of_table;
-    Result<SelectPlanPtr> plan = PlanForRows(select, sources, options, &of_table);
-    if (plan.ok() || plan.code() != ErrorCode::kNeedsAnalytics ||
-        options.engine == EngineChoice::kRowOnly) {
-      return plan;
+    Result<RowPlanPtr> plan = PlanForRows(select, sources, options, &of_table);
+    if (plan.ok()) return SelectPlanPtr(plan.Take());
+    if (plan.code() != ErrorCode::kNeedsAnalytics || options.engine == EngineChoice::kRowOnly) {
+      return plan.status();
     }
     what = plan.status().message();
   }
