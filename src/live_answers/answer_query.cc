@@ -29,25 +29,17 @@ class DependencyWalk final : public sql::TreeWalk {
 
   void Visit(sql::SelectPtr* select, std::string default_ns) {
     default_ns_.swap(default_ns);
-    sql::StatementVariant statement(std::move(*select));
-    Walk(&statement);
+    WalkApart(select->get());
     if (met_too_deep()) Fail(sql::TooDeep());  // the depths of views add up
-    *select = std::move(std::get<sql::SelectPtr>(statement));
     default_ns_.swap(default_ns);
-  }
-
-  // A table that is named without a namespace where there is no default one. Null: there is none.
-  [[nodiscard]] const std::string* TableWithoutNamespace() const {
-    for (const std::string& name : bare_names_) {
-      if (!common_tables_.contains(name)) return &name;
-    }
-    return nullptr;
   }
 
   Status status;
   bool reads_user = false;
   size_t expressions = 0;
   std::set<std::string> views;
+  // A table that is named without a namespace where there is no default one; empty: there is none.
+  std::string bare_name;
 
  private:
   void Fail(Status why) {
@@ -66,14 +58,11 @@ class DependencyWalk final : public sql::TreeWalk {
     }
   }
 
-  void LeaveSelect(sql::Select* select) override {
-    for (const sql::CommonTable& common : select->with) common_tables_.insert(common.name);
-  }
-
   void LeaveTable(sql::TableRef* table) override {
-    if (table->kind != sql::TableRef::Kind::kTable || !status.ok()) return;
+    if (table->kind != sql::TableRef::Kind::kTable || NamesWithQuery(*table) || !status.ok())
+      return;
     const std::string ns = table->schema.empty() ? default_ns_ : table->schema;
-    if (ns.empty()) bare_names_.insert(table->table);
+    if (ns.empty() && bare_name.empty()) bare_name = table->table;
     const std::string name = fmt::format("{}.{}", ns, table->table);
     if (sql::IsSystemNamespace(ns)) {
       return Fail(
@@ -94,8 +83,6 @@ class DependencyWalk final : public sql::TreeWalk {
   const query::Sources& sources_;
   const Role role_;
   std::string default_ns_;
-  std::set<std::string> bare_names_;
-  std::set<std::string> common_tables_;  // the names that WITH defines
   int depth_ = 0;
 };
 
@@ -185,9 +172,9 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   query::PlanOptions options = bound->options;
   options.work = work;
   const Status planned = PlanAnswer(sources, analytics, options, bound.get());
-  const std::string* const bare = walk.TableWithoutNamespace();
-  if (planned.code() == ErrorCode::kTableNotFound && bare != nullptr) {
-    return InvalidSql(fmt::format("Query must use namespace.table format, got '{}'", *bare));
+  if (planned.code() == ErrorCode::kTableNotFound && !walk.bare_name.empty()) {
+    return InvalidSql(
+        fmt::format("Query must use namespace.table format, got '{}'", walk.bare_name));
   }
   KDB_RETURN_IF_ERROR(planned);
   // A view that was created during planning may have replaced a table of the same name.

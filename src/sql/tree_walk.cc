@@ -52,6 +52,13 @@ void TreeWalk::Walk(Select* select) {
   ++levels_left_;
 }
 
+void TreeWalk::WalkApart(Select* select) {
+  std::multiset<std::string> around;
+  around.swap(with_names_);
+  Walk(select);
+  with_names_.swap(around);
+}
+
 void TreeWalk::Walk(TableRefPtr* table) {
   if (*table == nullptr || !Descend()) return;
   TableRef& t = **table;

@@ -35,6 +35,8 @@ class TreeWalk {
     return table.kind == TableRef::Kind::kTable && table.schema.empty() &&
            with_names_.contains(table.table);
   }
+  // Walks a query that does not see the WITH queries around the node at hand, such as a view's.
+  void WalkApart(Select* select);
 
  private:
   // False: the node lies too deep.

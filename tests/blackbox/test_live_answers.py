@@ -155,6 +155,15 @@ class TestAnswers(unittest.TestCase):
         self.root.sql("DELETE FROM %s WHERE id = 1" % t)
         f.reaches(self.root.rows("SELECT min(x)::text, count(*) FROM " + t))
 
+    def test_a_with_query_hides_a_view_only_in_its_own_query(self):
+        t = self.table()
+        self.root.sql("CREATE VIEW default.clock AS SELECT now() AS at")
+        self.root.sql("CREATE VIEW default.reads_clock AS SELECT at FROM clock")
+        named = "WITH clock AS (SELECT room FROM %s) SELECT room, count(*) FROM clock %%s GROUP BY room" % t
+        self.assertEqual(len(self.follow(named % "", namespace="default").rows()), 2)
+        with self.assertRaisesRegex(SqlError, "changes by itself"):
+            self.follow(named % ", default.reads_clock")
+
     def test_kept_groups_hold_nothing_of_a_long_key_that_is_gone(self):
         t = self.table("(1, 'a', 1)")
         answers = [self.follow("SELECT count(*) FROM %s WHERE id <> %d GROUP BY length(room), repeat('x', n) HAVING min(n) = 1" % (t, -i))
