@@ -308,7 +308,7 @@ class SqlWriter {
   void TypeTextAsElement(const sql::Expr& ast, size_t position, const Fragment& array,
                          Fragment* operand);
   // The same for the arguments of a function that takes an array.
-  void TypeTextBesideArray(const sql::Expr& call, const expr::FunctionInfo& function,
+  void TypeTextBesideArray(const expr::FunctionInfo& function,
                            const std::vector<const sql::Expr*>& asts, Args* args);
   // Brings texts, whole numbers and written decimals to the type of what they meet.
   void Unify(const std::vector<const sql::Expr*>& asts, Args* args);

@@ -258,7 +258,7 @@ Result<Fragment> SqlWriter::WriteScalarCall(const sql::Expr& e, const expr::Func
     const DataType element = TypeSeries(&args);
     return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
   }
-  TypeTextBesideArray(e, function, asts, &args);
+  TypeTextBesideArray(function, asts, &args);
   // DuckDB spells numbers with a fraction, bytes and whole arrays in its own way.
   const DataType text = DataType::Of(TypeKind::kText);
   if (e.name == "array_to_string") {

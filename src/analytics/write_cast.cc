@@ -6,7 +6,6 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
-#include "binder/parameter_rules.h"
 #include "binder/written_number.h"
 #include "expr/node.h"
 #include "sql/build.h"
@@ -143,18 +142,19 @@ void SqlWriter::TypeTextAsElement(const sql::Expr& ast, size_t position, const F
   *operand = Cast(*operand, expr::TypeOfText(*Probe(ast, *operand, position), *element), false);
 }
 
-void SqlWriter::TypeTextBesideArray(const sql::Expr& call, const expr::FunctionInfo& function,
+void SqlWriter::TypeTextBesideArray(const expr::FunctionInfo& function,
                                     const std::vector<const sql::Expr*>& asts, Args* args) {
-  const bool first = function.array == expr::ArrayArgument::kFirst;
-  if (args->size() != 2 || (!first && function.array != expr::ArrayArgument::kSecond)) return;
-  const size_t i = first ? 1 : 0;
+  const std::optional<size_t> beside_element = function.ArrayBesideElement(args->size());
+  if (!beside_element && (args->size() != 2 || function.array != expr::ArrayArgument::kBoth))
+    return;
+  const size_t i = 1 - beside_element.value_or(0);
   Fragment& array = (*args)[1 - i];
   const std::optional<DataType> element = (*args)[i].type;
-  if (array.text_value && query::ArrayBesideElement(call) && element &&
-      element->kind != TypeKind::kNull && element->kind != TypeKind::kList) {
+  if (array.text_value && beside_element && element && element->kind != TypeKind::kNull &&
+      element->kind != TypeKind::kList) {
     array = CastToArray(*asts[1 - i], std::move(array), ElementOfText(*asts[1 - i], *element), 1,
                         false);
-  } else if (!function.name.ends_with("cat")) {
+  } else if (beside_element) {
     TypeTextAsElement(*asts[i], i, (*args)[1 - i], &(*args)[i]);
   } else if ((*args)[i].text_value && ElementType((*args)[1 - i])) {
     Unify(asts, args);  // it joins two arrays

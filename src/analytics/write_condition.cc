@@ -39,14 +39,10 @@ bool MayFail(const sql::Expr& e) {
                                                "is not true",
                                                "is false",
                                                "is not false",
-                                               "coalesce",
-                                               "nullif",
                                                "like",
                                                "ilike",
                                                "lower",
-                                               "upper",
-                                               "greatest",
-                                               "least"};
+                                               "upper"};
   switch (e.kind) {
     case sql::ExprKind::kLiteral:
     case sql::ExprKind::kParam:
@@ -59,6 +55,7 @@ bool MayFail(const sql::Expr& e) {
                                   function->kind == expr::FunctionKind::kWindow)) {
         return false;  // as a subquery
       }
+      if (expr::ResultRuleOf(e.name).unifies()) break;
       [[fallthrough]];
     case sql::ExprKind::kOperator:
       if (std::find(std::begin(kSafe), std::end(kSafe), e.name) == std::end(kSafe)) return true;

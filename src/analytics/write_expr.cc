@@ -9,6 +9,7 @@
 #include "binder/binder.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
+#include "expr/functions.h"
 #include "expr/placeholder.h"
 #include "types/convert.h"
 #include "types/interval_text.h"
@@ -34,7 +35,7 @@ const sql::Expr* PassedColumn(const sql::Expr& e) {
     return e.subquery->items.empty() ? nullptr : PassedColumn(*e.subquery->items[0].expr);
   }
   const bool is_case = e.kind == sql::ExprKind::kCase;
-  if (!is_case && e.name != "coalesce" && e.name != "nullif") return nullptr;
+  if (!is_case && !expr::ResultRuleOf(e.name).unifies()) return nullptr;
   for (size_t i = is_case ? 1 : 0; i < e.args.size(); i += is_case ? 2 : 1) {
     if (const sql::Expr* const column = PassedColumn(*e.args[i])) return column;
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "expr/functions.h"
 #include "sql/build.h"
 #include "types/convert.h"
 
@@ -35,8 +36,7 @@ bool KeepsDigits(const sql::Expr& e) {
   if (e.kind == sql::ExprKind::kCast)
     return e.type.kind == TypeKind::kDecimal && e.array_depth == 0;
   if (e.kind != sql::ExprKind::kCall && e.kind != sql::ExprKind::kOperator) return false;
-  constexpr std::string_view kNames[] = {"+", "-", "coalesce", "greatest", "least", "nullif"};
-  return std::ranges::find(kNames, e.name) != std::end(kNames);
+  return e.name == "+" || e.name == "-" || expr::ResultRuleOf(e.name).unifies();
 }
 
 // "0.015" for "1.5e-2". Empty if no DECIMAL holds the number.

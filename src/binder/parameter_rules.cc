@@ -1,25 +1,10 @@
 #include "binder/parameter_rules.h"
 
-#include "base/ascii.h"
 #include "expr/functions.h"
 #include "expr/node.h"
 #include "types/type_marks.h"
 
 namespace kalamdb::query {
-namespace {
-
-// Whether this argument of the function is a length, a position or the like.
-bool TakesCount(const sql::Expr& call, size_t argument) {
-  const std::string_view function = call.name;
-  if (expr::RegexTakesNumber(function, call.args.size(), argument)) return true;
-  if (IsOneOf(function, {"ntile", "chr", "make_date"})) return true;
-  if (IsOneOf(function, {"substr", "substring"})) return argument > 0;
-  if (function == "split_part") return argument == 2;
-  return argument == 1 && IsOneOf(function, {"left", "right", "repeat", "lpad", "rpad", "round",
-                                             "trunc", "lag", "lead", "nth_value"});
-}
-
-}  // namespace
 
 DataType WiderType(const DataType& a, const DataType& b) {
   if (a.kind == TypeKind::kNull) return b;
@@ -33,17 +18,12 @@ DataType WiderType(const DataType& a, const DataType& b) {
 }
 
 DataType TypeOfArgument(const sql::Expr& call, size_t argument) {
-  if (TakesCount(call, argument)) return DataType::Of(TypeKind::kInt);
   if (call.name == "to_timestamp" && call.args.size() == 1) return DataType::Of(TypeKind::kDouble);
-  if (call.name.starts_with("percentile_")) return DataType::Of(TypeKind::kDouble);
   return expr::FixedArgument(call.name, call.args.size(), argument).value_or(kUnknownType);
 }
 
-std::optional<size_t> ArrayBesideElement(const sql::Expr& call) {
-  if (call.args.size() != 2) return std::nullopt;
-  if (call.name == "array_prepend") return 1;
-  const bool first = IsOneOf(call.name, {"array_append", "array_position", "array_remove"});
-  return first ? std::optional<size_t>(0) : std::nullopt;
+bool HasTypeOfArguments(const sql::Expr& call) {
+  return expr::ResultRuleOf(call.name).unifies() || call.name == "mod";
 }
 
 DataType ListOfKnown(const DataType& element) {

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstddef>
-#include <optional>
 
 #include "sql/ast.h"
 
@@ -16,8 +15,8 @@ inline constexpr DataType kFractionType{TypeKind::kDouble, 1};
 
 // What a function wants as this argument, whatever the others are.
 DataType TypeOfArgument(const sql::Expr& call, size_t argument);
-// For a function of an array and one element, the position of the array.
-std::optional<size_t> ArrayBesideElement(const sql::Expr& call);
+// Whether the arguments and the result of a call all have one type.
+bool HasTypeOfArguments(const sql::Expr& call);
 // These give kUnknownType for what is not known, or is no array.
 DataType ListOfKnown(const DataType& element);
 DataType ElementOfKnown(const DataType& list);

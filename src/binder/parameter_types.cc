@@ -363,7 +363,11 @@ class Inference {
 
   void VisitCall(const sql::Expr& e, const DataType& expected) {
     DataType common;
-    if (IsOneOf(e.name, {"coalesce", "nullif", "greatest", "least", "nvl", "mod"})) {
+    const expr::FunctionInfo* const function = expr::FindFunction(e.name);
+    const std::optional<size_t> array =
+        function == nullptr ? std::nullopt : function->ArrayBesideElement(e.args.size());
+    if (HasTypeOfArguments(e) ||
+        (function != nullptr && function->array == expr::ArrayArgument::kBoth)) {
       common = TypeInPlace(CommonType(e.args), expected);
     }
     if (e.name == "generate_series") common = TypeOfSeries(e);
@@ -371,7 +375,7 @@ class Inference {
     for (size_t i = 0; i < e.args.size(); ++i) {
       if (e.name == "date_bin" && i > 0)
         common = AsMoment(TypeOf(*e.args[i == 1 ? e.args.size() - 1 : 1]));
-      if (const std::optional<size_t> array = ArrayBesideElement(e)) {
+      if (array) {
         const DataType other = TypeOf(*e.args[1 - i]);
         common = i == *array ? ListOfKnown(other) : ElementOfKnown(other);
       }
@@ -488,8 +492,7 @@ class Inference {
     const auto of_argument = [&](size_t i) {
       return i < e.args.size() && e.args[i] != nullptr ? TypeOf(*e.args[i]) : kUnknownType;
     };
-    if (IsOneOf(e.name, {"min", "max", "coalesce", "nullif", "greatest", "least", "abs", "mod"}))
-      return CommonType(e.args);
+    if (HasTypeOfArguments(e) || e.name == "abs") return CommonType(e.args);
     if (IsOneOf(e.name, {"date_trunc", "date_bin"})) {
       const DataType moment = of_argument(1);
       return moment.kind == TypeKind::kDate ? DataType::Of(TypeKind::kDateTime) : moment;

@@ -139,8 +139,8 @@ constexpr Overload kContextFunctions[] = {
     {"gen_random_uuid", "", 'u', kPerRow, RandomUuid},
     {"uuid", "", 't', kPerRow, RandomUuidText},
     {"nextval", "t", 'l', kPerRow, NextValue},
-    {"setval", "ti", 'l', kPerRow, SetValue},
-    {"setval", "tio", 'l', kPerRow, SetValue},
+    {"setval", "tl", 'l', kPerRow, SetValue},
+    {"setval", "tlo", 'l', kPerRow, SetValue},
     {"pg_get_serial_sequence", "tt", 't', kPerRow, SerialSequence},
     {"pg_typeof", "a", 't', kTakesNull, PgTypeOf},
 };

@@ -247,7 +247,7 @@ constexpr Overload kEncodingFunctions[] = {
     {".try_decimal", "aii", 't', kPlain, DecimalText<true>},
     {"ascii", "t", 'i', kPlain, Ascii},
     {"chr", "i", 't', kPlain, Chr},
-    {"to_hex", "i", 't', kPlain, ToHex},
+    {"to_hex", "l", 't', kPlain, ToHex},
     {"encode", "bt", 't', kPlain, Encode},
     {"encode", "xt", 't', kPlain, Encode},
     {"decode", "tt", 'b', kPlain, Decode},

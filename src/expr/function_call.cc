@@ -67,6 +67,7 @@ int Distance(char letter, const Expr& arg) {
     case 'b':
       return k == TypeKind::kBytes ? 0 : untyped ? 1 : -1;
     case 'i':
+    case 'l':
       return IsInteger(k) ? 0 : untyped ? 2 : -1;
     case 'd':
       return IsNumeric(k) ? 1 : untyped ? 3 : -1;
@@ -137,6 +138,7 @@ Status Fit(char letter, ExprPtr* arg) {
       to = TypeKind::kBytes;
       break;
     case 'i':
+    case 'l':
       if (loose) to = TypeKind::kBigInt;
       break;
     case 'd':
@@ -262,6 +264,12 @@ std::optional<DataType> FixedResult(std::string_view name) {
 }
 
 std::optional<DataType> FixedArgument(std::string_view name, size_t count, size_t argument) {
+  if (RegexTakesNumber(name, count, argument)) return DataType::Of(TypeKind::kInt);
+  if (const FunctionInfo* const function = FindFunction(name);
+      function != nullptr && function->typed.kind != TypeKind::kNull &&
+      function->typed.position == argument) {
+    return DataType::Of(function->typed.kind);
+  }
   std::string letters;
   ForEachOverload([&](const Overload& o) {
     if (o.name == name && o.Takes(count)) letters += Letter(o.params, argument);
@@ -270,8 +278,11 @@ std::optional<DataType> FixedArgument(std::string_view name, size_t count, size_
     return !letters.empty() && letters.find_first_not_of(some) == std::string::npos;
   };
   if (all_among("bx")) return DataType::Of(TypeKind::kBytes);
-  if (all_among("i")) return DataType::Of(TypeKind::kBigInt);
-  if (all_among("d")) return DataType::Of(TypeKind::kDouble);
+  if (all_among("i")) return DataType::Of(TypeKind::kInt);
+  if (all_among("l")) return DataType::Of(TypeKind::kBigInt);
+  // PostgreSQL prefers DOUBLE among numbers, but has only DECIMAL for round(x, n) and div(x, y).
+  const bool may_be_double = all_among("ldfm") && letters.find_first_of("df") != std::string::npos;
+  if (count == 1 ? may_be_double : all_among("d")) return DataType::Of(TypeKind::kDouble);
   if (all_among("o")) return DataType::Of(TypeKind::kBoolean);
   return std::nullopt;
 }

@@ -25,7 +25,14 @@ enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable }
 
 // Which argument of a function must be an array, and so may not be a text. A literal is left to
 // DuckDB, except with kCounted: DuckDB would count the characters of that first argument.
-enum class ArrayArgument : uint8_t { kNone, kFirst, kSecond, kCounted };
+// With kFirst and kSecond, the other of two arguments is an element.
+enum class ArrayArgument : uint8_t { kNone, kFirst, kSecond, kBoth, kCounted };
+
+// An argument that always has one type, for a function without overloads.
+struct TypedArgument {
+  uint8_t position = 0;             // from 0
+  TypeKind kind = TypeKind::kNull;  // kNull: there is no such argument
+};
 
 // What the analytical engine knows of a function's result before it runs. The row engine's
 // overloads state their own (FixedResult).
@@ -59,10 +66,17 @@ struct FunctionInfo {
   std::string_view duckdb;
   ResultRule result = {};
   ArrayArgument array = ArrayArgument::kNone;
+  TypedArgument typed = {};
 
   [[nodiscard]] bool TakesCount(size_t args) const {
     return std::cmp_greater_equal(args, min_args) &&
            (max_args < 0 || std::cmp_less_equal(args, max_args));
+  }
+  // In a call with an array and one element, the position of the array.
+  [[nodiscard]] std::optional<size_t> ArrayBesideElement(size_t args) const {
+    if (args != 2 || (array != ArrayArgument::kFirst && array != ArrayArgument::kSecond))
+      return std::nullopt;
+    return array == ArrayArgument::kFirst ? 0 : 1;
   }
 };
 
@@ -76,8 +90,8 @@ std::string_view DuckdbSpelling(const FunctionInfo& function, int args);
 // arguments.
 std::optional<DataType> FixedResult(std::string_view name);
 
-// The type that all overloads of a function with `count` arguments want as `argument` (from 0), if
-// that is BYTES, a number or BOOLEAN.
+// The type that a function with `count` arguments always wants as `argument` (from 0), if that is
+// BYTES, a number or BOOLEAN.
 std::optional<DataType> FixedArgument(std::string_view name, size_t count, size_t argument);
 
 // Whether `name` is a REGEXP_ function that takes a number as `argument` (from 0) of `count`.

@@ -70,7 +70,8 @@ enum ScalarTraits : unsigned char {
 };
 
 // Letters of `params`, one an argument; a '*' at the end repeats the last, also zero times.
-//   t text (other values are cast to it)    b bytes    i integer (comes as it is)
+//   t text (other values are cast to it)    b bytes
+//   i, l integer (comes as it is); a parameter there is described as INT, or as BIGINT
 //   d any number (comes as it is)           f FLOAT or DOUBLE    m DECIMAL    o boolean
 //   s TIMESTAMP or DATETIME (DATE is cast)  D date     T time    u UUID
 //   j JSON or other text (comes as it is)   p integer or text, a step of a JSON path
