@@ -33,15 +33,7 @@ Datum TextOrNull(const std::string& text) {
 
 std::vector<query::ResultColumn> ColumnsOf(const Schema& schema) {
   std::vector<query::ResultColumn> out;
-  for (const Column& c : schema.columns()) {
-    query::ResultColumn r;
-    r.name = c.name;
-    r.type = c.type;
-    r.primary_key = c.primary_key;
-    r.not_null = !c.nullable;
-    r.masked = IsSecretColumn(c.name);
-    out.push_back(std::move(r));
-  }
+  for (const Column& c : schema.columns()) out.push_back(query::DescribeColumn(c));
   return out;
 }
 

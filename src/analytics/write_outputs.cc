@@ -30,7 +30,7 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
     if (written.column) column = *written.column;
     column.scan = -1;
     column.system = false;  // it was asked for
-    column.name = item.alias.empty() ? query::DefaultColumnName(*item.expr) : item.alias;
+    column.name = query::OutputName(item);
     column.type = written.type;
     if (written.type && rows == Rows::kResult) {
       column.type = query::OutputType(*item.expr, *written.type, options_.dialect);

@@ -113,7 +113,7 @@ std::string DefaultColumnName(const sql::Expr& ast) {
       if (ast.sublink == sql::SubLink::kExists) return "exists";
       if (ast.sublink == sql::SubLink::kScalar && ast.subquery && !ast.subquery->items.empty()) {
         const sql::SelectItem& item = ast.subquery->items[0];
-        return item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias;
+        return OutputName(item);
       }
       return "subquery";
     case sql::ExprKind::kArray:
@@ -131,10 +131,35 @@ std::string DefaultColumnName(const sql::Expr& ast) {
   return name;
 }
 
+std::string OutputName(const sql::SelectItem& item) {
+  return item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias;
+}
+
 DataType OutputType(const sql::Expr& ast, const DataType& type, sql::Dialect dialect) {
   if (!sql::RulesOf(dialect).extracted_json_as_text) return type;
   const bool call = ast.kind == sql::ExprKind::kOperator || ast.kind == sql::ExprKind::kCall;
   return call && expr::TakesJson(ast.name) ? DataType::Of(TypeKind::kText) : type;
+}
+
+ResultColumn DescribeColumn(const Column& column) {
+  ResultColumn described;
+  described.name = column.name;
+  described.type = column.type;
+  described.primary_key = column.primary_key;
+  described.not_null = !column.nullable;
+  described.masked = IsSecretColumn(column.name);
+  return described;
+}
+
+ResultColumn DescribeOutput(const sql::SelectItem& item, const expr::Expr& bound,
+                            const Schema* schema, sql::Dialect dialect) {
+  const bool is_column = schema != nullptr && bound.node() == expr::Node::kColumn;
+  ResultColumn described =
+      is_column ? DescribeColumn(schema->column(bound.index())) : ResultColumn();
+  described.name = OutputName(item);
+  described.type = OutputType(*item.expr, bound.type(), dialect);
+  described.masked = schema != nullptr && ReadsSecret(bound, *schema);
+  return described;
 }
 
 Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,

@@ -72,8 +72,15 @@ Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& sco
 // The name of an output column without alias: the column's name, else the expression's text
 // ("count(*)").
 std::string DefaultColumnName(const sql::Expr& ast);
+std::string OutputName(const sql::SelectItem& item);
 // The type that answers report for an output (DialectRules::extracted_json_as_text).
 DataType OutputType(const sql::Expr& ast, const DataType& type, sql::Dialect dialect);
+// How an answer describes a table's column.
+ResultColumn DescribeColumn(const Column& column);
+// The same for an item of a select list or of RETURNING. `schema` is that of the rows which `bound`
+// reads; null: it reads groups, or nothing.
+ResultColumn DescribeOutput(const sql::SelectItem& item, const expr::Expr& bound,
+                            const Schema* schema, sql::Dialect dialect);
 
 // What a name in FROM refers to.
 struct TableLookup {

@@ -11,21 +11,14 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
   auto list = std::make_shared<ReturningList>();
   list->sources_ = sources;
   std::vector<bool> named(table->schema->size());
-  auto add = [&](expr::ExprPtr bound, std::string name) {
-    ResultColumn column;
-    column.name = std::move(name);
-    column.type = bound->type();
+  auto add = [&](const expr::ExprPtr& bound, ResultColumn column) {
     if (bound->node() == expr::Node::kColumn) {
-      const Column& source = table->schema->column(bound->index());
-      column.primary_key = source.primary_key;
-      column.not_null = !source.nullable;
       list->computes_ = list->computes_ || named[bound->index()];
       named[bound->index()] = true;
     }
-    column.masked = ReadsSecret(*bound, *table->schema);
     list->computes_ = list->computes_ || bound->node() != expr::Node::kColumn;
     list->columns_.push_back(std::move(column));
-    list->outputs_.push_back(std::move(bound));
+    list->outputs_.push_back(bound);
   };
   for (const sql::SelectItem& item : items) {
     if (item.expr->kind == sql::ExprKind::kStar) {
@@ -33,7 +26,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
                            BindStar(*item.expr, scope, RulesOf(dialect).star_has_system_columns));
       for (const size_t i : ordinals) {
         const Column& column = table->schema->column(i);
-        add(expr::MakeColumn(i, column.type), column.name);
+        add(expr::MakeColumn(i, column.type), DescribeColumn(column));
       }
       KDB_RETURN_IF_ERROR(CheckRowWidth("RETURNING", list->outputs_.size()));
       continue;
@@ -45,7 +38,7 @@ Result<std::shared_ptr<const ReturningList>> ReturningList::Bind(
           "analytical engine");
     }
     if (!bound.ok()) return bound.status();
-    add(bound.Take(), item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias);
+    add(*bound, DescribeOutput(item, **bound, table->schema.get(), dialect));
   }
   list->table_ = std::move(table);
   return std::shared_ptr<const ReturningList>(std::move(list));

@@ -29,9 +29,7 @@ class GroupingPlanner final : public AggregateCollector {
     for (const size_t output : key_outputs) KDB_RETURN_IF_ERROR(BindKey(output));
     for (const sql::SelectItem& item : select_.items) {
       KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound, BindOverGroup(*item.expr));
-      ResultColumn& column = plan_->columns.emplace_back();
-      column.name = OutputName(item);
-      column.type = OutputType(*item.expr, bound->type(), options_.dialect);
+      plan_->columns.push_back(DescribeOutput(item, *bound, nullptr, options_.dialect));
       plan_->outputs.push_back(std::move(bound));
     }
     if (select_.having != nullptr) {

@@ -73,9 +73,9 @@ class RowPlanner {
         continue;
       }
       KDB_ASSIGN_OR_RETURN(ExprPtr bound, binder.Bind(*item.expr));
-      AddOutput(std::move(bound), OutputName(item));
-      ResultColumn& column = plan_->columns_.back();
-      column.type = OutputType(*item.expr, column.type, options_.dialect);
+      const Schema* const schema = plan_->aggregated_ ? nullptr : scope_.schema;
+      plan_->columns_.push_back(DescribeOutput(item, *bound, schema, options_.dialect));
+      plan_->outputs_.emplace_back(std::move(bound));
     }
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", plan_->outputs_.size()));
     plan_->aggregates_ = aggregates.Take();
@@ -89,7 +89,8 @@ class RowPlanner {
                          BindStar(star, scope_, !declared_only));
     for (const size_t i : ordinals) {
       const Column& column = scope_.schema->column(i);
-      AddOutput(expr::MakeColumn(i, column.type), column.name);
+      plan_->columns_.push_back(DescribeColumn(column));
+      plan_->outputs_.emplace_back(expr::MakeColumn(i, column.type));
     }
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", plan_->outputs_.size()));
     if (plan_->outputs_.empty()) return InvalidSql("The select list is empty");
@@ -110,22 +111,6 @@ class RowPlanner {
             return node.node() == expr::Node::kColumn && secret[node.index()];
           });
     }
-  }
-
-  void AddOutput(ExprPtr bound, std::string name) {
-    ResultColumn column;
-    column.name = std::move(name);
-    column.type = bound->type();
-    if (!plan_->aggregated_) {
-      if (bound->node() == expr::Node::kColumn) {
-        const Column& source = scope_.schema->column(bound->index());
-        column.primary_key = source.primary_key;
-        column.not_null = !source.nullable;
-      }
-      column.masked = scope_.schema != nullptr && ReadsSecret(*bound, *scope_.schema);
-    }
-    plan_->columns_.push_back(std::move(column));
-    plan_->outputs_.emplace_back(std::move(bound));
   }
 
   // An ORDER BY item means, in this order: an output by position, an output by name, any

@@ -45,10 +45,6 @@ Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan
   return Status::Ok();
 }
 
-std::string OutputName(const sql::SelectItem& item) {
-  return item.alias.empty() ? DefaultColumnName(*item.expr) : item.alias;
-}
-
 Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultColumn>& columns,
                                 const std::function<ExprPtr(size_t)>& output, WorkMeter* work) {
   const auto paid_output = [&](size_t i) -> Result<ExprPtr> {

@@ -33,8 +33,6 @@ Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sourc
 // Sets the predicate of `scan`, and the access path if it has a table. `where` may be null.
 Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan);
 
-std::string OutputName(const sql::SelectItem& item);
-
 // The output that an item of ORDER BY means by its position or its name. Null: the item is an
 // expression of its own. `output` gives the expression of a column. `work`, which may be null, pays
 // for each expression that the item names, as if the item spelled it out.
