@@ -21,6 +21,23 @@
 namespace kalamdb::ddl {
 namespace {
 
+catalog::PolicyInfo::Command StoredCommand(sql::PolicyCommand command) {
+  using Stored = catalog::PolicyInfo::Command;
+  switch (command) {
+    case sql::PolicyCommand::kSelect:
+      return Stored::kSelect;
+    case sql::PolicyCommand::kInsert:
+      return Stored::kInsert;
+    case sql::PolicyCommand::kUpdate:
+      return Stored::kUpdate;
+    case sql::PolicyCommand::kDelete:
+      return Stored::kDelete;
+    case sql::PolicyCommand::kAll:
+      break;
+  }
+  return Stored::kAll;
+}
+
 using catalog::PolicyInfo;
 
 // All policies of a table are looked at for each row.
@@ -193,7 +210,7 @@ Result<Report> CreatePolicy(const Deps& deps, const Scope& scope, const sql::Cre
   }
   PolicyInfo& policy = wanted.policies.emplace_back();
   policy.name = s.name;
-  policy.command = static_cast<PolicyInfo::Command>(s.command);
+  policy.command = StoredCommand(s.command);
   policy.for_users = s.for_users;
   policy.for_services = s.for_services;
   policy.using_text = s.using_text;
