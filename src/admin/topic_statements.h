@@ -10,7 +10,7 @@
 
 namespace kalamdb::admin {
 
-// The parser has checked the role for these. Each returns the message of its result.
+// The engine has checked the role for these. Each returns the message of its result.
 Result<Report> CreateTopic(const Deps& deps, const Scope& scope, const sql::CreateTopic& s);
 Result<Report> AlterTopic(const Deps& deps, const Scope& scope, const sql::AlterTopic& s);
 Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,

@@ -2,7 +2,8 @@
 //
 //   1 byte    version: 1
 //   1 byte    role, 1 byte auth type
-//   1 byte    flags: bit 0 an e-mail address follows, bit 1 so do logins
+//   1 byte    flags: bit 0 an e-mail address follows, bit 1 so do logins, bit 2 the account has had
+//             another role
 //   varint    consecutive failed logins
 //   8 bytes   each: locked until, last login, created, updated, deleted (Unix ms, 0: none)
 //   texts     password hash, e-mail (if flagged), auth data, storage id;

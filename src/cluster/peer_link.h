@@ -15,7 +15,7 @@
 
 namespace kalamdb::cluster {
 
-// In answers to messages: the version of the entries that the node understands, a blank, its zone.
+// In answers to messages; node_traits.h draws its value.
 inline constexpr std::string_view kTraitsHeader = "x-kalamdb-node";
 // The routes between nodes, all of which take the cluster's key as a bearer token.
 inline constexpr char kMessagesPath[] = "/v1/api/cluster/messages";

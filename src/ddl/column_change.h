@@ -1,7 +1,7 @@
 // What an operation of ALTER TABLE makes of a table's columns.
 //
 // Nothing stored is rewritten: rows keep the schema version that wrote them, and readers translate
-// (scan/scan.h, StoredRow). So a change is allowed when every stored value can be read under the
+// (catalog/stored_row.h). So a change is allowed when every stored value can be read under the
 // new definition without loss.
 #pragma once
 
