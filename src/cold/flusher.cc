@@ -12,7 +12,7 @@
 #include "base/work_meter.h"
 #include "cold/manifest_writer.h"
 #include "cold/segment_paths.h"
-#include "shard/command.h"
+#include "shard/background_pace.h"
 #include "shard/shard_map.h"
 #include "storage/keys.h"
 #include "storage/row_walk.h"
@@ -231,14 +231,15 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
                      size_t* named) {
   deps_.reader->NoteSegments();
 
+  shard::BackgroundPace pace(deps_.executor);
   shard::Command command;
-  size_t moves = 0;
-  size_t reached = 0;  // files that the command names, and those before
+  size_t moves = 0, bytes = 0;  // of the command
+  size_t reached = 0;           // files that the command names, and those before
   const auto commit = [&]() -> Status {
     if (moves == 0) return {};
     KDB_RETURN_IF_ERROR(stop.Check());
-    moves = 0;
-    KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::exchange(command, {})).status);
+    moves = bytes = 0;
+    KDB_RETURN_IF_ERROR(pace.Execute(std::exchange(command, {})));
     *named = reached;
     FaultPoint("flush-moving");
     return {};
@@ -266,14 +267,15 @@ Status Flusher::Move(const catalog::TablePtr& table, const std::vector<NewSegmen
       move.key = it.value();
       move.expected_seq = so_far.until =
           static_cast<int64_t>(LoadBigEndian64(it.key().data() + file.scope.size()));
-      // The first row of each file and command tells how large the others are.
-      if (moves == 0 || !row_key.starts_with(file.scope)) {
+      // In a step of the usual size, the first row of each file tells how large the others are.
+      if (moves == 0 || moves >= shard::kBackgroundWrites || !row_key.starts_with(file.scope)) {
         row_key.assign(file.scope).append(it.value());
         KDB_RETURN_IF_ERROR(
             deps_.store->Get(Family::kRows, row_key, snapshot.get(), &row).status());
       }
       flushed->moved_bytes += row.size();
-      if (++moves < shard::kBackgroundWrites) continue;
+      bytes += row.size();
+      if (++moves < pace.writes() && bytes < shard::kBackgroundBytes) continue;
       reach(file, so_far);
       KDB_RETURN_IF_ERROR(commit());
     }

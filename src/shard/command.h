@@ -134,6 +134,7 @@ struct CommandOutcome {
   Status status;
   size_t inserted = 0, updated = 0, deleted = 0;
   int64_t last_seq = 0;
+  uint64_t rows_before = 0;  // that earlier commands have changed since the executor began
   // Per write, when wanted: the stored row (kDelete: the tombstone; kStreamDelete: the event that
   // is gone), empty when nothing was written for it.
   std::vector<std::string> rows;
@@ -142,7 +143,8 @@ struct CommandOutcome {
   std::vector<RowCommand> spent;
 };
 
-// The most writes in one command of background work. All other commands wait while it runs.
+// The writes in one command of background work, unless BackgroundPace allows more. All other
+// commands wait while it runs.
 inline constexpr size_t kBackgroundWrites = 64;
 // The bytes of the stored rows that such a command changes; the row that passes this is its last.
 inline constexpr size_t kBackgroundBytes = 1 << 20;
@@ -161,6 +163,8 @@ struct Command {
   size_t most_changed_bytes = 0;
   // It runs after all that were submitted earlier. Otherwise it may overtake long ones.
   bool is_barrier = false;
+  // A step of BackgroundPace, which has sized it. It does not queue behind long commands.
+  bool is_paced = false;
   // From this command on, and for as long as the sender keeps the pointer, the writer refuses
   // changes to the rows of this owner. It still erases them.
   std::shared_ptr<const std::string> fenced_owner;

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/snowflake.h"
+#include "shard/background_pace.h"
 #include "storage/keys.h"
 #include "types/row_codec.h"
 
@@ -108,13 +109,14 @@ Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_mill
   KDB_ASSIGN_OR_RETURN(const int64_t too_much_below, SizeLimit(*stream, stopped));
   const int64_t expired_below = ExpiredBelow(*stream, now_millis);
   Evicted evicted;
+  BackgroundPace pace(executor_);
   Command command;
   size_t events = 0, bytes = 0;  // of the command
   const auto commit = [&]() -> Status {
     if (events == 0) return {};
     evicted.events += std::exchange(events, 0);
     bytes = 0;
-    return executor_->Execute(std::exchange(command, {})).status;
+    return pace.Execute(std::exchange(command, {}));
   };
   storage::OwnedKey event;
   const std::string end = storage::TablePrefix(stream->id + 1);
@@ -138,7 +140,7 @@ Result<Evicted> Evictor::Evict(const catalog::TablePtr& stream, int64_t now_mill
     write.expected_seq = seq;
     evicted.bytes += it.key().size() + it.value().size();
     bytes += it.value().size();
-    if (++events == kBackgroundWrites || bytes >= kBackgroundBytes) KDB_RETURN_IF_ERROR(commit());
+    if (++events >= pace.writes() || bytes >= kBackgroundBytes) KDB_RETURN_IF_ERROR(commit());
     it.Next();
   }
   KDB_RETURN_IF_ERROR(it.status());

@@ -139,7 +139,7 @@ struct LocalExecutor::Impl {
 void LocalExecutor::Impl::Submit(Command&& command) {
   const size_t bytes = BytesOf(command);
   const bool oversized = bytes > options.max_queued_bytes;
-  const bool is_long = command.is_barrier || IsLong(command);
+  const bool is_long = command.is_barrier || (!command.is_paced && IsLong(command));
   bool wake_up = false;
   const char* refusal = kQueueFull;
   {
@@ -388,7 +388,8 @@ void LocalExecutor::Impl::Finish(Pending* p) {
       }
       outcome.last_seq = std::max(outcome.last_seq, row.seq);
     }
-    rows.fetch_add(outcome.inserted + outcome.updated + outcome.deleted, std::memory_order_relaxed);
+    outcome.rows_before = rows.fetch_add(outcome.inserted + outcome.updated + outcome.deleted,
+                                         std::memory_order_relaxed);
   } else if (p->status.code() == ErrorCode::kRetry) {
     retries.fetch_add(1, std::memory_order_relaxed);
   } else if (p->status.code() == ErrorCode::kAlreadyExists) {

@@ -64,16 +64,17 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
   std::map<std::pair<TableId, std::string>, size_t> parts;
   Purged step;
   size_t entries = 0;
-  size_t held_bytes = 0;  // of rows, and of the definitions of their tables
+  size_t held_bytes = 0;  // of keys and rows, and of the definitions of their tables
   std::string position = position_;
   std::string row;
   storage::Iterator it =
       store_->NewIterator(Family::kSeqs, position_, PurgeQueueEnd(now_millis + 1), nullptr);
-  for (it.SeekToFirst(); it.Valid() && entries < kBackgroundWrites && held_bytes < kBackgroundBytes;
+  for (it.SeekToFirst(); it.Valid() && entries < pace_.writes() && held_bytes < kBackgroundBytes;
        it.Next(), ++entries) {
     KDB_ASSIGN_OR_RETURN(PurgeEntry entry, ReadPurgeEntry(it.key(), it.value()));
     worked_off.batch.Delete(Family::kSeqs, it.key());
     position.assign(it.key()).push_back('\0');
+    held_bytes += it.key().size();
     // Most often the writer finds the same, and all that it needs in memory.
     KDB_ASSIGN_OR_RETURN(
         const bool found,
@@ -101,8 +102,11 @@ Result<size_t> Purger::Step(int64_t now_millis, Purged* purged) {
     erase.expected_seq = entry.seq;
   }
   KDB_RETURN_IF_ERROR(it.status());
-  if (entries == 0) return entries;
-  const Status status = executor_->Execute(std::move(command)).status;
+  if (entries == 0) {
+    pace_ = BackgroundPace(executor_);  // what is written until more is due does not count
+    return entries;
+  }
+  const Status status = pace_.Execute(std::move(command));
   // The table was altered at this moment: the next step takes its new version.
   if (status.code() == ErrorCode::kRetry) return entries;
   KDB_RETURN_IF_ERROR(status);

@@ -9,6 +9,7 @@
 
 #include "base/status.h"
 #include "catalog/catalog.h"
+#include "shard/background_pace.h"
 #include "shard/executor.h"
 #include "shard/purge_queue.h"
 #include "shard/retention_rules.h"
@@ -32,6 +33,7 @@ class Purger {
         catalog_(catalog),
         executor_(executor),
         rules_(rules),
+        pace_(executor),
         position_(PurgeQueueBegin()) {}
 
   // Queues the tombstones of a store that was written before there was a queue: looks at all rows,
@@ -51,6 +53,7 @@ class Purger {
   catalog::Catalog* const catalog_;
   CommandExecutor* const executor_;
   const RetentionRules rules_;
+  BackgroundPace pace_;
   // Where the next step begins: all entries before it are gone, and new ones come later.
   std::string position_;
 };

@@ -1,0 +1,58 @@
+"""Work that an ordinary account causes cheaply, and that the server or another account pays for later."""
+import contextlib
+import threading
+import time
+import unittest
+
+from bystanders import AttackTest, Bystanders
+from kalamdb import GENEROUS, PASSWORD, Server
+from test_history import compact, flush
+from test_jobs import wait_for
+
+OFTEN = "[flush]\ncheck_interval_seconds = 1\n[stream]\neviction_interval_seconds = 1\n"
+ROWS = 2000  # execution.max_user_writes, as it is by default
+
+
+class TestDeferred(AttackTest):
+    def setUp(self):
+        self.server = self.enterContext(Server(GENEROUS + OFTEN))
+        self.root = self.server.login()
+        Bystanders.prepare(self.root)
+        self.root.sql("CREATE NAMESPACE bag; CREATE USER 'mallory' WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        self.mallory = self.server.login("mallory")
+
+    @contextlib.contextmanager
+    def inserting(self, table):
+        """Gives a function that tells how many rows were inserted so far."""
+        over, done = threading.Event(), []
+
+        def insert(client):
+            while not over.is_set():
+                client.sql("INSERT INTO %s (n) VALUES %s" % (table, ", ".join(["(1)"] * ROWS)))
+                done.append(ROWS)
+
+        threads = [threading.Thread(target=insert, args=(self.mallory.clone(),)) for _ in range(3)]
+        for t in threads:
+            t.start()
+        try:
+            yield lambda: sum(done)
+        finally:
+            over.set()
+            for t in threads:
+                t.join()
+
+    def test_a_flush_keeps_pace_with_large_inserts(self):
+        self.mallory.sql("CREATE TABLE bag.t (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), n INT) WITH (TYPE = 'USER')")
+        with self.inserting("bag.t") as inserted:
+            def other_commits():
+                return int(self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = 'commits'")) - inserted() // ROWS
+
+            wait_for(lambda: inserted() >= 50_000)
+            before = other_commits()
+            flush(self.root, "bag.t")
+            # Steps of 64 rows would be 780 and more, each with a large insert behind it.
+            self.assertLess(other_commits() - before, 300)
+
+
+if __name__ == "__main__":
+    unittest.main()
