@@ -77,18 +77,26 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
 }
 
 // Each group has as many segments as fit into one file.
-std::vector<Compactor::Group> Compactor::Groups(std::vector<Segment> segments,
-                                                const std::vector<int64_t>& superseded) {
+Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> segments,
+                                                        const std::string& scope,
+                                                        const storage::Snapshot& snapshot) const {
   std::vector<Group> groups;
-  auto next = superseded.begin();
+  int64_t after = 0;
   for (Segment& segment : segments) {
-    const auto first = next;
-    while (next != superseded.end() && *next <= segment.until) ++next;
-    const uint64_t left = segment.rows - std::min<uint64_t>(segment.rows, next - first);
-    if (groups.empty() || groups.back().rows + left > kRowsPerSegment) groups.emplace_back();
+    uint64_t superseded = 0;
+    KDB_RETURN_IF_ERROR(
+        ForEachSuperseded(*deps_.store, &snapshot, scope, after, segment.until, [&](int64_t) {
+          ++superseded;
+          return Status();
+        }));
+    const uint64_t left = segment.rows - std::min(segment.rows, superseded);
+    if (groups.empty() || groups.back().rows + left > kRowsPerSegment) {
+      groups.emplace_back().marks_after = after;
+    }
+    after = segment.until;
     Group& group = groups.back();
     group.rows += left;
-    group.superseded.insert(group.superseded.end(), first, next);
+    group.superseded += superseded;
     group.segments.push_back(std::move(segment));
   }
   return groups;
@@ -106,11 +114,10 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   if (segments.size() <= max_segments) return {};
   storage::OwnedKey part;
   if (!part.Read(scope)) return Corruption("the key of a segment is damaged");
-  KDB_ASSIGN_OR_RETURN(const std::vector<int64_t> superseded,
-                       SupersededRows(*deps_.store, snapshot.get(), scope));
   const bool asked_for = max_segments == 0;
   const size_t count = segments.size();
-  const std::vector<Group> groups = Groups(std::move(segments), superseded);
+  KDB_ASSIGN_OR_RETURN(const std::vector<Group> groups,
+                       Groups(std::move(segments), scope, *snapshot));
   // Full files do not count, or else each flush of a large part would rewrite its last file.
   if (count - (groups.size() - 1) <= max_segments) return {};
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
@@ -118,7 +125,7 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   for (const Group& group : groups) {
     const bool worthwhile =
         group.segments.size() > 1 ||
-        (asked_for && (!group.superseded.empty() || HasHiddenValues(*table, group.segments[0])));
+        (asked_for && (group.superseded != 0 || HasHiddenValues(*table, group.segments[0])));
     if (!worthwhile) continue;
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(
@@ -158,9 +165,6 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   KDB_RETURN_IF_ERROR(RetireManifests(*deps_.store, scope, group.segments, segment, &change));
   // An empty segment stays too, so that its file number is not used again.
   NameSegment(scope, segment, &change.batch);
-  for (const int64_t seq : group.superseded) {
-    change.batch.Delete(Family::kMeta, catalog::SupersededKey(scope, seq));
-  }
   const Status committed = deps_.executor->Execute(std::move(change));
   if (!committed.ok()) {
     if (committed.code() != ErrorCode::kOutcomeUnknown) deps_.storages->Discard(segment);
@@ -169,8 +173,30 @@ Status Compactor::Merge(const catalog::TablePtr& table, const std::string& scope
   FaultPoint("compact-committed");
   compacted->before += group.segments.size();
   ++compacted->after;
-  compacted->dropped_rows += group.superseded.size();
-  return {};
+  uint64_t rows_before = 0;
+  for (const Segment& old : group.segments) rows_before += old.rows;
+  compacted->dropped_rows += std::min(group.superseded, rows_before - segment.rows);
+  return DeleteMarks(scope, group, *snapshot, stop);
+}
+
+// There may be millions, so they go in steps. Those that an interruption leaves hide no row, and go
+// with the next merge.
+Status Compactor::DeleteMarks(const std::string& scope, const Group& group,
+                              const storage::Snapshot& snapshot, const StopToken& stop) {
+  constexpr size_t kBytesOfStep = 64 << 10;
+  catalog::MetaChange step;
+  const auto commit = [&]() -> Status {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    step.durable = false;
+    return deps_.executor->Execute(std::exchange(step, {}));
+  };
+  KDB_RETURN_IF_ERROR(
+      ForEachSuperseded(*deps_.store, &snapshot, scope, group.marks_after,
+                        group.segments.back().until, [&](int64_t seq) {
+                          step.batch.Delete(Family::kMeta, catalog::SupersededKey(scope, seq));
+                          return step.batch.bytes() < kBytesOfStep ? Status() : commit();
+                        }));
+  return step.batch.empty() ? Status() : commit();
 }
 
 }  // namespace kalamdb::cold

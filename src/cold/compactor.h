@@ -36,17 +36,20 @@ class Compactor {
   // Segments that follow each other, and how many of their rows are superseded.
   struct Group {
     std::vector<Segment> segments;
-    uint64_t rows = 0;
-    std::vector<int64_t> superseded;  // _seq
+    uint64_t rows = 0, superseded = 0;
+    int64_t marks_after = 0;  // where the group before it ends
   };
 
-  static std::vector<Group> Groups(std::vector<Segment> segments,
-                                   const std::vector<int64_t>& superseded);
+  Result<std::vector<Group>> Groups(std::vector<Segment> segments, const std::string& scope,
+                                    const storage::Snapshot& snapshot) const;
   Status CompactPart(const catalog::TablePtr& table, const std::string& scope, size_t max_segments,
                      const StopToken& stop, Compacted* compacted);
   Status Merge(const catalog::TablePtr& table, const std::string& scope, const std::string& owner,
                const Group& group, uint64_t number, const storage::SnapshotPtr& snapshot,
                const StopToken& stop, Compacted* compacted);
+  // Deletes the marks that the group had in `snapshot`. Their rows are in no segment any more.
+  Status DeleteMarks(const std::string& scope, const Group& group,
+                     const storage::Snapshot& snapshot, const StopToken& stop);
 
   const FlushDeps deps_;
   OversizedParts oversized_;

@@ -101,16 +101,28 @@ Status ForEachSegment(
   return it.status();
 }
 
+Status ForEachSuperseded(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                         std::string_view scope, int64_t after, int64_t until,
+                         const std::function<Status(int64_t seq)>& visit) {
+  storage::Iterator it = store.NewIterator(Family::kMeta, catalog::SupersededKey(scope, after + 1),
+                                           catalog::SupersededKey(scope, until + 1), snapshot);
+  for (it.SeekToFirst(); it.Valid(); it.Next()) {
+    std::string_view of;
+    int64_t seq = 0;
+    KDB_RETURN_IF_ERROR(SplitKey(it.key(), &of, &seq));
+    KDB_RETURN_IF_ERROR(visit(seq));
+  }
+  return it.status();
+}
+
 Result<std::vector<int64_t>> SupersededRows(const storage::HotStore& store,
                                             const storage::Snapshot* snapshot,
                                             std::string_view scope) {
   std::vector<int64_t> seqs;
-  storage::Iterator it = Walk(store, snapshot, catalog::SupersededPrefix(scope));
-  for (it.SeekToFirst(); it.Valid(); it.Next()) {
-    std::string_view of;
-    KDB_RETURN_IF_ERROR(SplitKey(it.key(), &of, &seqs.emplace_back()));
-  }
-  KDB_RETURN_IF_ERROR(it.status());
+  KDB_RETURN_IF_ERROR(ForEachSuperseded(store, snapshot, scope, 0, INT64_MAX - 1, [&](int64_t seq) {
+    seqs.push_back(seq);
+    return Status();
+  }));
   return seqs;
 }
 

@@ -58,7 +58,12 @@ Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
 Status ForEachSegment(
     const storage::HotStore& store, const storage::Snapshot* snapshot, std::string_view scope,
     const std::function<Result<bool>(std::string_view scope, const Segment&)>& visit);
-// The _seq of all rows that segments of `scope` hold and that are not the newest version any more.
+// The _seq of the rows with after < _seq <= until that segments of `scope` hold and that are not
+// the newest version any more, in order. An interrupted merge may leave some that no segment holds.
+Status ForEachSuperseded(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                         std::string_view scope, int64_t after, int64_t until,
+                         const std::function<Status(int64_t seq)>& visit);
+// The same for all segments of `scope`.
 Result<std::vector<int64_t>> SupersededRows(const storage::HotStore& store,
                                             const storage::Snapshot* snapshot,
                                             std::string_view scope);

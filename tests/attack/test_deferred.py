@@ -53,6 +53,23 @@ class TestDeferred(AttackTest):
             # Steps of 64 rows would be 780 and more, each with a large insert behind it.
             self.assertLess(other_commits() - before, 300)
 
+    def test_a_merge_of_many_deleted_rows_makes_no_large_commit(self):
+        self.root.sql("CREATE TABLE bag.t (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
+        for first in range(0, 150_000, 10_000):
+            self.root.sql("INSERT INTO bag.t SELECT i FROM generate_series(%d, %d) g(i)" % (first, first + 9999))
+        flush(self.root, "bag.t")
+        for first in range(0, 150_000, 10_000):
+            self.root.sql("DELETE FROM bag.t WHERE id >= $1 AND id < $2", [first, first + 10_000])
+        self.server.stop()
+        self.server.start()
+        root = self.server.login()
+        with Bystanders(self.server) as others:
+            self.assertIn("150000 former rows dropped", compact(root, "bag.t"))
+        print("       %s" % others.summary())
+        others.check(self)
+        self.assertLess(others.peak_mib(), 24)
+        self.assertIn("nothing to merge", compact(root, "bag.t"))
+
 
 if __name__ == "__main__":
     unittest.main()
