@@ -118,6 +118,10 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
         *table, snapshot.get(), position,
         [&](const storage::OwnedKey& part, int64_t after) -> Result<bool> {
           KDB_RETURN_IF_ERROR(stop.Check());
+          if (const auto known = tombstones_until_.find(part.scope);
+              known != tombstones_until_.end()) {
+            after = std::max(after, known->second);
+          }
           const uint64_t enough =
               rule.rows == UINT64_MAX ? rule.least_rows : std::max(rule.rows, rule.least_rows);
           KDB_ASSIGN_OR_RETURN(const Pending pending,
@@ -185,6 +189,7 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
       const RowsToWrite rows{table, part.owner, snapshot, after, pending.last_seq};
       after = pending.last_seq;
       KDB_ASSIGN_OR_RETURN(const bool some, HasRows(snapshot, part.scope, rows.after, rows.until));
+      if (!some && written.empty()) RememberTombstones(part.scope, pending);
       if (!some) continue;
       KDB_ASSIGN_OR_RETURN(Segment segment, WriteSegment(deps_, rows, number++, stop));
       written.push_back({std::string(part.scope), part.owner, std::move(segment)});
@@ -194,6 +199,14 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
   if (status.ok()) return written;
   Discard(written);
   return status;
+}
+
+void Flusher::RememberTombstones(std::string_view scope, const Pending& pending) {
+  constexpr uint64_t kManyTombstones = 1000;
+  constexpr size_t kMostParts = 1024;
+  if (pending.rows < kManyTombstones) return;
+  if (tombstones_until_.size() == kMostParts) tombstones_until_.erase(tombstones_until_.begin());
+  tombstones_until_[std::string(scope)] = pending.last_seq;
 }
 
 Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Flushed* flushed) {

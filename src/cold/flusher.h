@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <span>
 #include <string>
 #include <vector>
@@ -94,7 +95,12 @@ class Flusher {
               const storage::SnapshotPtr& snapshot, const StopToken& stop, Flushed* flushed,
               size_t* named);
 
+  void RememberTombstones(std::string_view scope, const Pending& pending);
+
   const FlushDeps deps_;
+  // By scope: behind its last segment and up to this _seq, the part has only tombstones, and many.
+  // No segment records that, so each check would read them again.
+  std::map<std::string, int64_t, std::less<>> tombstones_until_;
   OversizedParts oversized_;
 };
 
