@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <set>
+#include <compare>
 
 namespace kalamdb::jobs {
 
@@ -81,29 +81,58 @@ int64_t Jobs::Impl::BeginWhatIsDue() {
       if (!work.running) wait_micros = std::min(wait_micros, kBlockedPauseMillis * 1000);
     }
   }
-  // Ordinary accounts together get half of the workers, so that the server's own jobs go on.
-  std::multiset<std::string_view> accounts;
-  for (const auto& [order, entry] : open) {
-    if (entry->state == Entry::State::kRunning && !entry->account.empty())
-      accounts.insert(entry->account);
-  }
-  const auto has_share = [&](const std::string& account) {
-    return account.empty() || (accounts.count(account) < kMaxRunningJobsOfAccount &&
-                               accounts.size() < std::max(1U, deps.max_concurrent / 2));
+  const auto may_begin = [&](const Entry& entry) {
+    return entry.state == Entry::State::kWaiting && entry.due_micros <= now &&
+           running < deps.max_concurrent && (!entry.needs_files || FilesAreFree());
   };
+  // The oldest job gets the turn. If it is an account's, the accounts share that turn fairly.
+  bool accounts_may = true;
   for (const auto& [order, entry] : open) {
-    if (entry->state != Entry::State::kWaiting) continue;
-    if (entry->due_micros <= now && running < deps.max_concurrent && has_share(entry->account) &&
-        (!entry->needs_files || FilesAreFree())) {
-      Launch(entry);
-      if (entry->state == Entry::State::kRunning && !entry->account.empty())
-        accounts.insert(entry->account);
+    if (entry->account.empty() && may_begin(*entry)) Launch(entry);
+    while (accounts_may && !entry->account.empty() && may_begin(*entry)) {
+      const EntryPtr next = NextOfAccounts(may_begin);
+      accounts_may = next != nullptr;
+      if (accounts_may) Launch(next);
     }
+  }
+  for (const auto& [order, entry] : open) {
     if (entry->state == Entry::State::kWaiting && entry->due_micros > now) {
       wait_micros = std::min(wait_micros, entry->due_micros - now);
     }
   }
   return wait_micros;
+}
+
+// Ordinary accounts together get half of the workers, so that the server's own jobs go on. The
+// account with the fewest running jobs goes first, then that with the fewest open ones, so that
+// nobody waits behind the backlog of others.
+Jobs::Impl::EntryPtr Jobs::Impl::NextOfAccounts(
+    const std::function<bool(const Entry&)>& may_begin) const {
+  struct Load {
+    size_t running = 0, open = 0;
+    auto operator<=>(const Load&) const = default;
+  };
+  std::map<std::string_view, Load> loads;
+  size_t taken = 0;
+  for (const auto& [order, entry] : open) {
+    if (entry->account.empty()) continue;
+    const size_t runs = entry->state == Entry::State::kRunning ? 1 : 0;
+    Load& load = loads[entry->account];
+    load.running += runs;
+    ++load.open;
+    taken += runs;
+  }
+  if (taken >= std::max(1U, deps.max_concurrent / 2)) return nullptr;
+  EntryPtr next;
+  Load least;
+  for (const auto& [order, entry] : open) {
+    if (entry->account.empty() || !may_begin(*entry)) continue;
+    const Load load = loads[entry->account];
+    if (load.running >= kMaxRunningJobsOfAccount || (next != nullptr && load >= least)) continue;
+    next = entry;
+    least = load;
+  }
+  return next;
 }
 
 void Jobs::Impl::Begin(Recurring* work) {

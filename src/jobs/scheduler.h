@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <atomic>
 #include <condition_variable>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -104,6 +105,8 @@ struct Jobs::Impl {
   [[nodiscard]] bool FilesAreFree() const { return !files_taken && statements_waiting == 0; }
   void Dispatch() noexcept;
   int64_t BeginWhatIsDue();
+  // The job of an ordinary account that is to run next; null: none.
+  EntryPtr NextOfAccounts(const std::function<bool(const Entry&)>& may_begin) const;
   void Begin(Recurring* work);
   void Launch(const EntryPtr& entry);
   void Pause(Entry* entry, int64_t millis) const;

@@ -408,6 +408,36 @@ TEST_F(JobsTest, OrdinaryAccountsLeaveWorkersToTheServer) {
   for (const auto& [id, job] : All()) EXPECT_EQ(job.status, JobStatus::kCompleted) << id;
 }
 
+TEST_F(JobsTest, AnAccountDoesNotWaitBehindTheBacklogOfOthers) {
+  OpenJobs();
+  std::string order;
+  Register("work", [&](JobContext& context) {
+    order += context.parameters;
+    return Succeed(context);
+  });
+  jobs_->Start();
+  for (const char* account : {"1", "1", "1", "2", "2", "2", "3"}) {
+    ASSERT_TRUE(jobs_->Submit({"work", account, "", account}).ok());
+  }
+  RunWorkers();
+  EXPECT_EQ(order.substr(0, 2), "13");
+}
+
+TEST_F(JobsTest, LaterJobsOfAdministratorsDoNotOvertakeThoseOfAccounts) {
+  OpenJobs();
+  std::string order;
+  Register("work", [&](JobContext& context) {
+    order += context.parameters;
+    return Succeed(context);
+  });
+  jobs_->Start();
+  for (const char* account : {"", "", "1", "", ""}) {
+    ASSERT_TRUE(jobs_->Submit({"work", *account == '\0' ? "0" : account, "", account}).ok());
+  }
+  RunWorkers();
+  EXPECT_EQ(order, "00100");
+}
+
 TEST_F(JobsTest, RecurringWorkSleepsUntilSomethingIsDue) {
   OpenJobs();
   int runs = 0;
