@@ -85,12 +85,15 @@ Result<JobTicket> Jobs::AddTo(catalog::MetaChange* change, JobRequest request) {
   job.created_millis = job.updated_millis = s.deps.clock->WallMillis();
   {
     const std::lock_guard lock(s.mutex);
-    if (s.open.size() >= kMaxOpenJobs) {
+    if (s.open.size() >= (request.account.empty() ? kMaxOpenJobs : kMaxOpenJobsForAccounts)) {
       return Status(ErrorCode::kUnavailable, "too many jobs are waiting; retry");
     }
+    // A clean-up waits for the transactions of everybody, which is not the fault of its account.
+    const bool crowded = s.open.size() >= kFewOpenJobs;
     size_t of_account = 0;
     for (const auto& [order, other] : s.open) {
-      of_account += !request.account.empty() && other->account == request.account ? 1 : 0;
+      const bool is_own = !request.account.empty() && other->account == request.account;
+      of_account += is_own && (crowded || !other->polls) ? 1 : 0;
       if (job.idempotency_key.empty() || other->record.idempotency_key != job.idempotency_key) {
         continue;
       }

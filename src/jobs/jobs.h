@@ -20,7 +20,10 @@ namespace kalamdb::jobs {
 
 // The limits for open jobs; more are refused.
 inline constexpr size_t kMaxOpenJobs = 10'000;
+inline constexpr size_t kMaxOpenJobsForAccounts = 9000;  // the rest is kept for administrators
 inline constexpr size_t kMaxOpenJobsOfAccount = 100;
+// While fewer are open, jobs that only wait for something do not count for their account.
+inline constexpr size_t kFewOpenJobs = 2000;
 // An account's further jobs wait.
 inline constexpr size_t kMaxRunningJobsOfAccount = 2;
 

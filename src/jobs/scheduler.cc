@@ -239,6 +239,14 @@ void Jobs::Impl::Run(const EntryPtr& entry, bool has_files) {
   EndRun(entry, entry->killed ? std::nullopt : std::optional(kBlockedPauseMillis));
 }
 
+// Each run walks all open jobs, so the pause grows with their number.
+int64_t Jobs::Impl::PauseToPoll(Entry* entry, int64_t wanted_millis) {
+  constexpr int64_t kMillisPerOpenJob = 5;
+  const std::lock_guard lock(mutex);
+  entry->polls = wanted_millis != 0;
+  return entry->polls ? std::max(wanted_millis, kMillisPerOpenJob * std::ssize(open)) : 0;
+}
+
 void Jobs::Impl::RunJob(const EntryPtr& entry, bool has_files) {
   int64_t pause_millis = 0;
   Lease files(this, has_files, &entry->needs_files);
@@ -297,7 +305,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
         finish(JobStatus::kSkipped, outcome->message);
         break;
       case JobOutcome::Kind::kAgain:
-        *pause_millis = outcome->pause_millis;
+        *pause_millis = PauseToPoll(entry, outcome->pause_millis);
         job.message.clear();
         break;
     }

@@ -42,7 +42,8 @@ struct Jobs::Impl {
     bool killed = false;               // set under both locks
     bool refuses_kill = false;         // JobContext::refuse_kill; under `changing`
     std::atomic<bool> stopped{false};  // asked to end
-    bool needs_files = false;          // the next run begins with the FileLease; under `mutex`
+    bool polls = false;  // its last run ended in JobOutcome::Again with a pause; under `mutex`
+    bool needs_files = false;  // the next run begins with the FileLease; under `mutex`
   };
   using EntryPtr = std::shared_ptr<Entry>;
 
@@ -118,6 +119,7 @@ struct Jobs::Impl {
 
   // These on worker threads.
   void Run(const EntryPtr& entry, bool has_files);
+  int64_t PauseToPoll(Entry* entry, int64_t wanted_millis);
   void RunJob(const EntryPtr& entry, bool has_files);
   JobRecord Work(Entry* entry, Lease* files, int64_t* pause_millis);
   void RecordOutcome(const EntryPtr& entry, JobRecord record, int64_t pause_millis);

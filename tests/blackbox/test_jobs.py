@@ -139,9 +139,12 @@ class TestLimits(unittest.TestCase):
             root.sql("CREATE USER 'ann' WITH PASSWORD 'pw-of-the-account' ROLE user")
             ann = server.login("ann", "pw-of-the-account")
             reader = ann.post({"sql": "SELECT 1", "transaction": "begin"})[1]["transaction"]
+            drops = "; ".join("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER'); DROP TABLE default.t" for _ in range(40))
+            for _ in range(3):
+                ann.sql(drops)  # their clean-ups wait for the reader
             with self.assertRaisesRegex(SqlError, "jobs of this account are waiting"):
-                for _ in range(3):
-                    ann.sql("; ".join("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER'); DROP TABLE default.t" for _ in range(40)))
+                for _ in range(50):
+                    ann.sql(drops)
             root.sql("CREATE TABLE default.r (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
             root.sql("DROP TABLE default.r")
             ann.post({"sql": "ROLLBACK", "transaction": reader})
