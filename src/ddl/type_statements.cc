@@ -71,6 +71,25 @@ Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
   return {};
 }
 
+// Adds to `change` what gives the table's columns of `type` this condition, unless they have it.
+Status AddCondition(const Deps& deps, const Scope& scope, TableId id, const std::string& type,
+                    const std::string& condition, catalog::MetaChange* change) {
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+  catalog::TableInfo wanted = *table;
+  bool differs = false;
+  for (catalog::CheckInfo& check : wanted.checks) {
+    if (check.type == type) differs |= std::exchange(check.text, condition) != condition;
+  }
+  if (!differs) return {};
+  KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
+  catalog::TablePtr changed;
+  const auto of_table = catalog.PrepareChangeRules(table, std::move(wanted), &changed);
+  if (!of_table.ok()) return of_table.status().Prefixed(table->qualified() + ": ");
+  change->batch.Append(of_table->batch);
+  return {};
+}
+
 }  // namespace
 
 Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s) {
@@ -114,32 +133,42 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
   const std::string qualified = type.ns + "." + type.name;
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type.definition));
   if (known.labels.empty()) return InvalidOperation(fmt::format("{} is not an enum", qualified));
-  if (std::find(known.labels.begin(), known.labels.end(), s.value) != known.labels.end()) {
+  const bool exists = std::ranges::count(known.labels, s.value) != 0;
+  if (!exists) {
+    KDB_RETURN_IF_ERROR(AddLabel(s, &known.labels));
+    type.definition = sql::EnumDefinition(known.labels);
+    KDB_RETURN_IF_ERROR(CheckLength(type.definition));
+    // It has to be readable again.
+    KDB_ASSIGN_OR_RETURN(known, sql::ParseNamedType(type.definition));
+  }
+  // The tables that do not fit into the first commit are only checked now, and follow it. If that
+  // is interrupted they refuse the new label, until the statement is sent again. A transaction
+  // takes all at once, within its own bound.
+  constexpr size_t kBytesOfCommit = 1 << 20;
+  catalog::MetaChange change = exists ? catalog::MetaChange() : catalog::Catalog::PrepareType(type);
+  std::vector<TableId> later;
+  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
+  for (const TableId id : tables) {
+    catalog::MetaChange unused;
+    const bool fits = deps.committer->stages() || change.batch.bytes() < kBytesOfCommit;
+    KDB_RETURN_IF_ERROR(
+        AddCondition(deps, scope, id, qualified, known.condition, fits ? &change : &unused));
+    if (!unused.batch.empty()) later.push_back(id);
+  }
+  if (change.batch.empty()) {
     if (s.if_not_exists)
       return Report{fmt::format("Type {} has '{}' (skipped)", qualified, s.value)};
     return AlreadyExists(fmt::format("enum label \"{}\" already exists", s.value));
   }
-  KDB_RETURN_IF_ERROR(AddLabel(s, &known.labels));
-  type.definition = sql::EnumDefinition(known.labels);
-  KDB_RETURN_IF_ERROR(CheckLength(type.definition));
-  // It has to be readable again.
-  KDB_ASSIGN_OR_RETURN(known, sql::ParseNamedType(type.definition));
-  catalog::MetaChange change = catalog::Catalog::PrepareType(type);
-  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
-  for (const TableId id : tables) {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
-    KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
-    catalog::TableInfo wanted = *table;
-    for (catalog::CheckInfo& check : wanted.checks) {
-      if (check.type == qualified) check.text = known.condition;
-    }
-    catalog::TablePtr changed;
-    const auto of_table = catalog.PrepareChangeRules(table, std::move(wanted), &changed);
-    if (!of_table.ok()) return of_table.status().Prefixed(table->qualified() + ": ");
-    change.batch.Append(of_table->batch);
-  }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TYPE", qualified,
                                     fmt::format("Add value: {}", s.value)));
+  for (auto id = later.begin(); id != later.end();) {
+    catalog::MetaChange step;
+    for (; id != later.end() && step.batch.bytes() < kBytesOfCommit; ++id) {
+      KDB_RETURN_IF_ERROR(AddCondition(deps, scope, *id, qualified, known.condition, &step));
+    }
+    KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(step)));
+  }
   return Report{fmt::format("Type {} altered successfully", qualified)};
 }
 

@@ -10,7 +10,7 @@
 namespace kalamdb::ddl {
 
 Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s);
-// Tables that have columns of the type take the new label in the same commit.
+// Tables that have columns of the type take the new label in the same commit, as far as they fit.
 Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterType& s);
 Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropType& s);
 

@@ -70,6 +70,20 @@ class TestDeferred(AttackTest):
         self.assertLess(others.peak_mib(), 24)
         self.assertIn("nothing to merge", compact(root, "bag.t"))
 
+    def test_a_new_label_for_many_tables(self):
+        self.root.sql("CREATE TYPE bag.big AS ENUM (%s)" % ", ".join("'%040d'" % i for i in range(250)))
+        for i in range(150):
+            self.mallory.sql("CREATE TABLE bag.e%d (id INT PRIMARY KEY, a bag.big, b bag.big, c bag.big, d bag.big) WITH (TYPE = 'USER')" % i)
+        before = self.server.peak_mebibytes()
+        self.root.sql("ALTER TYPE bag.big ADD VALUE 'new'")
+        print("       the label took %.0f MiB" % (self.server.peak_mebibytes() - before))
+        self.assertLess(self.server.peak_mebibytes() - before, 28)
+        transaction = self.root.post({"sql": "ALTER TYPE bag.big ADD VALUE 'newer'", "transaction": "begin"})[1]["transaction"]
+        self.assertEqual(self.root.post({"sql": "COMMIT", "transaction": transaction})[0], 200)
+        for i in (0, 75, 149):
+            self.mallory.sql("INSERT INTO bag.e%d (id, c, d) VALUES (1, 'new', 'newer')" % i)
+        self.assertIn("already exists", self.root.error("ALTER TYPE bag.big ADD VALUE 'new'").message)
+
 
 if __name__ == "__main__":
     unittest.main()
