@@ -93,8 +93,9 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
     return PermissionDenied("STORAGE_ID requires the role service, dba or system");
   }
   KDB_RETURN_IF_ERROR(CheckColumnNames(s, scope.dialect));
+  size_t type_bytes = 0;
   for (sql::ColumnSpec& column : s.columns) {
-    const Status known = ResolveType(deps, scope, name, &column, &s.checks);
+    const Status known = ResolveType(deps, scope, name, &column, &s.checks, &type_bytes);
     if (!known.ok()) return known.Prefixed("Invalid CREATE TABLE statement: ");
   }
   KDB_RETURN_IF_ERROR(CheckTableLimit(deps, scope, ns, /*more=*/1));

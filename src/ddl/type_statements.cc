@@ -197,7 +197,8 @@ Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropTyp
 }
 
 Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
-                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks) {
+                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks, size_t* bytes) {
+  constexpr size_t kMostBytesOfTable = 256 << 10;
   if (column->type_name.table.empty()) return {};
 
   const sql::TableName name = std::exchange(column->type_name, {});
@@ -216,6 +217,11 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
         .At(column->type_offset);
   }
   KDB_RETURN_IF_ERROR(type.status());
+  if (bytes != nullptr && (*bytes += type->definition.size()) > kMostBytesOfTable) {
+    return LimitExceeded(
+        fmt::format("the definitions of the columns' named types may have {} bytes together",
+                    kMostBytesOfTable));
+  }
   KDB_RETURN_IF_ERROR(deps.committer->RelyOn(catalog::TypeKey(ns, name.table)));
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition, scope.dialect));
   column->type = known.column.type;

@@ -16,8 +16,10 @@ Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropTyp
 
 // If a column of `table` has a named type, replaces that type with its definition and adds its
 // condition to `checks`. The caller converts the column's own default to the type (FitDefault), and
-// holds the catalog's lock if it commits the result.
+// holds the catalog's lock if it commits the result. `bytes` adds up what the columns of one
+// statement have got so far.
 Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
-                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks);
+                   sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks,
+                   size_t* bytes = nullptr);
 
 }  // namespace kalamdb::ddl

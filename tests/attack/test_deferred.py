@@ -84,6 +84,12 @@ class TestDeferred(AttackTest):
             self.mallory.sql("INSERT INTO bag.e%d (id, c, d) VALUES (1, 'new', 'newer')" % i)
         self.assertIn("already exists", self.root.error("ALTER TYPE bag.big ADD VALUE 'new'").message)
 
+    def test_a_long_default_of_a_domain_in_many_columns(self):
+        self.root.sql("CREATE DOMAIN bag.long AS TEXT DEFAULT '%s'" % ("y" * 15000))
+        before = self.server.peak_mebibytes()
+        self.mallory.error("CREATE TABLE bag.w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d bag.long" % i for i in range(1500)))
+        self.assertLess(self.server.peak_mebibytes() - before, 16)
+
 
 if __name__ == "__main__":
     unittest.main()
