@@ -236,7 +236,8 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
                                   SqlTypeName(column->type)));
   }
   if (!known.condition.empty()) {
-    checks->push_back({fmt::format("{}_{}_check", table, column->name), std::move(known.condition),
+    // Not "_check": migrations expect that name for their own CHECK of the column, and drop it.
+    checks->push_back({fmt::format("{}_{}_type", table, column->name), std::move(known.condition),
                        type->ns + "." + type->name, column->name});
   }
   return {};

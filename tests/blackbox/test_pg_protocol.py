@@ -464,7 +464,7 @@ class TestMessages(PgTest):
 
     def test_the_catalog_prints_definitions_that_can_be_run(self):
         self.db.execute("CREATE TYPE mood AS ENUM ('ok'); CREATE TABLE moods (\"order\" INT CONSTRAINT once UNIQUE, m mood)")
-        self.assertEqual(self.rows("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('once', 'moods_m_check') ORDER BY conname"),
+        self.assertEqual(self.rows("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('once', 'moods_m_type') ORDER BY conname"),
                          [("""CHECK (("m" IN ('ok')))""",), ('UNIQUE ("order")',)])
 
     def test_a_masked_column_is_a_text(self):

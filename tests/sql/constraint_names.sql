@@ -83,9 +83,9 @@ SELECT count(*) FROM system.schemas WHERE namespace_id = '{ns}' AND table_name =
 # A name that the server gives avoids those of indexes too.
 statement ok
 CREATE DOMAIN positive AS INT CHECK (VALUE > 0); CREATE TABLE grown (id INT PRIMARY KEY, a INT);
-CREATE INDEX grown_n_check ON grown (a); ALTER TABLE grown ADD COLUMN n positive
+CREATE INDEX grown_n_type ON grown (a); ALTER TABLE grown ADD COLUMN n positive
 
-statement error grown_n_check1
+statement error grown_n_type1
 INSERT INTO grown VALUES (1, 1, 0)
 
 # Foreign keys without a name get the first free one.

@@ -36,16 +36,16 @@ SELECT id, feels, years, letters FROM people ORDER BY id
 1|so so|18|ABC
 2|NULL|18|ABC
 
-statement error violates 'people_feels_check'
+statement error violates 'people_feels_type'
 INSERT INTO people (id, feels) VALUES (3, 'Calm')
 
-statement error violates 'people_years_check'
+statement error violates 'people_years_type'
 UPDATE people SET years = 200 WHERE id = 1
 
 statement error cannot be NULL
 UPDATE people SET years = NULL WHERE id = 1
 
-statement error violates 'people_letters_check'
+statement error violates 'people_letters_type'
 UPDATE people SET letters = 'abc' WHERE id = 1
 
 statement message altered successfully
@@ -72,7 +72,7 @@ DROP TYPE mood
 statement ok
 ALTER TABLE people RENAME COLUMN feels TO feeling
 
-statement error violates 'people_feels_check'
+statement error violates 'people_feels_type'
 UPDATE people SET feeling = 'bad' WHERE id = 1
 
 statement error violates
@@ -86,7 +86,7 @@ SELECT other FROM people WHERE id = 1
 ----
 calm
 
-statement error violates 'people_other_check'
+statement error violates 'people_other_type'
 UPDATE people SET other = 'none' WHERE id = 1
 
 statement error cannot get a named type
@@ -95,7 +95,7 @@ ALTER TABLE people ALTER COLUMN letters TYPE mood
 query
 SHOW CREATE TABLE people
 ----
-people|CREATE TABLE {ns}.people (↵  id BIGINT PRIMARY KEY,↵  feeling TEXT DEFAULT 'calm',↵  years INT NOT NULL DEFAULT 18,↵  letters TEXT NOT NULL DEFAULT 'ABC',↵  tags TEXT,↵  other TEXT DEFAULT 'calm',↵  CONSTRAINT people_feels_check CHECK ("feeling" IN ('calm', 'Calm', 'so so', 'it''s bad')),↵  CONSTRAINT people_years_check CHECK (("years" >= 0 AND "years" < 200)),↵  CONSTRAINT people_letters_check CHECK ((LENGTH("letters") = 3) AND ("letters" = UPPER("letters"))),↵  CONSTRAINT people_other_check CHECK ("other" IN ('calm', 'Calm', 'so so', 'it''s bad'))↵) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PRIVATE')
+people|CREATE TABLE {ns}.people (↵  id BIGINT PRIMARY KEY,↵  feeling TEXT DEFAULT 'calm',↵  years INT NOT NULL DEFAULT 18,↵  letters TEXT NOT NULL DEFAULT 'ABC',↵  tags TEXT,↵  other TEXT DEFAULT 'calm',↵  CONSTRAINT people_feels_type CHECK ("feeling" IN ('calm', 'Calm', 'so so', 'it''s bad')),↵  CONSTRAINT people_years_type CHECK (("years" >= 0 AND "years" < 200)),↵  CONSTRAINT people_letters_type CHECK ((LENGTH("letters") = 3) AND ("letters" = UPPER("letters"))),↵  CONSTRAINT people_other_type CHECK ("other" IN ('calm', 'Calm', 'so so', 'it''s bad'))↵) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PRIVATE')
 
 query
 SELECT type_name, definition FROM system.types WHERE namespace_id = '{ns}' ORDER BY type_name
@@ -107,7 +107,7 @@ mood|ENUM ('calm', 'Calm', 'so so', 'it''s bad')
 statement ok
 ALTER TABLE people ADD COLUMN feels mood
 
-statement error violates 'people_feels_check1'
+statement error violates 'people_feels_type1'
 UPDATE people SET feels = 'none' WHERE id = 1
 
 statement ok
@@ -193,3 +193,22 @@ INSERT INTO framed VALUES ('z', 'z', 'many')
 
 statement ok
 DROP TYPE context; DROP DOMAIN small
+
+# A migration's own CHECK gets PostgreSQL's name, and dropping it leaves the type's.
+statement ok
+CREATE TYPE side AS ENUM ('l', 'r')
+
+statement ok
+CREATE TABLE hands (id INT PRIMARY KEY, s side)
+
+statement ok
+ALTER TABLE hands ADD CHECK (s <> 'l')
+
+statement ok
+ALTER TABLE hands DROP CONSTRAINT hands_s_check
+
+statement count 1
+INSERT INTO hands VALUES (1, 'l')
+
+statement error violates 'hands_s_type'
+INSERT INTO hands VALUES (2, 'up')
