@@ -62,6 +62,8 @@ class Alteration {
                              sql::WithColumnRenamed(check.text, s.column.name, s.new_name));
       }
     }
+    if (s.op == Op::kSetDefault)
+      KDB_RETURN_IF_ERROR(CheckDefaultFitsType(deps_, *table_, s.column));
     KDB_RETURN_IF_ERROR(ChangeSequences(s, &change->columns));
     if (!checks.empty()) KDB_RETURN_IF_ERROR(AddChecksOfType(checks, *change, s.column.name));
     catalog::MetaChange with;

@@ -12,6 +12,7 @@
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
 #include "sql/names.h"
+#include "types/convert.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -88,6 +89,16 @@ Status AddCondition(const Deps& deps, const Scope& scope, TableId id, const std:
   if (!of_table.ok()) return of_table.status().Prefixed(table->qualified() + ": ");
   change->batch.Append(of_table->batch);
   return {};
+}
+
+Status CheckIsLabel(const sql::NamedType& known, const std::string& type,
+                    const ColumnDefault& value) {
+  if (known.labels.empty() || value.kind != ColumnDefault::Kind::kLiteral || value.literal.null())
+    return {};
+  std::string text;
+  AppendText(&text, value.literal.datum());
+  if (std::ranges::count(known.labels, text) != 0) return {};
+  return InvalidSql(fmt::format("Invalid DEFAULT: the enum {} has no such label", type));
 }
 
 }  // namespace
@@ -224,6 +235,7 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
   }
   KDB_RETURN_IF_ERROR(deps.committer->RelyOn(catalog::TypeKey(ns, name.table)));
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type->definition, scope.dialect));
+  KDB_RETURN_IF_ERROR(CheckIsLabel(known, type->ns + "." + type->name, column->default_value));
   column->type = known.column.type;
   column->max_length = known.column.max_length;
   column->not_null = column->not_null || known.column.not_null;
@@ -241,6 +253,19 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
                        type->ns + "." + type->name, column->name});
   }
   return {};
+}
+
+Status CheckDefaultFitsType(const Deps& deps, const catalog::TableInfo& table,
+                            const sql::ColumnSpec& column) {
+  const auto check = std::ranges::find(table.checks, column.name, &catalog::CheckInfo::column);
+  if (check == table.checks.end()) return {};
+  const size_t dot = check->type.find('.');
+  KDB_ASSIGN_OR_RETURN(
+      const std::optional<catalog::TypeInfo> type,
+      deps.sources.catalog->FindType(check->type.substr(0, dot), check->type.substr(dot + 1)));
+  if (!type) return {};  // it went with its namespace
+  KDB_ASSIGN_OR_RETURN(const sql::NamedType known, sql::ParseNamedType(type->definition));
+  return CheckIsLabel(known, check->type, column.default_value);
 }
 
 }  // namespace kalamdb::ddl

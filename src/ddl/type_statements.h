@@ -21,5 +21,8 @@ Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropTyp
 Status ResolveType(const Deps& deps, const Scope& scope, const std::string& table,
                    sql::ColumnSpec* column, std::vector<sql::CheckSpec>* checks,
                    size_t* bytes = nullptr);
+// For SET DEFAULT: the default of a column of an enum must be one of its labels.
+Status CheckDefaultFitsType(const Deps& deps, const catalog::TableInfo& table,
+                            const sql::ColumnSpec& column);
 
 }  // namespace kalamdb::ddl

@@ -75,8 +75,11 @@ ALTER TABLE people RENAME COLUMN feels TO feeling
 statement error violates 'people_feels_type'
 UPDATE people SET feeling = 'bad' WHERE id = 1
 
-statement error violates
+statement error has no such label
 ALTER TABLE people ADD COLUMN other mood DEFAULT 'none'
+
+statement error violates
+ALTER TABLE people ADD COLUMN other age DEFAULT -1
 
 statement ok
 ALTER TABLE people ADD COLUMN other mood DEFAULT 'calm'
@@ -212,3 +215,12 @@ INSERT INTO hands VALUES (1, 'l')
 
 statement error violates 'hands_s_type'
 INSERT INTO hands VALUES (2, 'up')
+
+statement error has no such label
+CREATE TABLE feet (id INT PRIMARY KEY, s side DEFAULT 'typo')
+
+statement error has no such label
+ALTER TABLE hands ALTER COLUMN s SET DEFAULT 'typo'
+
+statement ok
+ALTER TABLE hands ALTER COLUMN s SET DEFAULT 'r'
