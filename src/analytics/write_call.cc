@@ -204,7 +204,8 @@ Result<std::optional<Fragment>> SqlWriter::WriteContextCall(const sql::Expr& e) 
   if (name == "uuid_v7") return generated(kUuidV7Function, TypeKind::kText);
   if (name == "ulid") return generated(kUlidFunction, TypeKind::kText);
   if (name == "current_schema")
-    return std::optional(Fragment::Of(QuoteText(options_.default_ns), text));
+    return std::optional(Fragment::Of(
+        QuoteText(options_.default_ns.empty() ? "default" : options_.default_ns), text));
   if (IsOneOf(name, {"current_database", "current_catalog"}))
     return std::optional(Fragment::Of("'kalam'", text));
   return std::optional<Fragment>();

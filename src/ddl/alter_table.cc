@@ -140,7 +140,7 @@ class Alteration {
     AddChecks(checks, &fresh);
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps_.sources, fresh, nullptr));
     KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*fresh.schema));
-    query::RunContext context;
+    query::RunContext context{.user = scope_.user, .role = scope_.role};
     context.now_micros = deps_.clock->WallMillis() * 1000;
     Arena arena;
     expr::EvalFrame frame = query::MakeFrame(deps_.sources, context, &arena);

@@ -187,7 +187,7 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
 }
 
 Status CheckText(const std::string& text) {
-  if (text.size() <= kMaxConditionBytes) return {};
+  if (text.size() <= kMaxConditionBytes) return CheckNewCondition(text);
   return InvalidSql(fmt::format("A condition may have {} bytes", kMaxConditionBytes));
 }
 
@@ -325,6 +325,22 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
         return InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
                                             other.qualified(), table.qualified(), how));
       });
+}
+
+Status CheckNewCondition(const std::string& text) {
+  struct Calls final : sql::TreeWalk {
+    void LeaveExpr(sql::ExprPtr* e) override {
+      reads_namespace |= (*e)->kind == sql::ExprKind::kCall && (*e)->name == "current_schema";
+    }
+    bool reads_namespace = false;
+  } calls;
+  if (text.empty()) return {};
+  Result<sql::ExprPtr> tree = sql::ParseExpression(text);
+  // Compiling the rule reports a wrong text, with the rule's name.
+  if (!tree.ok()) return IsTransient(tree.code()) ? tree.status() : Status();
+  calls.Walk(&*tree);
+  if (!calls.reads_namespace) return {};
+  return NotImplemented("current_schema() is not supported in checks and policies");
 }
 
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table) {

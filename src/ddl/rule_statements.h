@@ -27,6 +27,10 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
                         const catalog::TableInfo* wanted,
                         const std::function<bool(TableId)>& is_gone = {});
 
+// Refuses a condition that reads the session's namespace: a rule is bound once for all sessions.
+// Rules that are stored already are not asked.
+Status CheckNewCondition(const std::string& text);
+
 // Adds `specs` to the checks of `table`. Those without a name get the one that PostgreSQL gives
 // them.
 void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* table);

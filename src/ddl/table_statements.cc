@@ -143,6 +143,9 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   table.last_index = static_cast<uint32_t>(table.indexes.size());
   KDB_RETURN_IF_ERROR(AddReferences(deps, scope, s, columns, &table));
   AddChecks(s.checks, &table);
+  for (const catalog::CheckInfo& check : table.checks) {
+    if (check.type.empty()) KDB_RETURN_IF_ERROR(CheckNewCondition(check.text));
+  }
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));

@@ -8,6 +8,7 @@
 
 #include "binder/binder.h"
 #include "catalog/meta_keys.h"
+#include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
@@ -118,6 +119,8 @@ Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::Creat
     return AlreadyExists(fmt::format("type \"{}\" already exists", type.name));
   }
   KDB_RETURN_IF_ERROR(CheckLength(type.definition));
+  KDB_ASSIGN_OR_RETURN(const sql::NamedType known, sql::ParseNamedType(type.definition));
+  KDB_RETURN_IF_ERROR(CheckNewCondition(known.condition));
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(type.ns));

@@ -224,3 +224,25 @@ ALTER TABLE hands ALTER COLUMN s SET DEFAULT 'typo'
 
 statement ok
 ALTER TABLE hands ALTER COLUMN s SET DEFAULT 'r'
+
+# Functions of the session in rules.
+statement error current_schema
+ALTER TABLE hands ADD CHECK (s <> current_schema())
+
+statement error current_schema
+CREATE POLICY here ON hands USING (s = current_schema)
+
+statement error current_schema
+CREATE TABLE there (s TEXT CHECK (s = "current_schema"()))
+
+statement error current_schema
+CREATE DOMAIN here AS TEXT CHECK (VALUE = current_schema())
+
+statement error violates
+ALTER TABLE hands ADD CHECK (id > 1 AND s <> current_database())
+
+statement ok
+CREATE DOMAIN me AS TEXT CHECK (VALUE = CURRENT_USER)
+
+statement ok
+ALTER TABLE hands ADD COLUMN whose me DEFAULT 'root'
