@@ -220,14 +220,13 @@ Status ResolveType(const Deps& deps, const Scope& scope, const std::string& tabl
   // The column would show the type's definition, and keep it from being dropped.
   KDB_RETURN_IF_ERROR(CheckMayUseNamespace(scope, ns, "use"));
   const Result<catalog::TypeInfo> type = FindType(deps, ns, name.table);
-  if (type.code() == ErrorCode::kNotFound && name.schema.empty() && ResemblesText(name.table)) {
+  if (type.code() == ErrorCode::kNotFound && name.schema.empty() && ResemblesText(name.table) &&
+      scope.dialect == sql::Dialect::kKalam) {
     column->type = DataType::Of(TypeKind::kText);
     return {};
   }
   if (type.code() == ErrorCode::kNotFound) {
-    return InvalidSql(fmt::format("Unsupported custom data type '{}{}{}'", name.schema,
-                                  name.schema.empty() ? "" : ".", name.table),
-                      Reason::kUnsupportedSyntax)
+    return UnknownType(name.schema.empty() ? name.table : name.schema + "." + name.table)
         .At(column->type_offset);
   }
   KDB_RETURN_IF_ERROR(type.status());

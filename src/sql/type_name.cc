@@ -28,6 +28,11 @@ Result<DataType> ResolveTypeSpelling(std::string_view name, std::span<const std:
     }
     if (name == "oid" || name == "xid") return DataType::Of(TypeKind::kBigInt);
     if (name == "name" || name == "bpchar") return DataType::Of(TypeKind::kText);
+    if (name == "citext") {
+      return InvalidSql("citext is not supported: use TEXT, and compare and index lower(column)",
+                        Reason::kUnsupportedSyntax);
+    }
+    if (ResemblesText(name)) return UnknownType(name);
   }
   // Labels of ENUM('a', 'b') and SET(...) are not kept: such columns are text.
   if (name == "enum" || name == "set") return DataType::Of(TypeKind::kText);

@@ -255,6 +255,11 @@ bool ResemblesText(std::string_view name) {
                                    name.ends_with("text") || name.ends_with("string"));
 }
 
+Status UnknownType(std::string_view name) {
+  return InvalidSql(fmt::format("Unsupported custom data type '{}'", name),
+                    Reason::kUnsupportedSyntax);
+}
+
 bool IsSqlTypeName(std::string_view name) {
   return IsForeign(name) || FindSpelling(name) != nullptr || IsTextSpelling(name);
 }
@@ -264,8 +269,7 @@ Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args) {
   const Spelling* spelling = FindSpelling(name);
   if (spelling == nullptr) {
     if (IsTextSpelling(name) || ResemblesText(name)) return DataType::Of(TypeKind::kText);
-    return InvalidSql(fmt::format("Unsupported custom data type '{}'", name),
-                      Reason::kUnsupportedSyntax);
+    return UnknownType(name);
   }
   switch (spelling->arguments) {
     case Arguments::kDecimal:

@@ -116,6 +116,7 @@ Result<DataType> ResolveSqlType(std::string_view name, const TypeArgs& args);
 bool IsSqlTypeName(std::string_view name);
 // Whether it is an unknown name like "mystring". That means TEXT, unless a named type has it.
 bool ResemblesText(std::string_view name);
+Status UnknownType(std::string_view name);
 // SERIAL family: the column generates its values.
 bool IsSerialTypeName(std::string_view name);
 

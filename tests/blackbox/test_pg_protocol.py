@@ -467,6 +467,12 @@ class TestMessages(PgTest):
         self.assertEqual(self.rows("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname IN ('once', 'moods_m_type') ORDER BY conname"),
                          [("""CHECK (("m" IN ('ok')))""",), ('UNIQUE ("order")',)])
 
+    def test_a_name_that_resembles_text_is_no_type(self):
+        for sql in ("CREATE TABLE mails (m citext)", "SELECT 'A'::citext", "CREATE TABLE mails (m req_context)", "SELECT '1'::money_string"):
+            self.assertEqual(self.state(sql), "0A000", sql)
+        self.db.execute("CREATE DOMAIN short_text AS text CHECK (length(VALUE) < 3); CREATE TABLE mails (m short_text)")
+        self.assertEqual(self.state("INSERT INTO mails VALUES ('long')"), "23514")
+
     def test_a_masked_column_is_a_text(self):
         self.db.execute("CREATE TABLE vault (id INT PRIMARY KEY, credentials JSONB) WITH (TYPE = 'USER')")
         ann = self.session("ann")
