@@ -444,10 +444,13 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     std::swap(asts[0], asts[1]);
     op = "@>";
   }
-  if (op == "@>" && (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1]))) {
-    return WriteOverlap(/*all=*/true, asts, args, {e, scope});
+  if (op == "&&" ||
+      (op == "@>" && (IsListLike(*asts[0], args[0]) || IsListLike(*asts[1], args[1])))) {
+    for (const Fragment& arg : args) {
+      if (!arg.text_value) KDB_RETURN_IF_ERROR(CheckIsNoText(arg));
+    }
+    return WriteOverlap(/*all=*/op == "@>", asts, args, {e, scope});
   }
-  if (op == "&&") return WriteOverlap(/*all=*/false, asts, args, {e, scope});
   for (std::string_view json : {"->", "->>", "#>", "#>>", "?", "?|", "?&", "@>"}) {
     if (op == json) return WriteEvaluated(op, asts, args);
   }

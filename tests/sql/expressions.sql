@@ -162,3 +162,9 @@ SELECT -a AS a FROM signed ORDER BY +a
 
 statement error Expected a single expression
 CREATE TABLE picked (a INT CHECK (DISTINCT ON (b) a > 0))
+
+statement error cast it, as in tags::text[]
+SELECT tags && ARRAY['a'] FROM (VALUES ('["a"]'::text)) v (tags)
+
+statement error cast it, as in tags::text[]
+SELECT tags @> ARRAY['a'] FROM (VALUES ('["a"]'::text)) v (tags)
