@@ -127,7 +127,8 @@ class Change {
           spec.name));
     }
     if (lacks_value) out_.why_empty = "is NOT NULL without a default";
-    if (DiffersByRow(spec.default_value)) out_.why_empty = "gets another default in each row";
+    if (DiffersByRow(spec.default_value) || spec.sequence)
+      out_.why_empty = "gets another default in each row";
     // Nobody would look at the length of the text that NOW() gives the rows that are there.
     if (spec.max_length != 0 && spec.default_value.kind == ColumnDefault::Kind::kFunction) {
       out_.why_empty = "has a length and a function as its default";
