@@ -8,6 +8,7 @@
 
 #include "analytics/scope.h"
 #include "analytics/sql_writer.h"
+#include "analytics/superseded_filter.h"
 #include "base/ascii.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
@@ -128,6 +129,16 @@ std::vector<std::string> PlainComparisons(const query::ScanSpec& spec,
   return found;
 }
 
+using Marks = std::shared_ptr<const std::vector<int64_t>>;
+
+// What the scans of one statement may still take outside of DuckDB's limit. A scan that would need
+// more reads its table through our own scan, which is slower and needs no such memory.
+struct Allowance {
+  size_t marks;
+  // By scope, for all mentions of a table. Null: the allowance was too small.
+  std::map<std::string, Marks> marks_of = {};
+};
+
 // One run's view of one table.
 class ColdTable {
  public:
@@ -166,7 +177,7 @@ class ColdTable {
   // Every row behind it is in the store.
   [[nodiscard]] int64_t until() const { return until_; }
 
-  // SQL for the rows in segments, without those whose _seq the scan `superseded` gives, if any.
+  // SQL for the rows in segments, without those whose _seq the scan `superseded` has, if any.
   // Nothing when only our own scan can read them. The statement rejects every row that fails one of
   // `comparisons`.
   Result<std::optional<std::string>> Select(std::optional<size_t> superseded,
@@ -194,25 +205,38 @@ class ColdTable {
       std::string rows =
           fmt::format("SELECT {} FROM read_parquet([{}], hive_partitioning = false{}) AS f",
                       columns, files.paths, files.versions > 1 ? ", union_by_name = true" : "");
-      if (superseded) {
-        rows += fmt::format(" ANTI JOIN kdb_scan({0}) AS s ON f.\"{1}\" = s.\"{1}\"", *superseded,
-                            kSeqColumn);
-      }
       if (until != kAll) rows += fmt::format(" WHERE f.\"{}\" <= {}", kSeqColumn, until);
       if (!comparisons.empty())
         rows = fmt::format("SELECT * FROM ({}) WHERE {}", rows, fmt::join(comparisons, " AND "));
+      if (superseded) {
+        rows = fmt::format("SELECT * FROM ({}) WHERE NOT {}({}, \"{}\")", rows, kSupersededFunction,
+                           *superseded, kSeqColumn);
+      }
       sql += " UNION ALL " + rows;
     }
     return std::optional<std::string>(std::move(sql));
   }
 
-  Result<std::vector<int64_t>> Superseded() const {
-    KDB_ASSIGN_OR_RETURN(std::vector<int64_t> seqs,
-                         cold::SupersededRows(*sources_.store, context_.view.snapshot(), scope_));
+  // The _seq of the rows in the files that do not count, sorted. Null: they exceed the allowance.
+  Result<Marks> Superseded(Allowance* allowance) const {
+    const auto [known, is_new] = allowance->marks_of.try_emplace(scope_);
+    if (!is_new) return known->second;
+    std::vector<int64_t> seqs;
+    StopProbe stop(query::StopOf(sources_, context_));
+    const Status read = cold::ForEachSuperseded(
+        *sources_.store, context_.view.snapshot(), scope_, 0, until_, [&](int64_t seq) {
+          seqs.push_back(seq);
+          return seqs.size() <= allowance->marks ? stop.Step() : LimitExceeded("too many marks");
+        });
+    if (seqs.size() <= allowance->marks) KDB_RETURN_IF_ERROR(read);
+    const size_t committed = seqs.size();
     context_.view.ForEachReplaced(scope_, [&](int64_t seq) {
       if (seq <= until_) seqs.push_back(seq);
     });
-    return seqs;
+    if (seqs.size() > allowance->marks) return Marks();
+    allowance->marks -= seqs.size();
+    if (seqs.size() != committed) std::ranges::sort(seqs);
+    return known->second = std::make_shared<const std::vector<int64_t>>(std::move(seqs));
   }
 
  private:
@@ -250,7 +274,7 @@ std::string WithoutDictionaries(const Schema& schema) {
 
 // What stands in the place of kdb_scan(n) and may add scans; nothing: the scan itself reads all.
 Result<std::optional<std::string>> Expand(size_t n, const query::Sources& sources,
-                                          const query::RunContext& context,
+                                          const query::RunContext& context, Allowance* allowance,
                                           ExpandedStatement* statement) {
   std::vector<ScanSource>* const scans = &statement->scans;
   const std::optional<std::string> as_it_is;
@@ -267,9 +291,10 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   // Deleted rows are everywhere between the others.
   if ((*scans)[n].spec.include_deleted) return as_it_is;
 
-  KDB_ASSIGN_OR_RETURN(std::vector<int64_t> superseded, cold.Superseded());
+  KDB_ASSIGN_OR_RETURN(const Marks superseded, cold.Superseded(allowance));
+  if (!superseded) return as_it_is;
   std::optional<size_t> excluded;
-  if (!superseded.empty()) excluded = scans->size();
+  if (!superseded->empty()) excluded = scans->size();
   // The files hold rows that the reader may not see. DuckDB would test the statement's conditions
   // on them, or simplify the conditions by the files' statistics, and an error would then tell of a
   // deleted row. DuckDB moves no condition past an OFFSET, and the union with our scan has no
@@ -279,10 +304,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);
   KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest, cold.Select(excluded, comparisons));
   if (!rest) return as_it_is;
-  if (excluded) {
-    scans->emplace_back().numbers =
-        std::make_shared<const std::vector<int64_t>>(std::move(superseded));
-  }
+  if (excluded) scans->emplace_back().numbers = superseded;
   query::ScanSpec& spec = (*scans)[n].spec;
   spec.by_seq = true;
   spec.path = {};
@@ -322,13 +344,16 @@ Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& 
 
 Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
                                           const query::Sources& sources,
-                                          const query::RunContext& context) {
+                                          const query::RunContext& context,
+                                          size_t memory_limit_bytes) {
+  // A mark takes 8 bytes, so the marks take a quarter of the limit.
+  Allowance allowance{.marks = memory_limit_bytes / 32};
   std::vector<std::optional<std::string>> expanded(scans.size());
   ExpandedStatement out;
   out.scans = std::move(scans);
   bool any = false;
   for (size_t n = 0; n < expanded.size(); ++n) {
-    KDB_ASSIGN_OR_RETURN(expanded[n], Expand(n, sources, context, &out));
+    KDB_ASSIGN_OR_RETURN(expanded[n], Expand(n, sources, context, &allowance, &out));
     any = any || expanded[n].has_value();
   }
   if (!any) {

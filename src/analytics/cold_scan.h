@@ -31,6 +31,7 @@ Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& 
 // kRetry: the statement was written when there were no segments.
 Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
                                           const query::Sources& sources,
-                                          const query::RunContext& context);
+                                          const query::RunContext& context,
+                                          size_t memory_limit_bytes);
 
 }  // namespace kalamdb::analytics

@@ -121,9 +121,9 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_ASSIGN_OR_RETURN(
       std::vector<ScanSource> scans,
       ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
-  KDB_ASSIGN_OR_RETURN(
-      const ExpandedStatement expanded,
-      ExpandColdScans(statement_.sql, std::move(scans), engine_->sources, context));
+  KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
+                       ExpandColdScans(statement_.sql, std::move(scans), engine_->sources, context,
+                                       engine_->options.memory_limit_bytes));
   return engine_->Run(
       expanded.sql, expanded.scans, context,
       [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {

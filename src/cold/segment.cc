@@ -115,15 +115,4 @@ Status ForEachSuperseded(const storage::HotStore& store, const storage::Snapshot
   return it.status();
 }
 
-Result<std::vector<int64_t>> SupersededRows(const storage::HotStore& store,
-                                            const storage::Snapshot* snapshot,
-                                            std::string_view scope) {
-  std::vector<int64_t> seqs;
-  KDB_RETURN_IF_ERROR(ForEachSuperseded(store, snapshot, scope, 0, INT64_MAX - 1, [&](int64_t seq) {
-    seqs.push_back(seq);
-    return Status();
-  }));
-  return seqs;
-}
-
 }  // namespace kalamdb::cold

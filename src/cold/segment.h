@@ -63,9 +63,5 @@ Status ForEachSegment(
 Status ForEachSuperseded(const storage::HotStore& store, const storage::Snapshot* snapshot,
                          std::string_view scope, int64_t after, int64_t until,
                          const std::function<Status(int64_t seq)>& visit);
-// The same for all segments of `scope`.
-Result<std::vector<int64_t>> SupersededRows(const storage::HotStore& store,
-                                            const storage::Snapshot* snapshot,
-                                            std::string_view scope);
 
 }  // namespace kalamdb::cold

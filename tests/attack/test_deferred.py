@@ -90,6 +90,21 @@ class TestDeferred(AttackTest):
         self.mallory.error("CREATE TABLE bag.w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d bag.long" % i for i in range(1500)))
         self.assertLess(self.server.peak_mebibytes() - before, 16)
 
+    def test_many_scans_of_a_table_whose_flushed_rows_are_deleted(self):
+        with Server(GENEROUS + '[memory]\nbudget = "32MiB"\n') as server:
+            root = server.login()
+            Bystanders.prepare(root)
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, n INT) WITH (TYPE = 'USER')")
+            for first in range(0, 100_000, 2000):
+                root.sql("INSERT INTO default.t SELECT i, i %% 2 FROM generate_series(%d, %d) g(i)" % (first, first + 1999))
+            flush(root, "default.t")
+            for first in range(0, 100_000, 2000):
+                root.sql("DELETE FROM default.t WHERE id > $1 AND id < $2", [first, first + 2000])
+            scans = " UNION ALL ".join("SELECT n FROM default.t WHERE n <> %d" % (i + 5) for i in range(40))
+            with Bystanders(server) as others:
+                self.assertEqual(root.rows("SELECT n, count(*) FROM (%s) x GROUP BY n" % scans), [[0, "2000"]])
+            self.assertLess(others.peak_mib(), 32)
+
 
 if __name__ == "__main__":
     unittest.main()
