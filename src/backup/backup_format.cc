@@ -7,7 +7,6 @@
 #include <fstream>
 #include <iomanip>
 #include <map>
-#include <sstream>
 
 #include "base/durable_file.h"
 #include "base/local_files.h"
@@ -117,21 +116,22 @@ Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
   const fs::path fresh = directory / kFreshMark;
   std::ofstream file(fresh, std::ios::trunc);
   file << kTitle << '\n' << mark.copy << '\n' << mark.server << '\n';
-  std::ostringstream checksums;  // a list of its own, at which earlier versions stop reading
+  const auto list = [&](uint64_t number, const fs::path& path) {
+    file << number << ' ' << std::quoted(path.lexically_relative(copy).string()) << '\n';
+    return stop.Check();
+  };
   uint64_t bytes = 0;
-  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(copy));
-  for (const fs::path& path : paths) {
+  KDB_RETURN_IF_ERROR(ForEachFileBelow(copy, [&](const fs::path& path) {
     std::error_code error;
     const uint64_t size = fs::file_size(path, error);
-    if (error) return FileError("read", path, error);
     bytes += size;
-    KDB_RETURN_IF_ERROR(stop.Check());
+    return error ? FileError("read", path, error) : list(size, path);
+  }));
+  file << kChecksums << '\n';  // a list of its own, at which earlier versions stop reading
+  KDB_RETURN_IF_ERROR(ForEachFileBelow(copy, [&](const fs::path& path) -> Status {
     KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(path));
-    const std::string name = path.lexically_relative(copy);
-    file << size << ' ' << std::quoted(name) << '\n';
-    checksums << checksum << ' ' << std::quoted(name) << '\n';
-  }
-  file << kChecksums << '\n' << checksums.view();
+    return list(checksum, path);
+  }));
   file.close();
   if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
@@ -160,10 +160,9 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   if (!files) return damaged(directory / kMark);
   // Only the checksums show that a list is whole. A list without them is older, or was cut short.
   if (!mark.server.empty() && (files->empty() || !files->begin()->second.checksum)) {
-    KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(copy));
-    for (const fs::path& path : paths) {
-      if (!files->contains(path.lexically_relative(copy))) return damaged(directory / kMark);
-    }
+    KDB_RETURN_IF_ERROR(ForEachFileBelow(copy, [&](const fs::path& path) {
+      return files->contains(path.lexically_relative(copy)) ? Status() : damaged(directory / kMark);
+    }));
   }
   for (const auto& [name, listed] : *files) {
     KDB_RETURN_IF_ERROR(stop.Check());

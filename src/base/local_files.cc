@@ -98,9 +98,10 @@ Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::
   return entries;
 }
 
-Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path) {
+Status ForEachFileBelow(const std::filesystem::path& path,
+                        const std::function<Status(const std::filesystem::path&)>& visit) {
   namespace fs = std::filesystem;
-  std::vector<fs::path> files, directories = {path};
+  std::vector<std::string> directories = {path};
   std::error_code error;
   const auto has_failed = [&] { return error && error != std::errc::no_such_file_or_directory; };
   while (!directories.empty()) {
@@ -113,10 +114,19 @@ Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem:
       const fs::file_status target = fs::is_symlink(own) ? it->status(error) : own;
       if (has_failed()) return FileError("read", it->path(), error);
       if (fs::is_directory(own)) directories.push_back(it->path());
-      if (fs::is_regular_file(target)) files.push_back(it->path());
+      if (fs::is_regular_file(target)) KDB_RETURN_IF_ERROR(visit(it->path()));
     }
     if (has_failed()) return FileError("read", directory, error);
   }
+  return {};
+}
+
+Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path) {
+  std::vector<std::filesystem::path> files;
+  KDB_RETURN_IF_ERROR(ForEachFileBelow(path, [&](const std::filesystem::path& file) {
+    files.push_back(file);
+    return Status();
+  }));
   return files;
 }
 

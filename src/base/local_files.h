@@ -35,6 +35,9 @@ Status WriteSmallFile(const std::filesystem::path& path, std::string_view text);
 Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::path& path);
 // The paths of the regular files at any depth, in no order. A directory that does not exist has
 // none, and what is deleted meanwhile may be left out. Any other failure is an error.
+Status ForEachFileBelow(const std::filesystem::path& path,
+                        const std::function<Status(const std::filesystem::path&)>& visit);
+// The same as a list, which takes up to a KiB for each file.
 Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path);
 // Also creates missing parent directories, even if another thread removes empty ones meanwhile.
 Status MakeDirectory(const std::filesystem::path& path);

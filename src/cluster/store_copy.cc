@@ -80,10 +80,10 @@ Status CheckRoomForCopy(const storage::DataDirectory& data, const fs::path& to) 
     const std::string path = data.Path(one);
     if (stat(path.c_str(), &about) != 0 || about.st_dev == target.st_dev || !S_ISDIR(about.st_mode))
       continue;
-    KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(path));
-    for (const fs::path& file : files) {
+    KDB_RETURN_IF_ERROR(ForEachFileBelow(path, [&](const fs::path& file) {
       if (stat(file.c_str(), &about) == 0) needed += static_cast<uint64_t>(about.st_size);
-    }
+      return Status();
+    }));
   }
   std::error_code error;
   const uint64_t free = fs::space(to, error).available;
@@ -315,13 +315,13 @@ Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
     return made;
   }
   std::string files;
-  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> paths, ListFilesBelow(directory));
-  for (const fs::path& path : paths) {
+  KDB_RETURN_IF_ERROR(ForEachFileBelow(directory, [&](const fs::path& path) -> Status {
     const uint64_t size = fs::file_size(path, error);
     if (error) return FileError("read", path, error);
     fmt::format_to(std::back_inserter(files), "{} {}\n", size,
                    path.lexically_relative(all).string());
-  }
+    return {};
+  }));
   if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
   // Until its log names a second node, the first one draws a new history at each start.
   if (!ahead && node_->gate().status().members.size() == 1) {
