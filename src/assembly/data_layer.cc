@@ -96,7 +96,7 @@ Status DataLayer::OpenFiles() {
   }
   if (opened.code() == ErrorCode::kCorruption) {
     return Corruption(
-        fmt::format("{}. Restore the data directory from a backup, or start once with "
+        fmt::format("{}. Restore a backup into an empty data directory, or start once with "
                     "--accept-lost-writes to go on without what is lost",
                     opened.status().message()));
   }

@@ -15,6 +15,7 @@
 #include "assembly/ending.h"
 #include "assembly/options.h"
 #include "assembly/version.h"
+#include "backup/backup_format.h"
 #include "backup/restore.h"
 #include "base/heap_profile.h"
 #include "base/process_memory.h"
@@ -203,6 +204,8 @@ int Run(int argc, char** argv) {
   // This refusal is not logged: the log belongs to the server that runs there.
   if (Status taken = storage::LockDataDirectory(config->storage.data_path); !taken.ok())
     return Fatal(taken.message());
+  if (Status bad = backup::CheckIsNoBackup(config->storage.data_path); !bad.ok())
+    return Fatal(bad.message());
   Ending ending(signals, log->get());
   const Status served = Serve(*config, *options, signals, &ending, log->get());
   if (served.ok()) return 0;

@@ -134,6 +134,7 @@ class Backup {
     KDB_RETURN_IF_ERROR(storage::VerifyCheckpoint(copy_ / part::kStore.name, &stop_));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
     KDB_RETURN_IF_ERROR(CopyUploads(after));
+    KDB_RETURN_IF_ERROR(WriteSmallFile(copy_ / kPartOfBackup, ""));
     KDB_RETURN_IF_ERROR(storage::WriteFormat(storage::DataDirectory(copy_)));
     return SyncFileSystem(directory_);
   }

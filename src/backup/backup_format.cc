@@ -105,6 +105,20 @@ Result<DirectoryLock> LockDirectoryToRead(const fs::path& directory) {
   return Lock(std::move(lock), LOCK_SH, directory);
 }
 
+Status CheckIsNoBackup(const fs::path& directory) {
+  std::error_code error;
+  const fs::path real = fs::canonical(directory, error);
+  // Copies of earlier versions have no file that says what they are.
+  const bool is_copy =
+      fs::exists(real / kPartOfBackup, error) ||
+      (NumberOfCopy(real.filename().string()) && ReadMark(real.parent_path()).ok());
+  if (!is_copy && !ReadMark(directory).ok()) return {};
+  return InvalidOperation(fmt::format(
+      "'{}' is a backup, not a data directory. Start the server on an empty directory, and run "
+      "\\restore with the directory that holds the file BACKUP",
+      directory.string()));
+}
+
 Result<BackupMark> ReadMark(const fs::path& directory) {
   std::ifstream file;
   return OpenMark(directory, &file);

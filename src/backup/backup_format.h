@@ -4,6 +4,7 @@
 //                      that made it; then size and quoted name of each file of that copy; then the
 //                      word "checksums", and CRC-32 and quoted name of each file
 //   BACKUP.lock        empty; whoever writes a backup here holds a lock on it
+//   copy-<n>/PART_OF_BACKUP   empty; no server starts on a directory that has it
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
 //   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage
@@ -36,6 +37,11 @@ Result<DirectoryLock> LockDirectory(const std::filesystem::path& directory);
 // Keeps writers out while a backup is read. It writes nothing, so a backup without a lock file gets
 // no lock.
 Result<DirectoryLock> LockDirectoryToRead(const std::filesystem::path& directory);
+
+inline constexpr char kPartOfBackup[] = "PART_OF_BACKUP";
+// kInvalidOperation if `directory` is a backup or its copy. The copy looks like a data directory,
+// but a server would miss its Parquet files there, and would spoil the backup.
+Status CheckIsNoBackup(const std::filesystem::path& directory);
 
 // The first lines of the file BACKUP.
 struct BackupMark {

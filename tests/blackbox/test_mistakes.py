@@ -178,6 +178,16 @@ class TestBackups(MistakeTest):
         self.assertEqual(self.backup()["status"], "failed")
         self.assertEqual(files_of(self.elsewhere + "/copy-1"), before)
 
+    def test_no_server_starts_on_a_backup(self):
+        self.backup()
+        before = files_of(self.elsewhere)
+        shutil.copytree(self.elsewhere + "/copy-1", self.server.directory + "/copied")
+        for directory in (self.elsewhere, self.elsewhere + "/copy-1", self.server.directory + "/copied"):
+            mistaken = Server(env={"KALAMDB_DATA_DIR": directory})
+            self.addCleanup(mistaken.__exit__)
+            self.assertRaisesRegex(RuntimeError, "is a backup, not a data directory", mistaken.start)
+        self.assertEqual(files_of(self.elsewhere), before)
+
     def test_a_staged_restore_without_its_store_moves_nothing(self):
         self.backup()
         self.restore()
