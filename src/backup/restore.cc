@@ -11,6 +11,7 @@
 #include "base/local_files.h"
 #include "base/whole_number.h"
 #include "catalog/catalog.h"
+#include "storage/format_file.h"
 
 namespace kalamdb::backup {
 namespace {
@@ -99,6 +100,7 @@ Status StageBackup(const std::string& directory, const DataDirectory& data, int6
   KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
   KDB_ASSIGN_OR_RETURN(const DirectoryLock lock, LockDirectoryToRead(directory));
   KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
+  KDB_RETURN_IF_ERROR(storage::ReadFormat(DataDirectory(copy)).status());
   const DataDirectory staged = Staged(data);
   std::error_code error;
   // Delete the completion marker first, so that a partly deleted copy does not look complete.
@@ -133,6 +135,11 @@ Status AdoptRestored(const DataDirectory& data) {
   if (begins && !has_store) {
     return InvalidOperation(
         fmt::format("the staged restore is incomplete; delete {} to go on with the present data",
+                    staged.root()));
+  }
+  if (const Status known = begins ? storage::ReadFormat(staged).status() : Status(); !known.ok()) {
+    return known.Prefixed(
+        fmt::format("the staged restore is refused; delete {} to go on with the present data: ",
                     staged.root()));
   }
   if (begins && has_data) {

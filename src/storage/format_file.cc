@@ -102,7 +102,6 @@ Status CheckOrCreateFormat(const DataDirectory& data,
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   std::error_code ec;
   const std::string path = data.Path(part::kFormat);
-  const std::string expected = Expected();
 
   if (!fs::exists(path, ec) && !ec) {
     // The directory alone may be a mount point.
@@ -114,16 +113,20 @@ Status CheckOrCreateFormat(const DataDirectory& data,
     }
     return WriteFormat(data);
   }
-  KDB_ASSIGN_OR_RETURN(const std::string found, ReadSmallFile(path));
-  if (found == expected) return Status::Ok();
-  for (int earlier = 1; earlier < kFormatVersion; ++earlier) {
-    if (found != Expected(earlier)) continue;
-    KDB_RETURN_IF_ERROR(before_change(earlier));
-    return WriteFormat(data);
+  KDB_ASSIGN_OR_RETURN(const int format, ReadFormat(data));
+  if (format == kFormatVersion) return Status::Ok();
+  KDB_RETURN_IF_ERROR(before_change(format));
+  return WriteFormat(data);
+}
+
+Result<int> ReadFormat(const DataDirectory& data) {
+  KDB_ASSIGN_OR_RETURN(const std::string found, ReadSmallFile(data.Path(part::kFormat)));
+  for (int format = 1; format <= kFormatVersion; ++format) {
+    if (found == Expected(format)) return format;
   }
   return InvalidOperation(
       fmt::format("data directory '{}' has an unknown format: found '{}', this program needs '{}'",
-                  directory, Summary(found), Summary(expected)));
+                  data.root(), Summary(found), Summary(Expected())));
 }
 
 }  // namespace kalamdb::storage

@@ -31,6 +31,9 @@ inline constexpr std::string_view kOwnerHashName = "fnv1a64";
 Status CheckOrCreateFormat(const DataDirectory& data,
                            const std::function<Status(int earlier)>& before_change);
 
+// kInvalidOperation: this program cannot open data of that format.
+Result<int> ReadFormat(const DataDirectory& data);
+
 // Writes the file for data that this program has written.
 Status WriteFormat(const DataDirectory& data);
 

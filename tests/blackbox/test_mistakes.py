@@ -188,6 +188,21 @@ class TestBackups(MistakeTest):
             self.assertRaisesRegex(RuntimeError, "is a backup, not a data directory", mistaken.start)
         self.assertEqual(files_of(self.elsewhere), before)
 
+    def test_a_backup_of_a_later_format_replaces_nothing(self):
+        later = "kalamdb-data\nformat 9\nuser_shards 8\nhash fnv1a64\n"
+        self.backup()
+        self.restore()
+        self.server.stop()
+        pathlib.Path(self.data + "/restore/FORMAT").write_text(later)
+        self.assertRaisesRegex(RuntimeError, "staged restore is refused", self.server.start)
+        shutil.rmtree(self.data + "/restore")
+        self.root = self.server.start().login()
+        self.assertEqual(self.ids(), [1])
+        pathlib.Path(self.elsewhere + "/copy-1/FORMAT").write_text(later)
+        mark = pathlib.Path(self.elsewhere + "/BACKUP")
+        mark.write_text(mark.read_text().split("checksums\n")[0])
+        self.assertIn("unknown format", self.restore()["message"])
+
     def test_a_staged_restore_without_its_store_moves_nothing(self):
         self.backup()
         self.restore()
