@@ -1,6 +1,7 @@
 // Environment variables that override the file. A variable that is set to nothing counts as set.
 #include <fmt/format.h>
 
+#include <set>
 #include <type_traits>
 
 #include "base/whole_number.h"
@@ -72,11 +73,19 @@ void RefuseClusterVariables(const Environment& env, Notes* notes) {
 }  // namespace
 
 Status ApplyEnvironment(const Environment& environment, RawConfig* raw) {
+  // These belong to the shell, and to fault points.
+  std::set<std::string> known = {"KALAMDB_URL", "KALAMDB_USER", "KALAMDB_PASSWORD",
+                                 "KALAMDB_CREDENTIALS_PATH", "KALAMDB_FAULT"};
   for (const Option& option : OptionsOf(&raw->server)) {
     for (const std::string& variable : SplitList(option.traits.variables)) {
+      known.insert(variable);
       const auto found = environment.find(variable);
       if (found != environment.end()) Override(option, variable, found->second, raw);
     }
+  }
+  for (const auto& [variable, text] : environment) {
+    if (!variable.starts_with("KALAMDB_") || known.contains(variable)) continue;
+    raw->server.warnings.push_back(fmt::format("unknown variable {} is ignored", variable));
   }
   RefuseClusterVariables(environment, &raw->notes);
   return raw->notes.error;

@@ -5,7 +5,7 @@ import subprocess
 import tempfile
 import unittest
 
-from kalamdb import BINARIES, PASSWORD, Server
+from kalamdb import BINARIES, OF_TESTS, PASSWORD, Server
 
 KALAM = os.path.join(BINARIES, "kalam")
 
@@ -19,7 +19,7 @@ class KalamCase(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.home, True)
 
     def environment(self, **more):
-        env = {k: v for k, v in os.environ.items() if k not in ("KALAMDB_CREDENTIALS_PATH", "COLUMNS")}
+        env = {k: v for k, v in os.environ.items() if k not in ("KALAMDB_CREDENTIALS_PATH", "COLUMNS", *OF_TESTS)}
         return {**env, "HOME": self.home, **more}
 
     def configure(self, text):

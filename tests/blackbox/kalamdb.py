@@ -60,6 +60,8 @@ JUNK_MEMORY = {"MALLOC_PERTURB_": "190", "DUCKDB_JE_MALLOC_CONF": "junk:true"}
 TLS = os.environ["KALAMDB_TEST_TLS"].split(",") if "KALAMDB_TEST_TLS" in os.environ else None
 # `./test --long` sets it.
 LONG = "KALAMDB_LONG_TESTS" in os.environ
+# The server and its doctor would warn of these variables.
+OF_TESTS = ("KALAMDB_BINARIES", "KALAMDB_LONG_TESTS", "KALAMDB_TEST_TLS", "KALAMDB_SCALE_CONNECTIONS")
 # Marks a case that takes too long for `./test`.
 long_only = unittest.skipUnless(LONG, "only in ./test --long")
 
@@ -176,7 +178,7 @@ class Server(Address):
             os.remove(ready)
         os.mkfifo(ready)
         fd = os.open(ready, os.O_RDWR | os.O_NONBLOCK)
-        env = {**os.environ, "KALAMDB_ROOT_PASSWORD": PASSWORD, **self.env}
+        env = {**{k: v for k, v in os.environ.items() if k not in OF_TESTS}, "KALAMDB_ROOT_PASSWORD": PASSWORD, **self.env}
         self.process = subprocess.Popen(self.under + [os.path.join(BINARIES, "kalamdb-server"), "--ready-file", ready,
                                                       *self.options, self.config],
                                         env=env, stderr=subprocess.PIPE, text=True, cwd=self.directory)

@@ -72,6 +72,13 @@ TEST(Config, FillsDefaultsOfAbsentKeys) {
   EXPECT_TRUE(c->warnings.empty()) << c->warnings[0];
 }
 
+TEST(Config, WarnsOfAMistypedVariable) {
+  auto c = Load(WithSections(std::string("[auth]\n") + kSecret),
+                {{"KALAMDB_DATA_PATH", "/x"}, {"KALAMDB_URL", "u"}, {"KALAMDB_SERVER_PORT", "1"}});
+  ASSERT_TRUE(c.ok()) << c.status().message();
+  EXPECT_EQ(c->warnings, std::vector<std::string>{"unknown variable KALAMDB_DATA_PATH is ignored"});
+}
+
 TEST(Config, ReadsEverySectionItNames) {
   auto c = Load(WithSections(std::string("[auth]\n") + kSecret + R"(
 bcrypt_cost = 6
