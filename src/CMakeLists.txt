@@ -140,7 +140,7 @@ kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM copy_repair file_e
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql
-         SELDOM catalog_words column_labels errors group_keys "session_(commands|copy|statements)" settings translation)
+         SELDOM catalog_words column_labels errors group_keys repeated_argument "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page login_reports postgres_login telemetry)
 kdb_room(routes DEPS server SELDOM auth auth_answers export files live media_types metrics oidc routers setup signup sql_form web)

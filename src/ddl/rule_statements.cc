@@ -14,6 +14,7 @@
 #include "ddl/table_access.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
+#include "sql/each_expr.h"
 #include "sql/named_type.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
@@ -328,18 +329,15 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
 }
 
 Status CheckNewCondition(const std::string& text) {
-  struct Calls final : sql::TreeWalk {
-    void LeaveExpr(sql::ExprPtr* e) override {
-      reads_namespace |= (*e)->kind == sql::ExprKind::kCall && (*e)->name == "current_schema";
-    }
-    bool reads_namespace = false;
-  } calls;
   if (text.empty()) return {};
   Result<sql::ExprPtr> tree = sql::ParseExpression(text);
   // Compiling the rule reports a wrong text, with the rule's name.
   if (!tree.ok()) return IsTransient(tree.code()) ? tree.status() : Status();
-  calls.Walk(&*tree);
-  if (!calls.reads_namespace) return {};
+  bool reads_namespace = false;
+  sql::EachExpr([&](sql::ExprPtr* e) {
+    reads_namespace |= (*e)->kind == sql::ExprKind::kCall && (*e)->name == "current_schema";
+  }).Walk(&*tree);
+  if (!reads_namespace) return {};
   return NotImplemented("current_schema() is not supported in checks and policies");
 }
 

@@ -2,17 +2,18 @@
 
 #include <fmt/format.h>
 
-#include <functional>
 #include <map>
 
 #include "binder/expr_binder.h"
 #include "postgres/catalog_words.h"
 #include "postgres/column_labels.h"
 #include "postgres/group_keys.h"
+#include "postgres/repeated_argument.h"
 #include "postgres/values.h"
 #include "postgres/words.h"
 #include "sql/build.h"
 #include "sql/clone.h"
+#include "sql/each_expr.h"
 #include "sql/expr_children.h"
 #include "sql/parser.h"
 #include "sql/tree_walk.h"
@@ -26,6 +27,7 @@ namespace {
 using engine::Translator;
 using sql::BuildLiteral;
 using sql::BuildOperator;
+using sql::EachExpr;
 using sql::Expr;
 using sql::ExprKind;
 using sql::ExprPtr;
@@ -78,20 +80,6 @@ void CompareAsNumbers(Expr* comparison) {
     args[i] = sql::BuildNode(ExprKind::kCall, kFunctionNumberCall, std::move(args[i]));
   }
 }
-
-// Calls a function for each expression of a tree, the innermost first.
-class EachExpr final : public sql::TreeWalk {
- public:
-  explicit EachExpr(std::function<void(ExprPtr*)> visit) : visit_(std::move(visit)) {}
-  [[nodiscard]] bool in_subquery() const { return subqueries_ != 0; }
-
- private:
-  void EnterSelect(sql::Select*) override { ++subqueries_; }
-  void LeaveSelect(sql::Select*) override { --subqueries_; }
-  void LeaveExpr(ExprPtr* e) override { visit_(e); }
-  const std::function<void(ExprPtr*)> visit_;
-  int subqueries_ = 0;
-};
 
 // The first error sticks, and nothing is added after it.
 class Translation final : public sql::TreeWalk {
@@ -542,6 +530,7 @@ class Translation final : public sql::TreeWalk {
 
   ExprPtr Copy(ExprPtr* e) {
     if (!error_.ok()) return BuildLiteral({});
+    error_ = CheckMayRepeat(e);
     EachExpr([this](ExprPtr* part) {
       const Expr& node = **part;
       const Datum& value = node.value.datum();

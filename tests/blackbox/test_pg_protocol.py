@@ -473,6 +473,14 @@ class TestMessages(PgTest):
         self.db.execute("CREATE DOMAIN short_text AS text CHECK (length(VALUE) < 3); CREATE TABLE mails (m short_text)")
         self.assertEqual(self.state("INSERT INTO mails VALUES ('long')"), "23514")
 
+    def test_an_array_of_random_length_is_not_computed_twice(self):
+        some = "array(SELECT i FROM generate_series(1, 1000) i WHERE random() < 0.5)"
+        wrong = "SELECT count(*) FROM %s WITH ORDINALITY x(u, o) WHERE u IS NULL OR o IS NULL"
+        self.assertEqual(self.state(wrong % ("unnest(%s)" % some)), "0A000")
+        self.assertEqual(self.rows(wrong % ("(SELECT %s AS a) s, unnest(a)" % some)), [(0,)])
+        for same_length in ("ARRAY[random(), random()]::float8[]", "ARRAY(SELECT i FROM generate_series(1, 9) i ORDER BY random())"):
+            self.assertEqual(self.rows(wrong % ("unnest(%s)" % same_length)), [(0,)])
+
     def test_a_masked_column_is_a_text(self):
         self.db.execute("CREATE TABLE vault (id INT PRIMARY KEY, credentials JSONB) WITH (TYPE = 'USER')")
         ann = self.session("ann")
