@@ -54,7 +54,15 @@ constexpr Definition kExpressions[] = {
     {kFunctionNumberCall, "CASE $1 WHEN 'array_recv' THEN 2400 ELSE 1 END"},
     {"pg_stat_get_numscans", "NULL::bigint"},
     {"pg_encoding_to_char pg_client_encoding getdatabaseencoding", "'UTF8'"},
-    {"pg_size_pretty", "$1::text || ' bytes'"},
+    {"pg_size_pretty",
+     "CASE WHEN abs($1::float8) < 10240 THEN $1::text || ' bytes' "
+     "WHEN abs($1::float8) < 10485248 "
+     "THEN trunc($1 / 1024e0 + sign($1) / 2)::bigint::text || ' kB' "
+     "WHEN abs($1::float8) < 10736893952 "
+     "THEN trunc($1 / 1048576e0 + sign($1) / 2)::bigint::text || ' MB' "
+     "WHEN abs($1::float8) < 10994579406848 "
+     "THEN trunc($1 / 1073741824e0 + sign($1) / 2)::bigint::text || ' GB' "
+     "ELSE trunc($1 / 1099511627776e0 + sign($1) / 2)::bigint::text || ' TB' END"},
     {"array_upper", "array_length($1, $2)"},
     {"array_lower", "CASE WHEN array_length($1, $2) > 0 THEN 1 END"},
     {"pg_my_temp_schema", "0"},

@@ -481,6 +481,10 @@ class TestMessages(PgTest):
         for same_length in ("ARRAY[random(), random()]::float8[]", "ARRAY(SELECT i FROM generate_series(1, 9) i ORDER BY random())"):
             self.assertEqual(self.rows(wrong % ("unnest(%s)" % same_length)), [(0,)])
 
+    def test_sizes_get_units(self):
+        self.assertEqual(self.rows("SELECT pg_size_pretty(n) FROM (VALUES (10239), (10752), (1048576), (123456789), (-20000000000), (NULL)) v(n)"),
+                         [("10239 bytes",), ("11 kB",), ("1024 kB",), ("118 MB",), ("-19 GB",), (None,)])
+
     def test_a_masked_column_is_a_text(self):
         self.db.execute("CREATE TABLE vault (id INT PRIMARY KEY, credentials JSONB) WITH (TYPE = 'USER')")
         ann = self.session("ann")
