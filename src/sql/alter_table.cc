@@ -270,6 +270,9 @@ class AlterTableParser {
     bool plain = name.ok() && *name == alter_.column.name;
     if (plain && cursor_.AcceptCast()) {
       KDB_ASSIGN_OR_RETURN(const ParsedType type, ParseColumnType(&cursor_));
+      if (type.fixed_length != 0)
+        return NotImplemented(
+            "USING cannot cut a text to CHAR(n): leave it out to keep the values");
       plain = type.type == alter_.column.type &&
               (type.max_length == 0 || type.max_length == alter_.column.max_length);
     }

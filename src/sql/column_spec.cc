@@ -108,7 +108,8 @@ Status ApplyCasts(TokenCursor* cursor, size_t* open, Value* literal) {
     if (literal->null() || !type.name.table.empty()) continue;
     Arena arena;
     KDB_ASSIGN_OR_RETURN(const Datum cast, CastDatum(literal->datum(), type.type, &arena));
-    if (type.max_length != 0 && CountCharacters(cast.text()) > type.max_length) {
+    const uint32_t length = std::max(type.max_length, type.fixed_length);
+    if (length != 0 && CountCharacters(cast.text()) > length) {
       return NotImplemented("a cast in a DEFAULT cannot cut a text: write the shorter text");
     }
     *literal = Value(cast);
@@ -288,6 +289,9 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   Result<bool> array = AcceptArray(cursor);
   if (!array.ok()) return array.status();
   if (*array) parsed.type = DataType::Of(TypeKind::kText);
+  if ((name == "char" || name == "character") && !args->empty() && !*array) {
+    parsed.fixed_length = ParseWhole<uint32_t>(args->front()).value_or(0);
+  }
   const bool has_length = (name == "varchar" || name == "character varying") && !args->empty();
   if (has_length && !*array && cursor->dialect() == Dialect::kPostgres) {
     const std::string& digits = args->front();

@@ -360,3 +360,13 @@ CREATE INDEX ON zoned (n); CREATE INDEX doubled ON zoned ((n * 2))
 
 statement error an expression of index 'doubled'
 ALTER TABLE zoned RENAME n TO m
+
+# A cast to CHAR(n) cuts, which neither a default nor USING does.
+statement error cannot cut a text
+CREATE TABLE cut (s TEXT DEFAULT 'abc'::char(2))
+
+statement ok
+CREATE TABLE cut (s TEXT DEFAULT 'ab'::char(2))
+
+statement error USING cannot cut
+ALTER TABLE cut ALTER COLUMN s TYPE char(1) USING s::char(1)
