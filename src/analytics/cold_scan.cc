@@ -135,6 +135,7 @@ using Marks = std::shared_ptr<const std::vector<int64_t>>;
 // more reads its table through our own scan, which is slower and needs no such memory.
 struct Allowance {
   size_t marks;
+  size_t text_bytes;  // of the SQL that reads the files
   // By scope, for all mentions of a table. Null: the allowance was too small.
   std::map<std::string, Marks> marks_of = {};
 };
@@ -149,8 +150,9 @@ class ColdTable {
     query::AppendVisiblePrefix(table, context, &scope_);
   }
 
-  // False: the run sees no rows in segments whose _seq is at least `least_seq`.
-  Result<bool> Find(int64_t least_seq) {
+  // False: the run sees no rows in segments whose _seq is at least `least_seq`, or their paths have
+  // more than `most_bytes`.
+  Result<bool> Find(int64_t least_seq, size_t most_bytes) {
     KDB_RETURN_IF_ERROR(cold::ForEachSegment(
         *sources_.store, context_.view.snapshot(), scope_,
         [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
@@ -162,12 +164,16 @@ class ColdTable {
           const int64_t until = segment.until < segment.file_until ? segment.until : kAll;
           std::string& files = files_[{segment.schema_version, until}];
           files += (files.empty() ? "" : ", ") + QuoteText(*file);
+          text_bytes_ += file->size();
           in_use_->push_back(std::move(file));
           until_ = segment.until;
-          return true;
+          return text_bytes_ <= most_bytes;
         }));
-    return until_ != 0;
+    return until_ != 0 && text_bytes_ <= most_bytes;
   }
+
+  // Of the paths and lists of columns so far.
+  [[nodiscard]] size_t text_bytes() const { return text_bytes_; }
 
   // Whether a file has rows behind the end of its segment, which do not count.
   [[nodiscard]] bool HasPartialFiles() const {
@@ -178,10 +184,11 @@ class ColdTable {
   [[nodiscard]] int64_t until() const { return until_; }
 
   // SQL for the rows in segments, without those whose _seq the scan `superseded` has, if any.
-  // Nothing when only our own scan can read them. The statement rejects every row that fails one of
-  // `comparisons`.
+  // Nothing when only our own scan can read them, or text_bytes() exceeds `most_bytes`. The
+  // statement rejects every row that fails one of `comparisons`.
   Result<std::optional<std::string>> Select(std::optional<size_t> superseded,
-                                            const std::vector<std::string>& comparisons) const {
+                                            const std::vector<std::string>& comparisons,
+                                            size_t most_bytes) {
     // Versions whose columns are read alike are read together: each read takes some megabytes.
     struct Files {
       std::string paths;
@@ -194,7 +201,10 @@ class ColdTable {
         return Corruption("a segment names a schema version that does not exist");
       KDB_ASSIGN_OR_RETURN(std::optional<std::string> columns, ColumnsOf(table_, *written));
       if (!columns) return columns;
+      const size_t column_bytes = columns->size();
       Files& together = reads[{std::move(*columns), group.until}];
+      if (together.versions == 0) text_bytes_ += column_bytes;
+      if (text_bytes_ > most_bytes) return std::optional<std::string>();
       together.paths += (together.paths.empty() ? "" : ", ") + files;
       ++together.versions;
     }
@@ -254,6 +264,7 @@ class ColdTable {
   std::string scope_;
   std::map<Group, std::string> files_;  // paths, as DuckDB takes them
   int64_t until_ = 0;
+  size_t text_bytes_ = 0;
 };
 
 // A column of a Parquet file brings its dictionary along, which also has the values of the rows
@@ -285,7 +296,14 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
   if (few) return as_it_is;
   ColdTable cold(sources, context, *table, &statement->files);
-  KDB_ASSIGN_OR_RETURN(const bool found, cold.Find(LeastSeq((*scans)[n].spec, sources, context)));
+  // A try that fails counts too, so that the later mentions of the table give up at once.
+  const size_t most_bytes = allowance->text_bytes;
+  const auto pay = [&](size_t bytes) {
+    allowance->text_bytes = most_bytes - std::min(most_bytes, bytes);
+  };
+  KDB_ASSIGN_OR_RETURN(const bool found,
+                       cold.Find(LeastSeq((*scans)[n].spec, sources, context), most_bytes));
+  pay(cold.text_bytes());
   if (!found) return as_it_is;
   if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");
   // Deleted rows are everywhere between the others.
@@ -302,7 +320,9 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   const bool fenced = excluded || cold.HasPartialFiles();
   std::vector<std::string> comparisons;
   if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);
-  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest, cold.Select(excluded, comparisons));
+  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest,
+                       cold.Select(excluded, comparisons, most_bytes));
+  pay(cold.text_bytes());
   if (!rest) return as_it_is;
   if (excluded) scans->emplace_back().numbers = superseded;
   query::ScanSpec& spec = (*scans)[n].spec;
@@ -319,6 +339,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   std::string rows = fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest);
   if (fenced)
     rows = fmt::format("(SELECT {} FROM {} OFFSET 0)", WithoutDictionaries(*table->schema), rows);
+  pay(rows.size());
   return std::optional(std::move(rows));
 }
 
@@ -347,7 +368,7 @@ Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<Sc
                                           const query::RunContext& context,
                                           size_t memory_limit_bytes) {
   // A mark takes 8 bytes, so the marks take a quarter of the limit.
-  Allowance allowance{.marks = memory_limit_bytes / 32};
+  Allowance allowance{.marks = memory_limit_bytes / 32, .text_bytes = memory_limit_bytes / 16};
   std::vector<std::optional<std::string>> expanded(scans.size());
   ExpandedStatement out;
   out.scans = std::move(scans);

@@ -5,7 +5,7 @@ import time
 import unittest
 
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS, PASSWORD, Server
+from kalamdb import GENEROUS, PASSWORD, Server, SqlError
 from test_history import compact, flush
 from test_jobs import wait_for
 
@@ -104,6 +104,26 @@ class TestDeferred(AttackTest):
             with Bystanders(server) as others:
                 self.assertEqual(root.rows("SELECT n, count(*) FROM (%s) x GROUP BY n" % scans), [[0, "2000"]])
             self.assertLess(others.peak_mib(), 32)
+
+    def peak_of(self, sql, prepare):
+        """Anonymous MiB under a budget of 32, whether the statement succeeds or is refused."""
+        with Server(GENEROUS + '[memory]\nbudget = "32MiB"\n') as server:
+            root = server.login()
+            Bystanders.prepare(root)
+            prepare(root)
+            with Bystanders(server) as others, contextlib.suppress(SqlError):
+                root.sql(sql)
+            return others.peak_mib()
+
+    def test_many_scans_of_segments_of_many_versions(self):
+        def prepare(root):
+            root.sql("CREATE TABLE w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%062d INT" % i for i in range(200)))
+            for version in range(5):
+                root.sql("INSERT INTO w (id) VALUES (%d)" % version)
+                flush(root, "default.w")
+                root.sql("ALTER TABLE w ADD COLUMN a%d INT" % version)
+
+        self.assertLess(self.peak_of("SELECT count(*) FROM (%s) x" % " UNION ALL ".join(["SELECT id FROM w"] * 190), prepare), 40)
 
 
 if __name__ == "__main__":
