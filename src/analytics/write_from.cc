@@ -6,6 +6,7 @@
 #include "analytics/sql_writer.h"
 #include "analytics/vector_search.h"
 #include "base/ascii.h"
+#include "base/characters.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -34,7 +35,10 @@ Result<const ScopeColumn*> JoinColumn(const std::vector<ScopeColumn>& columns,
 }  // namespace
 
 std::string SqlWriter::UniqueName(std::string_view wanted) {
-  return fmt::format("{}#{}", wanted.empty() ? "t" : AsciiLower(wanted), ++relations_named_);
+  // The name stands before each column, and only its number has to be unique.
+  constexpr size_t kMostBytes = 24;
+  const std::string name = wanted.empty() ? "t" : AsciiLower(CutAtCharacter(wanted, kMostBytes));
+  return fmt::format("{}#{}", name, ++relations_named_);
 }
 
 Status SqlWriter::CheckSize() const {

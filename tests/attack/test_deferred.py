@@ -125,6 +125,12 @@ class TestDeferred(AttackTest):
 
         self.assertLess(self.peak_of("SELECT count(*) FROM (%s) x" % " UNION ALL ".join(["SELECT id FROM w"] * 190), prepare), 40)
 
+    def test_a_long_alias_before_many_columns(self):
+        def prepare(root):
+            root.sql("CREATE TABLE w (id INT PRIMARY KEY, %s) WITH (TYPE = 'USER')" % ", ".join("c%d INT" % i for i in range(240)))
+
+        self.assertLess(self.peak_of("SELECT count(*) FROM (%s) x" % " UNION ALL ".join(["SELECT * FROM w AS " + "a" * 500] * 100), prepare), 40)
+
 
 if __name__ == "__main__":
     unittest.main()
