@@ -29,7 +29,7 @@ class AnalyticalRun {
   const query::Sources& sources;
   const std::vector<ScanSource>& scans;
   const query::RunContext& context;
-  const size_t buffer_limit;   // bytes that the rows of one virtual table may take
+  const size_t buffer_limit;   // bytes that the rows of all virtual tables may take
   bool only_explains = false;  // DuckDB writes out the plan and does not execute it
 
   // Counts `n` more values of aggregates that keep every value, in memory that DuckDB does not
@@ -47,6 +47,11 @@ class AnalyticalRun {
     if (only_explains) bytes *= kCopiesInExplanation;
     return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= buffer_limit / 4;
   }
+
+  // The bytes that the rows of virtual tables take now. DuckDB decides when a scan is destroyed, so
+  // the scans share the counter.
+  const std::shared_ptr<std::atomic<size_t>> buffered_bytes =
+      std::make_shared<std::atomic<size_t>>(0);
 
   // The first of `n` consecutive values of kdb_position().
   int64_t TakePositions(int64_t n) { return positions_.fetch_add(n, std::memory_order_relaxed); }

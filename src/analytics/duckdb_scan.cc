@@ -3,6 +3,7 @@
 // A scan is pulled by one thread at a time.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,6 +34,10 @@ struct ScanBind {
 // The wanted columns of a virtual table's rows: such a table pushes its rows and cannot be pulled.
 class BufferedRows {
  public:
+  explicit BufferedRows(const AnalyticalRun& run) : bytes_of_run_(run.buffered_bytes) {}
+  BufferedRows(const BufferedRows&) = delete;
+  ~BufferedRows() { *bytes_of_run_ -= kept_; }
+
   Status Fill(const AnalyticalRun& run, const ScanSource& source,
               const std::vector<idx_t>& columns) {
     width_ = columns.size();
@@ -61,7 +66,9 @@ class BufferedRows {
           }
           for (idx_t column : columns) cells_.push_back(Keep(row.Column(column)));
           ++rows_;
-          if (cells_.size() * sizeof(Datum) + bytes_.bytes() <= run.buffer_limit) return true;
+          const size_t before =
+              std::exchange(kept_, cells_.size() * sizeof(Datum) + bytes_.bytes());
+          if ((*bytes_of_run_ += kept_ - before) <= run.buffer_limit) return true;
           error = QueryMemoryExceeded();
           return false;
         });
@@ -76,8 +83,10 @@ class BufferedRows {
  private:
   Datum Keep(Datum d) { return d.has_bytes() ? Datum::Bytes(d.kind, bytes_.Copy(d.text())) : d; }
 
+  const std::shared_ptr<std::atomic<size_t>> bytes_of_run_;
   size_t width_ = 0;
   size_t rows_ = 0;
+  size_t kept_ = 0;  // its part of those
   std::vector<Datum> cells_;
   Arena bytes_;
 };
@@ -89,7 +98,7 @@ struct ScanState {
   const Schema* schema;
   std::vector<idx_t> columns;  // ordinals, as DuckDB wants them
   std::unique_ptr<query::ScanCursor> cursor;
-  BufferedRows buffered;
+  std::optional<BufferedRows> buffered;
   const std::vector<int64_t>* numbers = nullptr;
   size_t next = 0;  // of buffered or numbers
   bool done = false;
@@ -147,7 +156,8 @@ Status StartScan(const ScanBind& bind, duckdb_init_info info) {
     state->cursor = std::make_unique<query::ScanCursor>(bind.run->sources, bind.source->spec,
                                                         bind.run->context);
   } else {
-    KDB_RETURN_IF_ERROR(state->buffered.Fill(*bind.run, *bind.source, state->columns));
+    KDB_RETURN_IF_ERROR(
+        state->buffered.emplace(*bind.run).Fill(*bind.run, *bind.source, state->columns));
   }
   api.init_set_init_data(info, state.release(), DeleteOwned<ScanState>);
   return Status::Ok();
@@ -212,12 +222,13 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
         writers[i].Write(n, value);
       }
     } else {
-      if (state.next == state.buffered.rows()) {
+      if (state.next == state.buffered->rows()) {
+        state.buffered.reset();
         state.done = true;
         break;
       }
       for (size_t i = 0; i < writers.size(); ++i) {
-        writers[i].Write(n, state.buffered.cell(state.next, i));
+        writers[i].Write(n, state.buffered->cell(state.next, i));
       }
       ++state.next;
     }
