@@ -77,8 +77,7 @@ bool Bridge::ToType(const PgQuery__TypeName& m, DataType* type, int* array_depth
   if (failed()) return false;
   const bool internal = names.size() == 2 && names[0] == "pg_catalog";
   if (names.empty() || (names.size() > 1 && !internal)) {
-    Refuse(fmt::format("Unsupported custom data type '{}'", fmt::join(names, ".")),
-           Reason::kUnsupportedSyntax);
+    error_ = UnknownType(fmt::format("{}", fmt::join(names, ".")));
     return false;
   }
   std::string spelling(internal ? DialectSpelling(names[1]) : std::string_view(names[0]));
