@@ -1,6 +1,6 @@
 // kdb_superseded(n, _seq): whether a row of a Parquet file is among those that do not count any
-// more. It searches the sorted ScanSource::numbers of scan n. A join with these numbers would take
-// some megabytes and eight times their size.
+// more. It searches the sorted ScanSource::numbers of scan n. A join with these numbers would need
+// a hash table, which does not fit into a small memory budget.
 #pragma once
 
 #include <string_view>

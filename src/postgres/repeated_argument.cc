@@ -1,7 +1,5 @@
 #include "postgres/repeated_argument.h"
 
-#include <fmt/format.h>
-
 #include <set>
 
 #include "expr/functions.h"

@@ -1,7 +1,6 @@
 """Work that an ordinary account causes cheaply, and that the server or another account pays for later."""
 import contextlib
 import threading
-import time
 import unittest
 
 from bystanders import AttackTest, Bystanders
