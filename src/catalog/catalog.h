@@ -64,6 +64,9 @@ struct MetaChange {
   storage::WriteBatch batch;
   // If false, a power loss may drop the whole change, which is then made again.
   bool durable = true;
+  // The time from which live queries may resume after this change, as guessed before its commit
+  // (catalog/resume_time.h); 0: the change ends no resume.
+  int64_t resume_millis = 0;
 };
 
 // Where the storage `local` keeps its files.

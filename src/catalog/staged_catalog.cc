@@ -299,10 +299,7 @@ Result<std::string> StagedCatalog::DatedView(const std::string& key, const std::
   KDB_ASSIGN_OR_RETURN(ViewInfo view, DecodeView(record));
   const bool replaces = HadRecord(key) ? *replaced_.find(key)->second != record
                                        : HadRecord(TableNameKey(view.ns, view.name));
-  if (replaces) {
-    view.created_millis = replaced_millis;
-    replacing_views_.push_back(view);
-  }
+  if (replaces) view.created_millis = replaced_millis;
   return EncodeView(view);
 }
 
@@ -313,6 +310,7 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
     if (staged.now != nullptr) emptied.insert(staged.empties);
   }
   MetaChange change;
+  change.resume_millis = replaced_millis;
   for (const auto& [key, value] : records_) {
     if (IsTableKey(key) && (value || emptied.contains(TableOfKey(key)))) continue;
     if (value && IsViewKey(key)) {

@@ -58,8 +58,6 @@ class StagedCatalog final : public Catalog {
     }
   };
   [[nodiscard]] const std::map<TableId, StagedTable>& tables() const { return tables_; }
-  // The views that Combine has dated, because their names meant something else before.
-  [[nodiscard]] const std::vector<ViewInfo>& replacing_views() const { return replacing_views_; }
   // Namespaces that have more tables once it is committed.
   [[nodiscard]] std::vector<std::string> GrownNamespaces() const;
   [[nodiscard]] size_t bytes() const { return bytes_; }
@@ -86,7 +84,6 @@ class StagedCatalog final : public Catalog {
   Catalog* const below_;
 
   const std::function<Result<TableId>()> take_id_;
-  std::vector<ViewInfo> replacing_views_;
   std::map<std::string, Record, std::less<>> records_;
   // What was committed when the transaction first changed a definition, or relied on it.
   std::map<std::string, Record, std::less<>> replaced_;

@@ -209,7 +209,7 @@ struct TableInfo {
   TableOptions options;
   SchemaPtr schema;                 // the current version
   std::vector<SchemaPtr> versions;  // versions[v - 1]; rows name the version that wrote them
-  // When each version was made. One that ends resumes is dated ahead (ddl/replaced_time.h).
+  // When each version was made. One that ends resumes is dated ahead (catalog/resume_time.h).
   std::vector<int64_t> version_millis;
   int64_t created_millis = 0;
   std::string created_by;  // the account that may change it, whatever its role; empty: none

@@ -182,9 +182,10 @@ class Alteration {
     KDB_RETURN_IF_ERROR(CheckRulesCompile(*altered));
     sequences_.AddTo(&change);
     change.batch.Append(with.batch);
+    if (ends_resumes) change.resume_millis = millis;
     KDB_RETURN_IF_ERROR(CommitWithAudit(
         fmt::format("{}, New Version: {}", what, altered->schema->version()), std::move(change)));
-    table_ = ends_resumes ? CorrectReplacedTime(deps_, altered, millis) : altered;
+    table_ = ends_resumes ? AsCommitted(deps_, altered) : altered;
     return {};
   }
 

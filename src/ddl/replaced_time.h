@@ -13,14 +13,12 @@ namespace kalamdb::ddl {
 Result<int64_t> NewestTime(const Deps& deps);
 // For a new name, which something else may have had: now, unless the clock was set back.
 Result<int64_t> TimeOfNewName(const Deps& deps);
-// For a change beside which rows may be written: a guess at a time after its commit.
+// For a change beside which rows may be written: a guess at a time after its commit. It also goes
+// into MetaChange::resume_millis, so that the writer can correct it.
 Result<int64_t> TimeAfterCommit(const Deps& deps);
 
-// Call these after the commit, with the catalog's lock. If the commit took longer than was guessed,
-// they replace that time by a later one. The change stands in any case, so they only log a failure.
-// The first returns the table as it is then.
-catalog::TablePtr CorrectReplacedTime(const Deps& deps, catalog::TablePtr table,
-                                      int64_t guessed_millis);
-void CorrectReplacedTime(const Deps& deps, catalog::ViewInfo view, int64_t guessed_millis);
+// The table after the commit of such a change, in which the writer may have corrected the time. The
+// caller still holds the catalog's lock.
+catalog::TablePtr AsCommitted(const Deps& deps, const catalog::TablePtr& prepared);
 
 }  // namespace kalamdb::ddl

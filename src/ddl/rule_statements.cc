@@ -179,12 +179,13 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
   KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, old.get(), *changed));
+  if (kind.of_policy) change.resume_millis = changed->policies_millis;
   if (validation != nullptr) {
     KDB_RETURN_IF_ERROR(validation->AddTo(&change, old, {Constraint::Kind::kCheck, rule}));
   }
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(kind.action),
                                     old->qualified(), fmt::format("Name: {}", rule)));
-  return kind.of_policy ? CorrectReplacedTime(deps, changed, changed->policies_millis) : changed;
+  return kind.of_policy ? AsCommitted(deps, changed) : changed;
 }
 
 Status CheckText(const std::string& text) {

@@ -249,20 +249,12 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   const Status outcome = deps_.commit(deps_.executor, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
-  const Status finished = Finish(replaced_millis);
-  if (!finished.ok()) deps_.log->Warn("ddl", "rows are left: {}", finished.message());
-  return {};
-}
-
-Status TransactionTables::Finish(int64_t replaced_millis) {
-  for (const auto& [id, table] : catalog_.tables()) {
-    if (table.now != nullptr) CorrectReplacedTime(deps_, table.now, replaced_millis);
-  }
-  for (const catalog::ViewInfo& view : catalog_.replacing_views())
-    CorrectReplacedTime(deps_, view, replaced_millis);
   // Only now are the plans that would read these leftovers stale.
   catalog::MetaChange leftovers = catalog_.Leftovers();
-  return leftovers.batch.empty() ? Status() : deps_.executor->Execute(std::move(leftovers));
+  if (leftovers.batch.empty()) return {};
+  const Status removed = deps_.executor->Execute(std::move(leftovers));
+  if (!removed.ok()) deps_.log->Warn("ddl", "rows are left: {}", removed.message());
+  return {};
 }
 
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,

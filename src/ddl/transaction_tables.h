@@ -63,8 +63,6 @@ class TransactionTables final : public Committer {
   Status Complete(shard::RowCommand* part, const StopToken& stop);
   // kConflict: a policy that was made meanwhile looks into a table that the transaction changes.
   Status CheckPoliciesOfOthers() const;
-  // What follows the commit, with the catalog's lock held.
-  Status Finish(int64_t replaced_millis);
   // Claims memory for all that is staged and presented, and `more`.
   Status Hold(uint64_t more);
   Result<TableId> TakeTableId();

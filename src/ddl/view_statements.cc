@@ -78,10 +78,10 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
                          replaces ? TimeAfterCommit(deps) : TimeOfNewName(deps));
   }
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
+  if (replaces) change.resume_millis = view.created_millis;
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "CREATE_VIEW", view.ns + "." + view.name));
-  if (replaces) CorrectReplacedTime(deps, view, view.created_millis);
   return Report{fmt::format("View {}.{} created successfully", view.ns, view.name)};
 }
 

@@ -12,6 +12,7 @@
 #include "shard/file_references.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
+#include "catalog/resume_time.h"
 
 namespace kalamdb::shard {
 namespace {
@@ -153,11 +154,21 @@ Status ShardWriter::AddAll(Command* command) {
   }
   KDB_RETURN_IF_ERROR(topics_.EndCommand(added_bytes_, max_added_bytes_));
   for (const TopicWrite& write : command->topics) KDB_RETURN_IF_ERROR(topics_.Add(write));
-  if (command->meta && !command->meta->batch.empty()) {
-    record_.writes().Append(command->meta->batch);
-    record_.NoteMetaChange();
-    if (command->meta->durable) record_.RequireSync();
+  return command->meta && !command->meta->batch.empty() ? AddMeta(*command->meta) : Status();
+}
+
+Status ShardWriter::AddMeta(const catalog::MetaChange& change) {
+  const int64_t newest =
+      change.resume_millis == 0 ? -1 : std::max(SnowflakeMillis(last_seq()), clock_->WallMillis());
+  if (newest < change.resume_millis) {
+    record_.writes().Append(change.batch);
+  } else {
+    KDB_ASSIGN_OR_RETURN(const storage::WriteBatch late,
+                         catalog::WithLaterResumeTime(change, newest + 1));
+    record_.writes().Append(late);
   }
+  record_.NoteMetaChange();
+  if (change.durable) record_.RequireSync();
   return {};
 }
 

@@ -101,6 +101,7 @@ class ShardWriter {
 
   Status AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search);
   Status AddAll(Command* command);
+  Status AddMeta(const catalog::MetaChange& change);
   Status AddRows(RowCommand* rows, uint32_t index);
   Status CheckNotFenced(const RowCommand& rows);
   // `horizon` rises to the _seq of a tombstone that goes for good.

@@ -52,6 +52,8 @@ class WriteBatch {
   void Amend(Family family, std::string_view key, std::string_view members) {
     Add(WriteKind::kAmend, family, key, members);
   }
+  // Any of the above; see BatchedWrite.
+  void Add(WriteKind kind, Family family, std::string_view key, std::string_view value);
   void Append(const WriteBatch& other) { data_.append(other.data_); }
 
   // The write that begins at `offset`: what bytes() was before it was added.
@@ -87,8 +89,6 @@ class WriteBatch {
 
  private:
   static constexpr size_t kHeadBytes = 9;
-
-  void Add(WriteKind kind, Family family, std::string_view key, std::string_view value);
 
   std::string data_;
 };

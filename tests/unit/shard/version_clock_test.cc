@@ -28,6 +28,31 @@ TEST_F(ClockTest, VersionsGoOnWhenTheClockWentBackBetweenTwoRuns) {
   EXPECT_EQ(Seqs(*table_, "u").rbegin()->second, KeyOf(2));
 }
 
+TEST_F(ClockTest, AChangeThatEndsResumesIsDatedBehindAllRowsInItsOwnCommit) {
+  for (const int64_t waited_millis : {0, 999, 1000, 5000}) {
+    const int64_t guess = manual_.WallMillis() + kCommitMillis;
+    catalog::TableInfo wanted = *table_;
+    wanted.replaced_millis = wanted.policies_millis = guess;
+    TablePtr prepared;
+    Command command = MetaCommand(catalog_->PrepareChangeRules(table_, wanted, &prepared));
+    const catalog::ViewInfo view{.ns = "default", .name = "v", .created_millis = guess};
+    command.meta->batch.Append(catalog_->PrepareView(view)->batch);
+    command.meta->resume_millis = guess;
+
+    manual_.Advance(waited_millis * 1000);
+    const int64_t row = Execute(table_, "u", {Insert(*table_, waited_millis, "a")}).last_seq;
+    ASSERT_TRUE(executor_->Execute(std::move(command)).status.ok());
+
+    const int64_t expected = std::max(guess, SnowflakeMillis(row) + 1);
+    table_ = *catalog_->FindTable("default", "t");
+    EXPECT_EQ(table_->replaced_millis, expected);
+    EXPECT_EQ(table_->policies_millis, expected);
+    EXPECT_EQ(table_->version_millis, wanted.version_millis);
+    EXPECT_EQ((*catalog_->FindView("default", "v"))->created_millis, expected);
+    manual_.Advance(1000);
+  }
+}
+
 TEST_F(ClockTest, AStepBackIsCountedOnce) {
   int64_t id = 0;
   for (const int64_t seconds : {0, -7200, -7199, -7198, -7200}) {
