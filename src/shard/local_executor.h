@@ -7,6 +7,8 @@
 
 namespace kalamdb::shard {
 
+class ShardWriter;
+
 // One commit thread for all shards: takes the commands that wait, decides each against the newest
 // versions (those before it in the batch included), applies the record that they came to with one
 // sync, calls `done`. A command that changes records which a listener keeps in memory has a batch
@@ -27,7 +29,7 @@ class LocalExecutor final : public Pipeline {
  private:
   struct Impl;
   LocalExecutor(storage::HotStore* store, const Clock* clock, Logger* log,
-                const PipelineOptions& options);
+                const PipelineOptions& options, std::unique_ptr<ShardWriter> writer);
   std::unique_ptr<Impl> impl_;
 };
 

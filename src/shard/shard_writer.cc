@@ -6,13 +6,14 @@
 #include "base/exception_status.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
+#include "catalog/resume_time.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
 #include "shard/evictor.h"
 #include "shard/file_references.h"
+#include "shard/purge_queue.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
-#include "catalog/resume_time.h"
 
 namespace kalamdb::shard {
 namespace {
@@ -317,9 +318,11 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   writes.Put(Family::kRows, row_key_, w->row);
   writes.Put(Family::kSeqs, SeqKey(to, seq), w->key);
   const std::string_view old_row = newest == nullptr ? std::string_view() : newest->bytes();
-  due_.purge_millis = std::min(
-      due_.purge_millis,
-      AddDerivedWrites(rules_, *to.table, {kind, seq, to.scope, w->key, old_row, w->row}, &writes));
+  if (removed) {
+    const int64_t purge_millis = PurgeDue(rules_, *to.table, seq);
+    QueuePurge(purge_millis, to.scope, w->key, seq, &writes);
+    due_.purge_millis = std::min(due_.purge_millis, purge_millis);
+  }
   due_.flush_millis =
       std::min(due_.flush_millis, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
   if (!to.table->indexes.empty() || !to.table->referrers.empty()) {

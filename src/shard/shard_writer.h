@@ -10,12 +10,12 @@
 #include "shard/batch_overlay.h"
 #include "shard/command.h"
 #include "shard/commit_record.h"
-#include "shard/derived_writes.h"
 #include "shard/given_keys.h"
 #include "shard/index_entries.h"
 #include "shard/key_ceiling.h"
 #include "shard/pipeline.h"
 #include "shard/references.h"
+#include "shard/retention_rules.h"
 #include "shard/shard_map.h"
 #include "shard/topic_writer.h"
 

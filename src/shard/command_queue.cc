@@ -1,0 +1,197 @@
+#include "shard/command_queue.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/process_memory.h"
+#include "catalog/write_cost.h"
+
+namespace kalamdb::shard {
+namespace {
+
+// Above this many slots an idle queue gives its memory back.
+constexpr size_t kKeptSlots = 64;
+// The writer keeps buffers up to this size between two batches.
+constexpr size_t kKeptBytes = 64 << 10;
+
+size_t BytesOfWrite(const RowWrite& write) {
+  return write.row.size() + write.replaced.size() + write.words.size() +
+         (write.mutation == nullptr ? 0 : write.mutation->bytes());
+}
+
+// Commands that exceed one of these limits (rows and index entries, or their bytes) run one at a
+// time, and all other commands run between two of them.
+constexpr size_t kManyWrites = 500;
+constexpr size_t kManyBytes = 128 << 10;
+
+bool IsLong(const Command& command) {
+  size_t writes = 0;
+  size_t bytes = 0;
+  for (const RowCommand& rows : command.rows) {
+    const size_t per_row = rows.table->writes_per_row();
+    // An index entry can be as long as its row.
+    for (const RowWrite& w : rows.writes) {
+      bytes += std::max<size_t>(BytesOfWrite(w) * per_row, w.entry_bytes);
+      writes += catalog::WriteCost{.fixed = per_row, .words = w.words}.writes();
+    }
+  }
+  return writes > kManyWrites || bytes > kManyBytes;
+}
+
+constexpr char kQueueFull[] = "the write queue is full; try again";
+constexpr char kShuttingDown[] = "the server is shutting down";
+
+}  // namespace
+
+size_t BytesOf(const Command& command) {
+  size_t bytes = command.meta ? command.meta->batch.bytes() : 0;
+  for (const TopicWrite& w : command.topics) bytes += sizeof w + w.message.size();
+  for (const RowCommand& rows : command.rows) {
+    bytes += rows.writes.size() * sizeof(RowWrite);
+    for (const RowWrite& w : rows.writes) bytes += w.key.size() + BytesOfWrite(w);
+  }
+  return bytes;
+}
+
+CommandOutcome CommandQueue::Full() { return Refusal(kQueueFull); }
+
+void CommandQueue::Submit(Command&& command) {
+  const size_t bytes = BytesOf(command);
+  const bool oversized = bytes > options_.max_queued_bytes;
+  const bool is_long = command.is_barrier || (!command.is_paced && IsLong(command));
+  bool wake_up = false;
+  const char* refusal = kQueueFull;
+  {
+    std::lock_guard lock(mutex_);
+    if (stopping_) refusal = kShuttingDown;
+    const bool full =
+        short_ones_.size() + long_ones_.size() >= options_.max_queued_commands ||
+        (oversized ? holds_oversized_ : held_bytes_ + bytes > options_.max_queued_bytes);
+    if (!stopping_ && (!full || refused_.size() < options_.max_queued_commands)) {
+      if (full) {
+        refused_.push_back(std::exchange(command.done, nullptr));
+      } else {
+        if (is_long) {
+          long_ones_.push_back({std::move(command), bytes, ++submitted_});
+          long_ones_.back().is_long = true;
+        } else {
+          short_ones_.push_back({std::move(command), bytes, ++submitted_});
+        }
+        command.done = nullptr;
+        if (oversized) {
+          holds_oversized_ = true;
+        } else {
+          held_bytes_ += bytes;
+        }
+      }
+      wake_up = std::exchange(sleeping_, false) || (awaited_ != 0 && NeedsNoDelay());
+      if (wake_up) awaited_ = 0;
+    }
+  }
+  if (wake_up) wake_.notify_one();
+  if (command.done) command.done(Refusal(refusal));
+}
+
+void CommandQueue::Postpone(PendingCommand* p) {
+  try {
+    if (stopping_ && !p->command.is_barrier) {
+      p->status = Refusal(kShuttingDown).status;
+      return;
+    }
+    p->is_long = true;
+    long_ones_.push_back(std::move(*p));
+    p->postponed = true;
+  } catch (const std::bad_alloc&) {
+    p->status = NotEnoughMemory();
+  }
+}
+
+size_t CommandQueue::Release(std::span<PendingCommand> batch) {
+  std::lock_guard lock(mutex_);
+  for (PendingCommand& p : batch) {
+    if (p.status.code() == ErrorCode::kPostponed) Postpone(&p);
+    if (p.postponed) continue;
+    if (p.bytes > options_.max_queued_bytes) {
+      holds_oversized_ = false;
+    } else {
+      held_bytes_ -= p.bytes;
+    }
+  }
+  return short_ones_.size();
+}
+
+bool CommandQueue::WaitsForEarlier(const PendingCommand& p) const {
+  if (!p.command.is_barrier) return false;
+  const std::lock_guard lock(mutex_);
+  return std::ranges::any_of(long_ones_,
+                             [&](const PendingCommand& o) { return o.number < p.number; });
+}
+
+void CommandQueue::AwaitSenders(std::unique_lock<std::mutex>* lock) {
+  const CommitDelay::Wait wait = std::exchange(next_wait_, {});
+  awaited_ = wait.commands;
+  if (!NeedsNoDelay()) {
+    delay_.AfterWait(wake_.wait_for(*lock, wait.longest, [this] { return NeedsNoDelay(); }));
+  }
+  awaited_ = 0;
+}
+
+bool CommandQueue::Take(Turn* turn) {
+  std::unique_lock lock(mutex_);
+  AwaitSenders(&lock);
+  if (IsIdle()) {
+    lock.unlock();
+    shrink_(kKeptBytes);
+    if (turn->short_ones.capacity() > kKeptSlots)
+      std::vector<PendingCommand>().swap(turn->short_ones);
+    lock.lock();
+    if (short_ones_.empty() && short_ones_.capacity() > kKeptSlots)
+      std::vector<PendingCommand>().swap(short_ones_);
+    while (IsIdle()) {
+      sleeping_ = true;
+      wake_.wait(lock, [this] { return !sleeping_; });
+      if (auto done = std::exchange(releasing_, std::nullopt)) {
+        lock.unlock();
+        shrink_(0);
+        ReleaseThreadMemory();
+        done->set_value();
+        lock.lock();
+      }
+    }
+  }
+  turn->short_ones.swap(short_ones_);
+  if (!long_ones_.empty()) {
+    turn->long_one.push_back(std::move(long_ones_.front()));
+    long_ones_.pop_front();
+  }
+  turn->refused.swap(refused_);
+  return !turn->short_ones.empty() || !turn->long_one.empty() || !turn->refused.empty();
+}
+
+void CommandQueue::Stop() {
+  {
+    std::lock_guard lock(mutex_);
+    stopping_ = true;
+    sleeping_ = false;
+  }
+  wake_.notify_one();
+}
+
+void CommandQueue::ReleaseMemory() {
+  std::promise<void> done;
+  const std::future<void> released = done.get_future();
+  {
+    std::lock_guard lock(mutex_);
+    if (!std::exchange(sleeping_, false)) return;
+    releasing_ = std::move(done);
+  }
+  wake_.notify_one();
+  released.wait();
+}
+
+size_t CommandQueue::held_bytes() const {
+  const std::lock_guard lock(mutex_);
+  return held_bytes_;
+}
+
+}  // namespace kalamdb::shard
