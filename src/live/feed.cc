@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "live/row_encoding.h"
+#include "live/row_filter.h"
 #include "live_protocol/server_messages.h"
 #include "scan/scan.h"
 #include "types/row_codec.h"
@@ -21,7 +22,7 @@ constexpr size_t kMostInlineRowBytes = 4 << 20, kMostInlineEventBytes = 16 << 20
 
 enum class Event : uint8_t { kNone, kInsert, kUpdate, kLeft, kDelete, kCount };
 
-struct ChangedRow {
+struct DecodedChange {
   const shard::RowChange& change;
   const query::StoredRow* old_row;  // null for an insert
   const query::StoredRow* new_row;  // null for a delete
@@ -29,14 +30,14 @@ struct ChangedRow {
 };
 
 // A version on which the filter fails was never shown, so its removal is not reported.
-Result<bool> Matched(const SubscriptionQuery& query, const ChangedRow& row, Arena* arena) {
+Result<bool> Matched(const SubscriptionQuery& query, const DecodedChange& row, Arena* arena) {
   const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.shared_units, arena);
   if (matched.code() == ErrorCode::kNeedsPool) return matched;
   return matched.ok() && *matched;
 }
 
 // Fails when the filter cannot tell whether the new row matches.
-Result<Event> EventOf(const SubscriptionQuery& query, const ChangedRow& row, Arena* arena) {
+Result<Event> EventOf(const SubscriptionQuery& query, const DecodedChange& row, Arena* arena) {
   if (row.new_row == nullptr) {
     KDB_ASSIGN_OR_RETURN(const bool matched, Matched(query, row, arena));
     return matched ? Event::kDelete : Event::kNone;
@@ -63,11 +64,11 @@ size_t ShownBytes(const SubscriptionQuery& query, const query::StoredRow* versio
 }
 
 // Whether a version of the row shows more than `most` bytes.
-bool ShowsMore(const SubscriptionQuery& query, const ChangedRow& row, size_t most) {
+bool ShowsMore(const SubscriptionQuery& query, const DecodedChange& row, size_t most) {
   return ShownBytes(query, row.old_row) > most || ShownBytes(query, row.new_row) > most;
 }
 
-std::string Encode(const SubscriptionQuery& query, const ChangedRow& row, Event event,
+std::string Encode(const SubscriptionQuery& query, const DecodedChange& row, Event event,
                    Serialization serialization) {
   std::string body;
   std::string* const out = &body;
@@ -127,13 +128,12 @@ bool Feed::Shape::IsBehind() const {
   });
 }
 
-std::vector<Feed::Shape*>* Feed::IndexSlot(const SubscriptionQuery& query, bool create) {
+std::vector<Feed::Shape*>* Feed::IndexSlot(const SubscriptionQuery& query) {
   if (!query.equality) return &unindexed_;
   const auto& [column, key] = *query.equality;
   for (EqualityIndex& index : indexes_) {
     if (index.column == column) return &index.by_value[key];
   }
-  if (!create) return &unindexed_;
   indexes_.push_back({column, {}});
   return &indexes_.back().by_value[key];
 }
@@ -173,7 +173,7 @@ void Feed::Add(RowSubscription* subscription) {
   shape->sql = subscription->sql;
   shape->projection = UseProjection(query);
   shape->Add(subscription);
-  IndexSlot(query, true)->push_back(shape.get());
+  IndexSlot(query)->push_back(shape.get());
   shapes_.emplace(shape->query->fingerprint, std::move(shape));
 }
 
@@ -185,7 +185,7 @@ void Feed::Remove(RowSubscription* subscription) {
   Shape* const shape = found->second.get();
   shape->Remove(subscription);
   if (!shape->subscribers.empty()) return;
-  std::vector<Shape*>* slot = IndexSlot(*shape->query, false);
+  std::vector<Shape*>* slot = IndexSlot(*shape->query);
   std::erase(*slot, shape);
   if (slot != &unindexed_ && slot->empty()) {
     for (EqualityIndex& index : indexes_) {
@@ -253,8 +253,8 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     if (unreadable.ok() && has_new) unreadable = new_row.Set(change.new_row);
     if (!unreadable.ok()) break;
     uint64_t shared_units = kLateChangeUnits;
-    const ChangedRow row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr,
-                         late ? &shared_units : nullptr};
+    const DecodedChange row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr,
+                            late ? &shared_units : nullptr};
     std::fill(encodings.begin(), encodings.end(), Encodings());
     size_t encoded = 0;  // bytes
     const bool is_long = std::max(change.old_row.size(), change.new_row.size()) > most_inline;

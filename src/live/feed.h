@@ -89,7 +89,7 @@ class Feed {
     size_t shapes = 0;  // 0: the place is free
   };
 
-  std::vector<Shape*>* IndexSlot(const SubscriptionQuery& query, bool create);
+  std::vector<Shape*>* IndexSlot(const SubscriptionQuery& query);
   size_t UseProjection(const SubscriptionQuery& query);
 
   // By fingerprint; the view is of the shape's own query. Only DDL makes several of one.

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "live/row_encoding.h"
+#include "live/row_filter.h"
 #include "live/sight.h"
 #include "scan/scan.h"
 #include "shard/shard_map.h"

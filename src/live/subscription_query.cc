@@ -168,6 +168,30 @@ bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
   return true;
 }
 
+std::string FingerprintOf(const SubscriptionQuery& query) {
+  std::string out;
+  if (query.guard != nullptr) {
+    out.push_back(static_cast<char>(query.guard->role));
+    out.push_back(query.hides_old_values() ? 'h' : 'o');
+    AppendLengthPrefixed(&out, query.guard->user);
+  }
+  AppendLengthPrefixed(&out, query.default_ns);
+  // Both decide which resumes are too old.
+  AppendVarint(&out, query.meaning_version);
+  AppendVarint(&out, static_cast<uint64_t>(query.views.defined_millis));
+  AppendVarint(&out, query.views.versions.size());
+  for (const query::ViewVersion& view : query.views.versions) {
+    AppendLengthPrefixed(&out, view.ns + "." + view.name);
+    AppendVarint(&out, view.digest);
+  }
+  out.push_back(query.all_columns ? '*' : 'c');
+  out.push_back(query.masks_secrets ? 'm' : 'p');
+  AppendVarint(&out, query.columns.size());
+  for (const uint16_t c : query.columns) AppendVarint(&out, c);
+  if (query.filter != nullptr) expr::AppendFingerprint(*query.filter, &out);
+  return out;
+}
+
 // What `select`, a statement over one table, means for this version of the table.
 Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
                const sql::Select& select, query::ViewPath views, const Subscriber& who,
@@ -215,52 +239,10 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
     if (!rules.ok() && !table->stale) return Refusal::Failed(rules.status().message());
     if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
     query->guard = std::move(guard);
-    query->fingerprint.push_back(static_cast<char>(who.role));
-    query->fingerprint.push_back(query->hides_old_values() ? 'h' : 'o');
-    AppendLengthPrefixed(&query->fingerprint, who.user);
   }
-  AppendLengthPrefixed(&query->fingerprint, who.default_ns);
   query->meaning_version = MeaningVersion(*query);
-  // Both decide which resumes are too old.
-  AppendVarint(&query->fingerprint, query->meaning_version);
-  AppendVarint(&query->fingerprint, static_cast<uint64_t>(query->views.defined_millis));
-  AppendVarint(&query->fingerprint, query->views.versions.size());
-  for (const query::ViewVersion& view : query->views.versions) {
-    AppendLengthPrefixed(&query->fingerprint, view.ns + "." + view.name);
-    AppendVarint(&query->fingerprint, view.digest);
-  }
-  query->fingerprint.push_back(query->all_columns ? '*' : 'c');
-  query->fingerprint.push_back(query->masks_secrets ? 'm' : 'p');
-  AppendVarint(&query->fingerprint, query->columns.size());
-  for (uint16_t c : query->columns) AppendVarint(&query->fingerprint, c);
-  if (query->filter != nullptr) expr::AppendFingerprint(*query->filter, &query->fingerprint);
+  query->fingerprint = FingerprintOf(*query);
   return SubscriptionQueryPtr(std::move(query));
-}
-
-// Evaluates the subscriber's filter. Call it only for a row that MaySee allows: an error of the
-// filter could tell the values of a hidden row.
-Result<bool> Passes(const SubscriptionQuery& query, const query::StoredRow& row, Arena* arena,
-                    WorkMeter* work) {
-  if (query.filter == nullptr) return true;
-  arena->Reset();
-  expr::EvalFrame frame;
-  frame.row = &row;
-  frame.arena = arena;
-  frame.work = work;
-  const bool passes = expr::EvalPredicate(*query.filter, frame);
-  if (!frame.error.ok()) return frame.error;
-  return passes;
-}
-
-query::RunContext ContextOf(const Guard& guard, WorkMeter* work, storage::SnapshotPtr snapshot) {
-  query::RunContext context;
-  context.user = guard.user;
-  context.role = guard.role;
-  context.now_micros = guard.sources.clock->WallMicros();
-  context.view = storage::ReadView(guard.sources.store, std::move(snapshot));
-  if (!guard.looked_up.empty()) context.view = context.view.Fixed();
-  context.work = work;
-  return context;
 }
 
 }  // namespace
@@ -283,58 +265,6 @@ std::vector<ShownColumn> SubscriptionQuery::ShownColumns() const {
                      .unique = c.primary_key});
   }
   return shown;
-}
-
-Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, query::Effort effort,
-                                  WorkMeter* work, storage::SnapshotPtr snapshot) {
-  if (query.guard == nullptr) return query.filter;
-  const query::RunContext context = ContextOf(*query.guard, work, std::move(snapshot));
-  KDB_ASSIGN_OR_RETURN(expr::ExprPtr seen,
-                       query::RowGate(query.guard->sources, *query.table, context)
-                           .Narrowing(query::RowAction::kSelect, effort));
-  const Result<expr::ExprPtr> both = expr::Both(query.filter, seen);
-  return both.ok() ? *both : seen;  // a filter may be as deep as expressions get
-}
-
-Result<bool> MaySee(const SubscriptionQuery& query, const query::StoredRow& row, WorkMeter* work,
-                    storage::SnapshotPtr snapshot) {
-  if (query.guard == nullptr) return true;
-  const Guard& guard = *query.guard;
-  const query::RunContext context = ContextOf(guard, work, std::move(snapshot));
-  Result<bool> seen =
-      query::RowGate(guard.sources, *query.table, context).Sees(query::RowAction::kSelect, row);
-  if (seen.code() != ErrorCode::kRetry) return seen;
-  // Policies that were replaced cannot judge by later rows. The Rebinder will ask the subscriber to
-  // reload, so the row may be left out.
-  const Result<catalog::TablePtr> current = guard.sources.catalog->FindTableById(query.table->id);
-  if (current.ok() && (*current)->policies_millis != query.table->policies_millis) return false;
-  return seen;
-}
-
-Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
-                             Arena* arena, WorkMeter* run) {
-  if (query.filter == nullptr) return true;
-  WorkMeter work(nullptr, kFilterUnits, ErrorCode::kLimit,
-                 "the filter of the subscription takes too much work on one row");
-  Result<bool> passes = Passes(query, row, arena, &work);
-  if (run != nullptr && !run->Spend(work.spent())) return run->status();
-  return passes;
-}
-
-Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
-                                uint64_t* shared, Arena* arena) {
-  if (query.filter == nullptr && query.guard == nullptr) return true;
-  WorkMeter work(nullptr, kInlineFilterUnits, ErrorCode::kNeedsPool);
-  Result<bool> seen = MaySee(query, row, &work);
-  // A looked-up table was replaced at this moment. The change is read from storage instead.
-  if (seen.code() == ErrorCode::kRetry) return Status(ErrorCode::kNeedsPool, "");
-  if (!seen.ok() || !*seen) return seen;
-  if (shared == nullptr) return Passes(query, row, arena, &work);
-  WorkMeter share(nullptr, std::clamp(*shared, kFreeFilterUnits, kInlineFilterUnits),
-                  ErrorCode::kNeedsPool);
-  Result<bool> passes = Passes(query, row, arena, &share);
-  if (share.spent() > kFreeFilterUnits) *shared -= std::min(*shared, share.spent());
-  return passes;
 }
 
 std::optional<Refusal> RefuseSubscriber(const catalog::TableInfo& table, Role role) {

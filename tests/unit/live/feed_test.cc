@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "../query/query_fixture.h"
+#include "live/row_filter.h"
 
 namespace kalamdb::live {
 namespace {
