@@ -1,5 +1,5 @@
-# KalamDB. One static library per room of src/; a room links only rooms below it, so that an upward
-# call does not link. docs/architecture.md draws the order.
+# KalamDB. One static library per room of src/. A room calls only rooms below it, which tests/rooms.py
+# checks. docs/architecture.md draws the order.
 cmake_minimum_required(VERSION 3.25)
 project(kalamdb VERSION 0.1.0 LANGUAGES C CXX ASM)
 

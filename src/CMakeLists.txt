@@ -56,20 +56,6 @@ endif()
 if(KDB_SANITIZE MATCHES "fuzzer")
   target_compile_options(kdb_storage PRIVATE -fsanitize-coverage-allowlist=${CMAKE_SOURCE_DIR}/cmake/storage-coverage.txt)
 endif()
-# rocksdb::TableCache::Get goes through src/storage/last_level_filter.cc.
-string(CONCAT table_cache_get _ZN7rocksdb10TableCache3GetERKNS_11ReadOptionsERKNS_21InternalKeyComparatorE
-       RKNS_12FileMetaDataERKNS_5SliceEPNS_10GetContextERKSt10shared_ptrIKNS_14SliceTransformEEPNS_13HistogramImplEbim)
-target_compile_definitions(kdb_storage PRIVATE KDB_TABLE_CACHE_GET="${table_cache_get}")
-target_link_options(kdb_storage INTERFACE -Wl,--wrap=${table_cache_get})
-# rocksdb::crc32c::Extend goes through src/storage/crc32c.cc.
-set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)
-target_compile_definitions(kdb_storage PRIVATE KDB_CRC32C="${crc32c}")
-target_link_options(kdb_storage INTERFACE -Wl,--wrap=${crc32c})
-# Two functions that see failed reads go through src/storage/read_failures.cc.
-set(read_block _ZN7rocksdb12BlockFetcher17ReadBlockContentsEv)
-set(failed_iterator _ZN7rocksdb24NewErrorInternalIteratorINS_5SliceEEEPNS_20InternalIteratorBaseIT_EERKNS_6StatusEPNS_5ArenaE)
-target_compile_definitions(kdb_storage PRIVATE KDB_READ_BLOCK="${read_block}" KDB_FAILED_ITERATOR="${failed_iterator}")
-target_link_options(kdb_storage INTERFACE -Wl,--wrap=${read_block} -Wl,--wrap=${failed_iterator})
 kdb_room(vectors DEPS storage SELDOM index_files)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.
@@ -82,8 +68,6 @@ kdb_room(sql DEPS expr LINK libpg_query.a
 target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
 # The linker must take them before it reaches the library.
 target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
-# Three functions of the library go through src/sql/parser_allowance.cc.
-target_link_options(kdb_sql INTERFACE -Wl,--wrap=palloc -Wl,--wrap=pstrdup -Wl,--wrap=pg_query_nodes_to_protobuf)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog SELDOM retention)
@@ -110,10 +94,6 @@ if(KDB_ANALYTICS)
            interval_arithmetic repeated_operands run_watch scope semi_joins vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
-  # The library takes these from the program: see duckdb_memory.cc and replaced_functions.h.
-  foreach(symbols duckdb_je_malloc_conf_2_conf_harder _ZN6duckdb* _ZNK6duckdb*)
-    target_link_options(kdb_analytics INTERFACE -Wl,--export-dynamic-symbol=${symbols})
-  endforeach()
   list(APPEND server_rooms analytics)
 endif()
 if(KDB_LIVE)
@@ -142,7 +122,7 @@ list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql
          SELDOM catalog_words column_labels errors group_keys repeated_argument "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
-kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page login_reports postgres_login telemetry)
+kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page postgres_login telemetry)
 kdb_room(routes DEPS server SELDOM auth auth_answers export files live media_types metrics oidc routers setup signup sql_form web)
 add_dependencies(kdb_routes page)
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
@@ -170,9 +150,6 @@ if(NOT KDB_SANITIZE)
   target_sources(kalamdb-server PRIVATE assembly/operator_new.cc)
   target_link_options(kalamdb-server PRIVATE -Wl,--wrap=malloc_usable_size)
 endif()
-# RocksDB's one timer that has no switch (src/storage/rocksdb_wakeups.cc).
-target_link_options(kalamdb-server PRIVATE
-  -Wl,--wrap=_ZN7rocksdb6DBImpl26StartPeriodicTaskSchedulerEv)
 set_target_properties(kalamdb-server PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 kdb_room(mcp DEPS client SELDOM ".*")
 kdb_room(cli DEPS mcp client config LINK libreadline.a libtinfo.a EXCLUDE main.cc SELDOM ".*")
@@ -186,3 +163,5 @@ file(GLOB demo_sources CONFIGURE_DEPENDS demo/*.cc)
 add_executable(kalam-demo ${demo_sources})
 target_link_libraries(kalam-demo PRIVATE kdb_client)
 set_target_properties(kalam-demo PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+
+include(${CMAKE_SOURCE_DIR}/cmake/library-hooks.cmake)

@@ -9,7 +9,7 @@
 #include <string>
 
 // DuckDB's jemalloc reads its last options from this variable while it is loaded. The program
-// exports it (src/CMakeLists.txt).
+// exports it (cmake/library-hooks.cmake).
 extern "C" {
 [[gnu::visibility("default")]] const char* duckdb_je_malloc_conf_2_conf_harder = nullptr;
 }

@@ -1,7 +1,7 @@
 // Functions of DuckDB 1.4.4 that we replace, because a client can make them hang or crash
 // (docs/decisions/070-duckdb-functions-are-replaced.md). Internal to the analytical engine.
 //
-// The program exports functions of the same names (src/CMakeLists.txt), and the dynamic linker
+// The program exports functions of the same names (cmake/library-hooks.cmake), and the dynamic linker
 // prefers them to the library's own.
 #pragma once
 

@@ -2,7 +2,7 @@
 // (docs/decisions/076-the-grammar-has-an-allowance.md). Internal to the parser.
 //
 // The library's calls of palloc and pstrdup, and of the function that converts its tree, go through functions
-// of ours (src/CMakeLists.txt).
+// of ours (cmake/library-hooks.cmake).
 #pragma once
 
 #include <cstddef>

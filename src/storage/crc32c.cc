@@ -1,6 +1,6 @@
 // Debian builds RocksDB for every x86-64 processor, so it computes this checksum from tables. The
 // instruction of SSE 4.2 is several times faster, and the linker routes RocksDB's calls here
-// (--wrap in src/CMakeLists.txt).
+// (--wrap in cmake/library-hooks.cmake).
 #include "storage/crc32c.h"
 
 #if defined(__x86_64__)

@@ -1,6 +1,6 @@
 // RocksDB can skip this filter only for all look-ups of a family, and then builds none, although
 // inserts need it. So the linker routes RocksDB's search of one file through SearchFile below
-// (--wrap in src/CMakeLists.txt). The symbol spells all parameter types: with a RocksDB that has
+// (--wrap in cmake/library-hooks.cmake). The symbol spells all parameter types: with a RocksDB that has
 // others, the program does not link.
 #include "storage/last_level_filter.h"
 

@@ -1,5 +1,5 @@
 // The linker routes two private functions of RocksDB through this file (--wrap in
-// src/CMakeLists.txt). With a RocksDB that lacks them, the program does not link.
+// cmake/library-hooks.cmake). With a RocksDB that lacks them, the program does not link.
 #include "storage/read_failures.h"
 
 #include <rocksdb/io_status.h>
