@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/handmade_columns.h"
+#include "engine/replanning.h"
 #include "query/explanation.h"
 #include "sql/parser.h"
 
@@ -59,13 +60,14 @@ Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bo
         "nothing");
   }
   query::RunContext context = steps.Context();
-  context.view = context.view.Fixed();
+  const storage::ReadView newest = context.view;
   query::PlanOptions options = steps.Options();
-  for (query::EngineFallback fallback;;) {
+  for (Replanning replanning;;) {
+    context.view = newest.Fixed();
     Result<PlanParts> parts = ExplainPlan(steps, statement, context, options, analyze);
     if (parts.ok()) return parts;
     Status failed = parts.status();
-    if (!fallback.TryNext(&failed, &options, &context)) return failed;
+    if (!replanning.IsDue(&failed, &options, &context)) return failed;
   }
 }
 

@@ -4,15 +4,13 @@
 
 #include <utility>
 
+#include "engine/replanning.h"
 #include "engine/statement_actions.h"
 #include "scan/scan.h"
 
 namespace kalamdb::engine {
 
 namespace {
-
-// How often a statement selects its rows again because others changed them first.
-constexpr int kMaxAttempts = 32;
 
 class Attempts {
  public:
@@ -47,7 +45,7 @@ class Attempts {
   bool& changed_engine_;
   query::PlanOptions options_;
   query::RunContext context_;
-  query::EngineFallback fallback_;
+  Replanning replanning_;
   // `plan_` stays until the new one is made, so that its tables are charged for a failure.
   bool must_plan_ = false;
 };
@@ -61,31 +59,29 @@ Status Attempts::PlanIfNeeded() {
 }
 
 bool Attempts::NeedsAnotherPlan(Status* outcome) {
-  must_plan_ = outcome->code() == ErrorCode::kRetry;
-  if (!must_plan_ && fallback_.TryNext(outcome, &options_, &context_))
-    must_plan_ = changed_engine_ = true;
+  must_plan_ = replanning_.IsDue(outcome, &options_, &context_);
+  changed_engine_ |= replanning_.changed_engine();
   return must_plan_;
 }
 
 Status Attempts::Select(StatementRows& rows) {
-  for (int attempt = 0;; ++attempt) {
+  for (;;) {
     Status status = PlanIfNeeded();
     if (status.ok()) status = steps_.Read(*plan_, context_, rows);
     if (rows.begun()) return status;  // the client may have rows already
-    if (status.code() == ErrorCode::kRetry && attempt >= kMaxAttempts) return status;
     if (!NeedsAnotherPlan(&status)) return status;
   }
 }
 
 Result<StatementResult> Attempts::Write(StatementRows& rows) {
   Status last;
-  for (int attempt = 0; attempt < kMaxAttempts; ++attempt) {
-    context_.sent_back = attempt > 0;
+  for (context_.sent_back = false;; context_.sent_back = true) {
     last = PlanIfNeeded();
     Result<query::PreparedDml> prepared = last.ok() ? steps_.Prepare(*plan_->dml, context_) : last;
     if (!prepared.ok()) {
       last = prepared.status();
       if (NeedsAnotherPlan(&last)) continue;
+      if (last.code() == ErrorCode::kRetry) break;
       return last;
     }
     KDB_RETURN_IF_ERROR(rows.Accepts(*plan_->dml));
@@ -93,6 +89,7 @@ Result<StatementResult> Attempts::Write(StatementRows& rows) {
     if (outcome.status.ok()) return steps_.Finish(*prepared, outcome, context_, rows);
     last = outcome.status;
     if (last.code() == ErrorCode::kRetry) {
+      if (!replanning_.MayRetry()) break;
       workers::WorkerPool::AwaitShare();
     } else if (last.code() == ErrorCode::kDecideOutside && !context_.decide_before_submit) {
       context_.decide_before_submit = true;

@@ -262,5 +262,9 @@ TEST_F(EngineFallbackTest, ASelectIsPlannedAgainAfterAChangeButNotForEver) {
             ErrorCode::kRetry);
 }
 
+TEST_F(EngineFallbackTest, ExplainAnalyzeIsPlannedAgainAfterAChange) {
+  EXPECT_TRUE(AskWhileScansFail(kExplain, {ErrorCode::kRetry, ErrorCode::kRetry}).status.ok());
+}
+
 }  // namespace
 }  // namespace kalamdb::engine
