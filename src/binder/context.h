@@ -23,14 +23,11 @@ class Storages;
 
 namespace kalamdb::shard {
 class Counters;
-}
+class StagedReferences;
+}  // namespace kalamdb::shard
 
 namespace kalamdb::vectors {
 class IndexFiles;
-}
-
-namespace kalamdb::shard {
-class StagedReferences;
 }
 
 namespace kalamdb::query {
