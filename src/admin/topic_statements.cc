@@ -211,8 +211,8 @@ Result<Report> ResetGroup(const Deps& deps, const Scope& scope, const sql::Reset
                                  s.group, s.partition, s.topic, s.next);
   shard::Command command;
   command.topics.push_back(write.Take());
-  deps.audit->AddTo(&command.meta.emplace(),
-                    MakeAuditEntry(scope, "RESET_CONSUMER_GROUP", s.topic, done));
+  KDB_RETURN_IF_ERROR(
+      ddl::SignChange(deps, scope, &command.meta.emplace(), "RESET_CONSUMER_GROUP", s.topic, done));
   KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
   return Report{done};
 }
@@ -225,8 +225,8 @@ Result<Report> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGr
     command.topics.push_back(
         {shard::TopicWrite::Op::kDropGroup, topic.name, topic.id, partition, s.group});
   }
-  deps.audit->AddTo(&command.meta.emplace(),
-                    MakeAuditEntry(scope, "DROP_CONSUMER_GROUP", s.topic, s.group));
+  KDB_RETURN_IF_ERROR(ddl::SignChange(deps, scope, &command.meta.emplace(), "DROP_CONSUMER_GROUP",
+                                      s.topic, s.group));
   KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
   return Report{fmt::format("Topic '{}' has no group '{}' any more", s.topic, s.group)};
 }

@@ -78,7 +78,11 @@ Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const
     if (outcome.ok()) outcome = session->transaction->ddl->tables.Commit(session->caller, stop);
   } else {
     KDB_ASSIGN_OR_RETURN(shard::Command command, BeginCommit(deps, session));
-    if (!command.empty()) outcome = CommitPaused(deps.executor, std::move(command)).status;
+    if (!command.empty()) {
+      // The last statement of an atomic request may have been a long SELECT.
+      outcome = ddl::CheckActor(deps, session->caller);
+      if (outcome.ok()) outcome = CommitPaused(deps.executor, std::move(command)).status;
+    }
   }
   const std::string id = session->transaction->id;
   session->transaction.End();

@@ -59,6 +59,18 @@ class Revocation(unittest.TestCase):
         self.root.sql("DROP USER eve CASCADE")
         self.assertIn("the account was changed", write.result().message)
 
+    def test_an_atomic_request_does_not_outlive_its_account(self):
+        self.start("user")
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'RESTRICTED');"
+                      "INSERT INTO t SELECT g FROM generate_series(1, 400) g; ALTER USER eve SET ROLE service")
+        request = "INSERT INTO t VALUES (0); SELECT count(*) FROM t a, t b, t c WHERE (a.id * b.id + c.id) % 7 = 3"
+        write = self.pool.submit(self.server.login("eve").post, {"sql": request, "atomic": True})
+        # DuckDB is loaded for the join, and so after the INSERT.
+        until(lambda: "libduckdb" in open("/proc/%d/maps" % self.server.process.pid).read(), "the SELECT runs")
+        self.root.sql("DROP USER eve CASCADE")
+        self.assertIn("the account was changed", str(write.result()))
+        self.assertEqual(self.root.rows("SELECT id FROM t WHERE id = 0"), [])
+
     def test_a_long_alter_table_does_not_outlive_the_role_of_its_account(self):
         self.start("service")
         self.root.sql("CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT g FROM generate_series(1, 20000) g")
