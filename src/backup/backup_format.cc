@@ -173,7 +173,10 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
   const auto files = ReadFileList(list);
   if (!files) return damaged(directory / kMark);
   // Only the checksums show that a list is whole. A list without them is older, or was cut short.
-  if (!mark.server.empty() && (files->empty() || !files->begin()->second.checksum)) {
+  const bool has_checksums = !files->empty() && files->begin()->second.checksum;
+  KDB_ASSIGN_OR_RETURN(const bool needs_checksums, FileExists(copy / kPartOfBackup));
+  if (needs_checksums && !has_checksums) return damaged(directory / kMark);
+  if (!mark.server.empty() && !has_checksums) {
     KDB_RETURN_IF_ERROR(ForEachFileBelow(copy, [&](const fs::path& path) {
       return files->contains(path.lexically_relative(copy)) ? Status() : damaged(directory / kMark);
     }));

@@ -4,7 +4,8 @@
 //                      that made it; then size and quoted name of each file of that copy; then the
 //                      word "checksums", and CRC-32 and quoted name of each file
 //   BACKUP.lock        empty; whoever writes a backup here holds a lock on it
-//   copy-<n>/PART_OF_BACKUP   empty; no server starts on a directory that has it
+//   copy-<n>/PART_OF_BACKUP   empty; no server starts on a directory that has it. Older
+//                      backups lack it, and only they may lack the checksums
 //   copy-<n>/FORMAT    as in the data directory
 //   copy-<n>/rocksdb/  a checkpoint of the store
 //   copy-<n>/storage/  the segments and uploaded files that it names, by the id of their storage

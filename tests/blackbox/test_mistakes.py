@@ -199,8 +199,7 @@ class TestBackups(MistakeTest):
         self.root = self.server.start().login()
         self.assertEqual(self.ids(), [1])
         pathlib.Path(self.elsewhere + "/copy-1/FORMAT").write_text(later)
-        mark = pathlib.Path(self.elsewhere + "/BACKUP")
-        mark.write_text(mark.read_text().split("checksums\n")[0])
+        self.make_backup_older()
         self.assertIn("unknown format", self.restore()["message"])
 
     def test_a_staged_restore_without_its_store_moves_nothing(self):
@@ -233,21 +232,29 @@ class TestBackups(MistakeTest):
             os.rename(self.server.directory + "/aside", path)
         self.assertEqual(self.restore()["status"], "completed")
 
-    def test_a_backup_has_all_checksums_or_none(self):
-        self.backup()
-        for kept, status in (("checksums\n", "failed"), ("", "completed")):
-            with open(self.elsewhere + "/BACKUP", "r+") as mark:
-                mark.truncate(mark.read().index("checksums\n") + len(kept))
-            self.assertEqual(self.restore()["status"], status)
+    def make_backup_older(self):
+        """Leaves it as earlier versions wrote it: without checksums and PART_OF_BACKUP."""
+        mark = pathlib.Path(self.elsewhere + "/BACKUP")
+        mark.write_text(mark.read_text().split("checksums\n")[0].replace('0 "PART_OF_BACKUP"\n', ""))
+        os.remove(self.elsewhere + "/copy-1/PART_OF_BACKUP")
+
+    def assert_cuts_are_noticed(self, fewest_lines):
+        mark = pathlib.Path(self.elsewhere + "/BACKUP")
+        lines = mark.read_text().splitlines(keepends=True)
+        for kept in range(fewest_lines, len(lines)):
+            mark.write_text("".join(lines[:kept]))
+            self.assertIn("the backup is damaged", self.restore()["message"], kept)
+        mark.write_text("".join(lines))
+        self.assertEqual(self.restore()["status"], "completed")
 
     def test_a_list_of_files_that_is_cut_short_is_noticed(self):
         self.backup()
-        with open(self.elsewhere + "/BACKUP") as mark:
-            lines = mark.readlines()
-        for kept in range(lines.index("checksums\n") - 1, 2, -1):
-            with open(self.elsewhere + "/BACKUP", "w") as mark:
-                mark.writelines(lines[:kept])
-            self.assertIn("the backup is damaged", self.restore()["message"], kept)
+        self.assert_cuts_are_noticed(fewest_lines=2)
+
+    def test_an_older_backup_needs_no_checksums_but_all_its_files(self):
+        self.backup()
+        self.make_backup_older()
+        self.assert_cuts_are_noticed(fewest_lines=3)
 
     def test_no_token_from_before_a_restore_opens_an_account(self):
         self.backup()
