@@ -183,7 +183,8 @@ int Run(int argc, char** argv) {
   sigaddset(&set, SIGINT);
   sigprocmask(SIG_BLOCK, &set, nullptr);
   signal(SIGPIPE, SIG_IGN);
-  signal(SIGHUP, SIG_IGN);   // logrotate sends it; the log notices a moved file by itself
+  // Scripts of logrotate send one of these; the log notices a moved file by itself.
+  for (const int reopen : {SIGHUP, SIGUSR1, SIGUSR2}) signal(reopen, SIG_IGN);
   signal(SIGXFSZ, SIG_IGN);  // a file that may not grow is an error of that write
   const int signals = signalfd(-1, &set, SFD_CLOEXEC);
   if (signals < 0) return Fatal("cannot wait for signals");

@@ -66,7 +66,8 @@ class Operators(KalamCase):
         server = self.single()
         log = os.path.join(server.directory, "logs", "server.log")
         os.rename(log, log + ".old")
-        server.process.send_signal(signal.SIGHUP)
+        for number in (signal.SIGHUP, signal.SIGUSR1, signal.SIGUSR2):
+            server.process.send_signal(number)
         self.assertEqual(server.login().value("SELECT 'alive'"), "alive")
         self.assertEqual(server.stop(), 0)
         with open(log) as new, open(log + ".old") as old:
