@@ -17,6 +17,7 @@
 #include "analytics/superseded_filter.h"
 #include "binder/binder.h"
 #include "expr/expr.h"
+#include "expr/functions.h"
 #include "types/convert.h"
 #include "types/json_cell.h"
 #include "types/type_marks.h"
@@ -524,7 +525,7 @@ std::string EvaluatedCall(std::string_view name, const std::vector<std::string>&
   const bool decimal = type.kind == TypeKind::kDecimal;
   if (function == nullptr) function = as_text;
   std::string sql = fmt::format("{}('{}", function->function, name);
-  if (name == "nextval" || name == "setval") {
+  if (expr::ChangesSequence(name)) {
     // Otherwise DuckDB would call them once for all rows, and during planning.
     sql += fmt::format("', {}(CAST({} AS VARCHAR))", kLateFunction, args[0]);
     for (size_t i = 1; i < args.size(); ++i) sql += ", " + ForAnything(args[i]);

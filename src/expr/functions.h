@@ -20,6 +20,10 @@ enum class Volatility : unsigned char {
 };
 // Of a call with so many arguments, in both engines.
 Volatility VolatilityOf(std::string_view lower_name, size_t args);
+// Whether a call moves a sequence, and so must be made exactly as often as the statement says.
+inline bool ChangesSequence(std::string_view lower_name) {
+  return lower_name == "nextval" || lower_name == "setval";
+}
 
 enum class FunctionKind : unsigned char { kScalar, kAggregate, kWindow, kTable };
 

@@ -1,6 +1,7 @@
 // Running a row engine plan.
 #include "query/row_plan.h"
 
+#include "expr/functions.h"
 #include "scan/ordered_walk.h"
 #include "scan/probed_keys.h"
 #include "scan/visibility.h"
@@ -233,7 +234,7 @@ bool RowPlan::ChangesPerRow() const {
 bool RowPlan::ChangesSequences() const {
   return HasRowExpr([](const expr::Expr& e) {
     return e.changes_per_row() && expr::HasNode(e, [](const expr::Expr& node) {
-             return node.name() == "nextval" || node.name() == "setval";
+             return expr::ChangesSequence(node.name());
            });
   });
 }
