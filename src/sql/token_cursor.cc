@@ -278,7 +278,21 @@ Status TokenCursor::ListTooLong() const {
 }
 
 Status TokenCursor::ExpectEnd() const {
-  return AtEnd() ? Status::Ok() : Expected("end of statement");
+  if (AtEnd()) return {};
+  // PostgreSQL allows these at the end of DDL. A syntax error would look like a typing mistake.
+  for (const std::string_view clause :
+       {"NOT VALID", "NULLS NOT DISTINCT", "PARTITION BY", "INCLUDE", "INHERITS", "TABLESPACE"}) {
+    std::string_view rest = clause;
+    bool matches = true;
+    for (size_t i = 0; matches && !rest.empty(); ++i) {
+      const std::string_view word = rest.substr(0, rest.find(' '));
+      rest.remove_prefix(std::min(rest.size(), word.size() + 1));
+      matches = Is(word, i);
+    }
+    if (matches)
+      return NotImplemented(fmt::format("{} is not supported", clause)).At(Peek().offset);
+  }
+  return Expected("end of statement");
 }
 
 Status TokenCursor::ExpectSymbol(char symbol) {

@@ -395,3 +395,16 @@ INSERT INTO quoting VALUES (1, 're: ' || repeat('x', 3000), repeat('x', 3000))
 
 statement count 1
 DELETE FROM quoting WHERE id = 1
+
+# Clauses of PostgreSQL that are not supported are named.
+statement ok
+CREATE TABLE clauses (id INT PRIMARY KEY, n INT)
+
+statement error INCLUDE is not supported
+CREATE INDEX ON clauses (n) INCLUDE (id)
+
+statement error NULLS NOT DISTINCT is not supported
+CREATE UNIQUE INDEX ON clauses (n) NULLS NOT DISTINCT
+
+statement error NOT VALID is not supported
+ALTER TABLE clauses ADD CONSTRAINT positive CHECK (n > 0) NOT VALID
