@@ -146,10 +146,10 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     });
   };
   if (portal->rows != nullptr) return send_some();
-  if (block_ != nullptr && block_->implicit && !statement.joins_blocks()) {
+  if (block_ != nullptr && block_->implicit && !block_->skips_next && !statement.joins_blocks()) {
     // The engine checks it first, so that a typing error cannot commit half a script.
     return Describe(portal->prepared,
-                    [=, this] { Commit([=, this] { RunPortal(portal, alone, most); }); });
+                    [=, this] { CommitInBetween([=, this] { RunPortal(portal, alone, most); }); });
   }
   if (std::exchange(portal->ran, true)) {
     if (statement.tag == "SELECT") return AppendComplete(&host_->out(), TagOfRows("SELECT", 0));
@@ -226,7 +226,7 @@ void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, 
   request.timeout_millis = settings_->timeout_millis();
   request.user = account_.user;
   request.role = options.reader = account_.role;
-  if (block_ != nullptr) {
+  if (block_ != nullptr && !std::exchange(block_->skips_next, false)) {
     block_->queried = true;
     // The first statement begins what BEGIN has announced, and sees what is there then.
     if (block_->keeper == nullptr)

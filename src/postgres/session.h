@@ -132,6 +132,8 @@ class Session {
     bool implicit = false;  // opened by a script, a pipeline or a COPY, and ends with it
     bool failed = false;
     bool queried = false;         // it is too late to make it READ WRITE
+    bool has_local = false;       // settings that end with it
+    bool skips_next = false;      // the next statement runs outside of the engine's transaction
     uint64_t last_portal = 0;     // of those from before it
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
     std::vector<Mark> savepoints;
@@ -212,6 +214,9 @@ class Session {
   bool CheckBlock(const Statement& statement);
   void OpenBlock(bool implicit);
   void Commit(std::function<void()> then);
+  // Commits an implicit block for a statement that cannot join it, which `then` runs. The client
+  // has not asked for this commit, so its local settings and READ ONLY stay.
+  void CommitInBetween(std::function<void()> then);
   void RollBack();
   void EndBlock(SettingsPtr settings);
   void Adopt(SettingsPtr settings);

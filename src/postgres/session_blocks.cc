@@ -63,6 +63,16 @@ void Session::Commit(std::function<void()> then) {
   });
 }
 
+void Session::CommitInBetween(std::function<void()> then) {
+  if (!block_->has_local) return Commit(std::move(then));
+  Commit([this, local = settings_, then = std::move(then)] {
+    OpenBlock(/*implicit=*/true);
+    block_->has_local = block_->queried = block_->skips_next = true;
+    Adopt(local);
+    then();
+  });
+}
+
 void Session::RollBack() {
   ClosePortalsAfter(block_->last_portal);
   EndBlock(block_->before);
@@ -128,6 +138,7 @@ bool Session::Change(const SetSetting& change) {
     return true;
   }
   if (block_ != nullptr && !local) block_->lasting = later.Take();
+  if (block_ != nullptr && local) block_->has_local = true;
   Adopt(now.Take());
   return true;
 }
