@@ -168,6 +168,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
 engine::SqlRequest Session::RequestOf(Portal* portal, std::string sql) {
   engine::SqlRequest request;
   request.sql = std::move(sql);
+  request.ns = portal->ns;
   request.params = std::move(portal->values);
   request.declared = std::move(portal->types);
   request.has_params = !request.params.empty();
@@ -221,7 +222,7 @@ void Session::RunKeeping(const PortalPtr& portal, const std::string& sql,
 void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, Then then) {
   request.dialect = sql::Dialect::kPostgres;
   request.translator = settings_;
-  request.ns = settings_->ns();
+  if (request.ns.empty()) request.ns = settings_->ns();
   request.read_only = settings_->read_only();
   request.timeout_millis = settings_->timeout_millis();
   request.user = account_.user;

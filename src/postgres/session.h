@@ -105,6 +105,7 @@ class Session {
     std::vector<Value> values;
     std::vector<DataType> types;   // of the values
     std::vector<int16_t> formats;  // of the columns
+    std::string ns;                // of unqualified names, at its Bind; empty: the session's
     enum class Owes : uint8_t { kNothing, kColumns, kColumnsOrNoData } owes = Owes::kNothing;
     bool ran = false;
     bool held = false;  // beyond its transaction

@@ -56,7 +56,8 @@ bool Session::Keep(const std::string& name, const PortalPtr& portal) {
     Fail(LimitExceeded(fmt::format("a session may have {} cursors", kMostPortals)));
     return false;
   }
-  size_t bytes = sizeof(Portal) + name.size() + portal->formats.size() * sizeof(int16_t);
+  size_t bytes =
+      sizeof(Portal) + name.size() + portal->ns.size() + portal->formats.size() * sizeof(int16_t);
   if (!name.empty()) bytes += portal->prepared->statement.memory_bytes();
   for (const Value& value : portal->values) {
     bytes += sizeof value + sizeof(DataType) +
@@ -114,6 +115,7 @@ bool Session::OnBind(std::string_view body) {
     return portal;
   };
   Read<PortalPtr>(body, read, [this, name](const PortalPtr& portal) {
+    portal->ns = settings_->ns();
     if (!Keep(name, portal)) return;
     MessageWriter(&host_->out(), '2');
     if (!portal->prepared->zoneless.empty()) return;
