@@ -95,8 +95,10 @@ class Session {
     // For a client that has not asked for the types: that of each parameter whose place wants a
     // date or a time without a zone, else 0. Empty until a value with an offset comes.
     std::vector<int32_t> zoneless;
-    std::vector<bool> compared =
-        {};  // see CompleteParameterTypes; empty once they have their types
+    // See CompleteParameterTypes; empty once they have their types.
+    std::vector<bool> compared = {};
+
+    [[nodiscard]] bool compares_untyped() const { return !described && !compared.empty(); }
   };
   using PreparedPtr = std::shared_ptr<Prepared>;
   // A statement with all that it needs to run; also a cursor.
@@ -194,9 +196,9 @@ class Session {
   bool Keep(const std::string& name, const PreparedPtr& prepared);
   bool Keep(const std::string& name, const PortalPtr& portal);
   // Gives the parameters of Prepared::compared their inferred types.
-  void TypeCompared(const PreparedPtr& prepared);
-  // Fills Prepared::zoneless, and then parses the values of the portal again that need it.
-  void DropOffsets(const PortalPtr& portal);
+  void TypeCompared(const PreparedPtr& prepared, std::function<void()> then);
+  // If a value without a type has an offset, fills Prepared::zoneless and parses the value again.
+  void DropOffsets(const PortalPtr& portal, std::function<void()> then);
   static Status Retype(Portal* portal);
   // For the engine; without SQL if the session answers the statement itself.
   static engine::SqlRequest DescribingRequest(const Prepared& prepared);

@@ -131,8 +131,9 @@ void Session::Run(const DiscardAll&, const PortalPtr& portal) {
 }
 
 void Session::Run(const PrepareStatement& s, const PortalPtr& portal) {
-  if (Keep(s.name, std::make_shared<Prepared>(Prepared{{s.sql, s.tag}, s.types})))
-    Complete(*portal, "PREPARE");
+  const auto prepared = std::make_shared<Prepared>(Prepared{{s.sql, s.tag}, s.types});
+  prepared->compared = s.compared;
+  if (Keep(s.name, prepared)) Complete(*portal, "PREPARE");
 }
 
 void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
@@ -143,6 +144,8 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
         NotImplemented("EXECUTE runs queries and changes of rows, and cannot be prepared itself"));
   }
   // `portal` owns `s`.
+  if (prepared->compares_untyped())
+    return TypeCompared(prepared, [this, &s, portal] { Run(s, portal); });
   const auto run = [this, &s, portal, prepared](const std::vector<Bind::Value>& computed) {
     Bind bind;
     for (const Argument& value : s.values) {
@@ -153,7 +156,7 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
     if (!bound.ok()) return Fail(bound.status());
     (*bound)->owes = portal->owes;
     (*bound)->formats = portal->formats;
-    RunInEngine(*bound);
+    DropOffsets(*bound, [this, typed = *bound] { RunInEngine(typed); });
   };
   if (s.query.empty()) return run({});
   // The engine computes them, so that a cast means what it means in every other statement.

@@ -104,8 +104,8 @@ bool Session::OnBind(std::string_view body) {
     Describe(prepared, [] {});
     return false;
   }
-  if (!prepared->described && !prepared->compared.empty()) {
-    TypeCompared(prepared);
+  if (prepared->compares_untyped()) {
+    TypeCompared(prepared, [] {});
     return false;
   }
   const auto read = [prepared](std::string_view bytes) -> Result<PortalPtr> {
@@ -118,47 +118,48 @@ bool Session::OnBind(std::string_view body) {
     portal->ns = settings_->ns();
     if (!Keep(name, portal)) return;
     MessageWriter(&host_->out(), '2');
-    if (!portal->prepared->zoneless.empty()) return;
-    for (size_t i = 0; i < portal->values.size(); ++i) {
-      if (portal->prepared->types[i] == 0 && HasOffset(portal->values[i]))
-        return DropOffsets(portal);
-    }
+    DropOffsets(portal, [] {});
   });
   return true;
 }
 
 // As in DropOffsets, the other parameters stay without a type.
-void Session::TypeCompared(const PreparedPtr& prepared) {
+void Session::TypeCompared(const PreparedPtr& prepared, std::function<void()> then) {
   if (!CheckBlock(prepared->statement)) return;
   engine::SqlRequest request = DescribingRequest(*prepared);
   request.skips_columns = true;
-  Submit(std::move(request), {.before = prepared->statement.before}, [prepared](Outcome& outcome) {
-    const std::vector<bool> compared = std::exchange(prepared->compared, {});
-    for (size_t i = 0; i < compared.size() && i < outcome.parameters.size(); ++i) {
-      const DataType& type = outcome.parameters[i];
-      if (compared[i] && prepared->types[i] == 0 && type.kind != TypeKind::kText)
-        prepared->types[i] = WireTypeOf(type).oid;
-    }
-  });
+  Submit(std::move(request), {.before = prepared->statement.before},
+         [prepared, then = std::move(then)](Outcome& outcome) {
+           const std::vector<bool> compared = std::exchange(prepared->compared, {});
+           for (size_t i = 0; i < compared.size() && i < outcome.parameters.size(); ++i) {
+             const DataType& type = outcome.parameters[i];
+             if (compared[i] && prepared->types[i] == 0 && type.kind != TypeKind::kText)
+               prepared->types[i] = WireTypeOf(type).oid;
+           }
+           then();
+         });
 }
 
 // The other parameters stay without a type: an inferred one may be wrong, and a statement must not
 // depend on the time zone of its client.
-void Session::DropOffsets(const PortalPtr& portal) {
+void Session::DropOffsets(const PortalPtr& portal, std::function<void()> then) {
+  bool has_offset = false;
+  for (size_t i = 0; portal->prepared->zoneless.empty() && i < portal->values.size(); ++i)
+    has_offset = has_offset || (portal->prepared->types[i] == 0 && HasOffset(portal->values[i]));
+  if (!has_offset) return then();
   engine::SqlRequest request = DescribingRequest(*portal->prepared);
-  if (request.sql.empty() || !CheckBlock(portal->prepared->statement)) return;
+  if (request.sql.empty()) return then();
+  if (!CheckBlock(portal->prepared->statement)) return;
   request.skips_columns = true;
   Submit(std::move(request), {.before = portal->prepared->statement.before},
-         [this, portal](Outcome& outcome) {
+         [this, portal, then = std::move(then)](Outcome& outcome) {
            outcome.parameters.resize(portal->values.size());
            for (const DataType& type : outcome.parameters) {
              const bool zoneless = IsZoneless(type.kind == TypeKind::kList ? type.element() : type);
              portal->prepared->zoneless.push_back(zoneless ? WireTypeOf(type).oid : 0);
            }
            const auto typed = std::make_shared<Status>();
-           Await([this, typed] {
-             if (!typed->ok()) Fail(*typed);
-           });
+           Await([this, typed, then] { typed->ok() ? then() : Fail(*typed); });
            host_->Compute(0, [portal, typed] { *typed = Retype(portal.get()); });
          });
 }

@@ -274,7 +274,7 @@ Parsed ParsePrepare(TokenCursor* cursor) {
   prepare.sql = cursor->Rest();
   prepare.tag = TagOfStatement(prepare.sql);
   if (!IsAmong(prepare.tag, "SELECT INSERT UPDATE DELETE")) return cursor->Expected("a query");
-  CompleteParameterTypes(prepare.sql, &prepare.types);
+  CompleteParameterTypes(prepare.sql, &prepare.types, &prepare.compared);
   return Is(std::move(prepare));
 }
 

@@ -52,6 +52,7 @@ struct DiscardAll {};
 struct PrepareStatement {
   std::string name, sql, tag;
   std::vector<int32_t> types;
+  std::vector<bool> compared;  // see CompleteParameterTypes
 };
 struct ExecutePrepared {
   std::string name;
