@@ -70,7 +70,7 @@ CopyReader::CopyReader(CopyFormat format, std::string_view table,
 }
 
 void CopyReader::Append(std::string_view bytes) {
-  if (!closed_) bytes_.erase(0, std::exchange(read_, 0)).append(bytes);
+  if (!closed_ || format_.binary) bytes_.erase(0, std::exchange(read_, 0)).append(bytes);
 }
 
 bool CopyReader::ready() const {
@@ -86,6 +86,7 @@ Result<std::string> CopyReader::NextInsert(size_t most_rows) {
   incomplete_ = 0;
   for (const uint64_t first = rows_;
        read_ < bytes_.size() && rows_ - first < most_rows && values.size() < kInsertBytes;) {
+    if (closed_) return Malformed("there is data behind the mark of the end");
     Row row;
     KDB_ASSIGN_OR_RETURN(const bool complete, format_.binary ? ReadBinary(&row) : ReadLine(&row));
     if (!complete) {
@@ -94,7 +95,7 @@ Result<std::string> CopyReader::NextInsert(size_t most_rows) {
       if (ended_) return Malformed("the data ends within it");
       break;
     }
-    if (closed_) read_ = bytes_.size();
+    if (closed_ && !format_.binary) read_ = bytes_.size();
     if (closed_ || std::exchange(heading_, false)) continue;
     if (row.size() != types_.size())
       return Malformed(fmt::format("{} fields are expected", types_.size()));
@@ -109,6 +110,7 @@ Result<std::string> CopyReader::NextInsert(size_t most_rows) {
     values.back() = ')';
     ++rows_;
   }
+  if (ended_ && format_.binary && heading_) return Malformed("the binary heading is missing");
   return values.empty() ? values : head_ + values;
 }
 
