@@ -66,6 +66,8 @@ Status Sequences::Set(const expr::EvalFrame& frame, std::string_view name, int64
                       bool given) const {
   KDB_ASSIGN_OR_RETURN(const auto sequence, Find(frame, name, SequenceUse::kChange));
   if (NeedsOnlyOwnRows(scope_.role)) KDB_RETURN_IF_ERROR(CheckOnlyOwnUse(sequence));
+  // A client can pause its SELECT for long, by not reading the rows.
+  KDB_RETURN_IF_ERROR(check_actor_());
   return sources_.counters->Set(sequence, value, given);
 }
 

@@ -1,6 +1,7 @@
 // Sequences by their names, and who may use them.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -25,10 +26,14 @@ Result<catalog::SequenceInfo> FindSequence(const catalog::Catalog& catalog, std:
 class Sequences final : public expr::SequenceSource {
  public:
   // All outlive it. `committed` differs from the catalog of `sources` in a transaction with DDL.
-  // `read_only`: Next and Set are refused.
+  // `read_only`: Next and Set are refused. `check_actor` fails once the account has been changed.
   Sequences(const Sources& sources, catalog::Catalog* committed, const StatementScope& scope,
-            bool read_only)
-      : sources_(sources), committed_(committed), scope_(scope), read_only_(read_only) {}
+            bool read_only, std::function<Status()> check_actor)
+      : sources_(sources),
+        committed_(committed),
+        scope_(scope),
+        read_only_(read_only),
+        check_actor_(std::move(check_actor)) {}
 
   Result<int64_t> Next(const expr::EvalFrame& frame, std::string_view name) const override;
   Status Set(const expr::EvalFrame& frame, std::string_view name, int64_t value,
@@ -45,6 +50,7 @@ class Sequences final : public expr::SequenceSource {
   catalog::Catalog* const committed_;
   const StatementScope& scope_;
   const bool read_only_;
+  const std::function<Status()> check_actor_;
 };
 
 }  // namespace kalamdb::query

@@ -73,7 +73,8 @@ StatementSteps::StatementSteps(const EngineDeps& deps, Session* session,
       session_(*session),
       params_(params),
       work_(work),
-      sequences_(this->deps().sources, deps.sources.catalog, scope(), session->read_only()) {}
+      sequences_(this->deps().sources, deps.sources.catalog, scope(), session->read_only(),
+                 [this] { return ddl::CheckActor(this->deps(), scope()); }) {}
 
 Status StatementSteps::Admit(const StatementTraits& traits) const {
   if (session_.read_only() && !traits.changes_nothing) {
