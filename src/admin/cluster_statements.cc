@@ -33,7 +33,7 @@ Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterCha
   // First, because a node that has handed over its lead writes nothing.
   const std::string asked =
       change.node == 0 ? "requested" : fmt::format("requested for node {}", change.node);
-  RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action, asked), "CLUSTER");
+  RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action, asked));
   (void)deps.executor->Execute(shard::Command());  // waits until the entry is committed
   const Result<uint64_t> done = deps.change_cluster(change);
   const Status status = done.status();

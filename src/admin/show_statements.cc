@@ -391,7 +391,7 @@ Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo&
       Datum::Text("active"), Datum::Text(url), Datum::Bytes(TypeKind::kList, subscription),
       Datum::Text("WebSocket subscription created. Connect to ws_url to receive updates.")};
   KDB_RETURN_IF_ERROR(rows.Row(cells));
-  RecordAudit(deps, MakeAuditEntry(scope, "SUBSCRIBE", ns + "." + s.name.table), "SUBSCRIBE");
+  RecordAudit(deps, MakeAuditEntry(scope, "SUBSCRIBE", ns + "." + s.name.table));
   return {};
 }
 

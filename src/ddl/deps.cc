@@ -38,7 +38,9 @@ Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange c
   return CommitChange(deps, std::move(change));
 }
 
-void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what) {
+void RecordAudit(const Deps& deps, auth::AuditEntry entry) {
+  // The entry is lost then, so the log keeps who did what.
+  std::string what = fmt::format("{} of '{}' by '{}'", entry.action, entry.target, entry.actor);
   deps.audit->RecordAsync(
       std::move(entry), [log = deps.log, what = std::move(what)](const Status& status) {
         if (!status.ok())

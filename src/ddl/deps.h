@@ -78,8 +78,7 @@ Status CommitChange(const Deps& deps, catalog::MetaChange change);
 Status CommitAudited(const Deps& deps, const Scope& scope, catalog::MetaChange change,
                      std::string action, std::string target, std::string details = {});
 
-// Records an audit entry that belongs to no commit, without waiting. `what` names the action in the
-// log if recording fails.
-void RecordAudit(const Deps& deps, auth::AuditEntry entry, std::string what);
+// Records an audit entry that belongs to no commit, without waiting. A failure is logged.
+void RecordAudit(const Deps& deps, auth::AuditEntry entry);
 
 }  // namespace kalamdb::ddl

@@ -37,7 +37,7 @@ Result<Scope> Impersonate(const EngineDeps& deps, const Scope& actor, const std:
       fmt::format(R"({{"actor_role":"{}",{}"success":{}}})", RoleTitle(actor.actor_role),
                   allowed ? "" : R"("reason":"role_not_allowed",)", allowed);
   if (!allowed || audits_success) {
-    RecordAudit(deps, std::move(entry), "EXECUTE AS USER");
+    RecordAudit(deps, std::move(entry));
   }
   if (!allowed) {
     // Not why: that would tell the target's role.

@@ -157,12 +157,12 @@ struct Actions {
     if (!IsAdmin(scope.role)) return Unauthorized("KILL LIVE QUERY requires DBA or System role");
     if (!d.kill_live_query) return NotImplemented("this build has no live queries");
     KDB_RETURN_IF_ERROR(d.kill_live_query(s.live_id));
-    RecordAudit(d, MakeAuditEntry(scope, "KILL_LIVE_QUERY", s.live_id), "KILL LIVE QUERY");
+    RecordAudit(d, MakeAuditEntry(scope, "KILL_LIVE_QUERY", s.live_id));
     return Report{fmt::format("Live query killed: {}", s.live_id)};
   }
   Message operator()(const sql::KillJob& s) const {
     KDB_RETURN_IF_ERROR(d.jobs->Kill(s.job_id));
-    RecordAudit(d, MakeAuditEntry(scope, "KILL_JOB", s.job_id), "KILL JOB");
+    RecordAudit(d, MakeAuditEntry(scope, "KILL_JOB", s.job_id));
     return Report{fmt::format("Job {} killed: cancelled", s.job_id)};
   }
 

@@ -148,7 +148,7 @@ Result<Report> ReleaseSavepoint(Session* session, const sql::ReleaseSavepoint& s
 Result<Report> KillTransaction(const EngineDeps& deps, const Scope& scope,
                                const sql::KillTransaction& s) {
   KDB_RETURN_IF_ERROR(deps.transactions->Kill(s.id, scope.actor, IsAdmin(scope.role)));
-  RecordAudit(deps, MakeAuditEntry(scope, "KILL_TRANSACTION", s.id), "KILL TRANSACTION");
+  RecordAudit(deps, MakeAuditEntry(scope, "KILL_TRANSACTION", s.id));
   return Report{fmt::format("Transaction killed ({})", s.id)};
 }
 
@@ -156,7 +156,7 @@ Result<Report> KillStatement(const EngineDeps& deps, const Scope& scope,
                              const sql::KillStatement& s) {
   if (deps.running == nullptr) return NotFound("No statement is listed");
   KDB_RETURN_IF_ERROR(deps.running->Kill(s.id, scope.actor, IsAdmin(scope.role)));
-  RecordAudit(deps, MakeAuditEntry(scope, "KILL_STATEMENT", s.id), "KILL STATEMENT");
+  RecordAudit(deps, MakeAuditEntry(scope, "KILL_STATEMENT", s.id));
   return Report{fmt::format("Statement is asked to end ({})", s.id)};
 }
 
