@@ -126,6 +126,11 @@ class FileRoute final : public Route {
     if (deps.files == nullptr) return x->Answer(Response::Empty(404));
     if (fmt::format("&{}", head.query()).find("&user_id=") != std::string::npos) {
       address->user = QueryParameter(head.query(), "user_id").value_or("");
+      // It writes to the audit log, as EXECUTE AS USER does.
+      if (!x->context->AllowStatement(x->identity.user)) {
+        return x->Answer(EnvelopeError(*x, 429, "RATE_LIMIT_EXCEEDED",
+                                       x->context->TooManyStatements().message()));
+      }
     }
     Download download{&deps,
                       {x->identity, x->client.ToString()},

@@ -89,7 +89,11 @@ class EventsRoute final : public SocketRoute {
           "snapshot=false, replaces=true");
     }
     // Tickets are good once.
-    return RequireToken(x, x->issuer_answer ? x->issuer_answer->token : TokenOfEvents(*x));
+    if (auto refusal =
+            RequireToken(x, x->issuer_answer ? x->issuer_answer->token : TokenOfEvents(*x)))
+      return refusal;
+    if (x->context->AllowStatement(x->identity.user)) return std::nullopt;
+    return EventStream::TryAgain(x->context->TooManyStatements().message());
   }
   void Handle(Exchange* x) const override {
     live::SubscribeRequest subscription;
