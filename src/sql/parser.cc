@@ -24,6 +24,27 @@ Status RequireMemory(uint64_t bytes, uint64_t covered, MemoryClaim* memory) {
 // Measured with long lists of values in a plain INSERT. The grammar takes 340 to 420: kBytesPerToken.
 constexpr uint64_t kBytesPerPlainToken = 180;
 
+// An array in the text of `x = ANY('{1,2}')` is one token, but each element becomes an expression.
+// A statement may have as many as one array may; this counts those beyond.
+size_t ArrayElementsToClaim(std::string_view text, Tokens tokens) {
+  constexpr size_t kFreeElements = 32 << 10;
+  size_t elements = 0;
+  int depth = 0;  // within the parentheses of ANY or ALL
+  for (size_t i = 2; i + 1 < tokens.size(); ++i) {
+    const auto is = [&](size_t at, std::string_view word) {
+      return IsWord(tokens[at].In(text), word);
+    };
+    if (depth > 0) {
+      depth += (tokens[i].symbol == '(') - (tokens[i].symbol == ')');
+      if (tokens[i].kind == TokenKind::kString)
+        elements += std::ranges::count(tokens[i].In(text), ',');
+    } else if (tokens[i].symbol == '(' && !is(i + 1, "SELECT")) {
+      depth = is(i - 1, "ANY") || is(i - 1, "ALL") || is(i - 1, "SOME");
+    }
+  }
+  return elements - std::min(elements, kFreeElements);
+}
+
 // The tokens of one statement, its closing semicolons taken off.
 Status LexStatement(std::string_view text, std::vector<Token>* tokens) {
   if (Status bad = CheckSqlText(text); !bad.ok()) return bad;
@@ -55,7 +76,8 @@ Result<Statement> Parse(std::string_view text, Dialect dialect, MemoryClaim* mem
   if (std::optional<Insert> insert = ParsePlainInsert(text, inner)) {
     statement.body = std::move(*insert);
   } else {
-    KDB_RETURN_IF_ERROR(RequireMemory(inner.size() * kBytesPerToken, 0, memory));
+    KDB_RETURN_IF_ERROR(RequireMemory(
+        (inner.size() + ArrayElementsToClaim(text, inner)) * kBytesPerToken, 0, memory));
     KDB_ASSIGN_OR_RETURN(ClassifiedStatement parsed,
                          ClassifyAndParse(text, inner, dialect, wrapper->has_value(), check));
     statement.body = std::move(parsed.body);
@@ -87,7 +109,8 @@ Result<SelectPtr> ParseSubscription(std::string_view text, MemoryClaim* memory) 
       if (bad.code() == ErrorCode::kBatchParse) return InvalidSql("Unterminated quote or comment");
       return bad;
     }
-    KDB_RETURN_IF_ERROR(RequireMemory(tokens.size() * kBytesPerToken, 0, memory));
+    KDB_RETURN_IF_ERROR(RequireMemory(
+        (tokens.size() + ArrayElementsToClaim(text, tokens)) * kBytesPerToken, 0, memory));
     TableName name;
     return ParseSubscriptionQuery(text, tokens, &name);
   } catch (const std::exception& e) {
