@@ -272,7 +272,22 @@ void Delivery::FinishRepeat(const RowSubscriptionPtr& s, const Page& page) {
   }
 }
 
-void Delivery::SendColumns(const RowSubscription& s) {
+void Delivery::SendColumnsSoon(RowSubscription& s, int64_t offered) {
+  const bool can_wait = s.state == RowSubscription::State::kLive || s.waits_to_catch_up();
+  if (!can_wait || !session_->QueueFull()) return SendColumns(s);
+  // One message for two changes would make a dropped and an added column look like a renamed one.
+  if (s.owes_columns) RequestReload(s);
+  s.owes_columns = true;
+  FallBehind(s, offered);
+}
+
+void Delivery::SendColumns(RowSubscription& s) {
+  if (s.owes_columns) RequestReload(s);  // see above
+  WriteColumns(s);
+}
+
+void Delivery::WriteColumns(RowSubscription& s) {
+  s.owes_columns = false;
   frames()->Columns(s.id, s.query->ShownColumns());
 }
 
@@ -333,6 +348,7 @@ void Delivery::CatchUp(const RowSubscriptionPtr& s) {
     outbox()->NotifyWhenDrained();
     return;
   }
+  if (s->owes_columns) WriteColumns(*s);
   // Without a free worker, reading up to the point where one is needed would be wasted.
   if (hub()->awaits_worker()) return;
   if (s->emptied != nullptr) {

@@ -174,10 +174,11 @@ void Rebinder::Rebind(RowSubscription* s) {
   const bool sees_others =
       (guarded && s->query->table->policies_millis != table()->policies_millis) ||
       LooksIntoOtherTables(*s->query, *query) || ChangesMeaning(*s->query, *query);
+  const int64_t offered = feeds_.Of(*s).offered();
   feeds_.Replace(s, std::move(query));
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
-  if (told) s->session->delivery().SendColumns(*s);
+  if (told) s->session->delivery().SendColumnsSoon(*s, offered);
   if (sees_others || CannotReportEmptied(*s)) s->session->delivery().RequestReload(*s);
 }
 

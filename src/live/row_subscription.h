@@ -43,10 +43,11 @@ struct RowSubscription : Subscription {
   [[nodiscard]] bool waits_to_catch_up() const { return state == State::kLagging && !reading; }
 
   State state = State::kSnapshot;
-  bool missed : 1 = false;   // a change was dropped since the snapshot or catching up began
-  bool reading : 1 = false;  // a page is being read, or waits for that
-  bool costly : 1 = false;   // its pages are for a worker from the beginning
-  uint32_t place = 0;        // the feed's: among the subscribers of its shape
+  bool missed : 1 = false;        // a change was dropped since the snapshot or catching up began
+  bool reading : 1 = false;       // a page is being read, or waits for that
+  bool owes_columns : 1 = false;  // they have changed, and are sent when it catches up
+  bool costly : 1 = false;        // its pages are for a worker from the beginning
+  uint32_t place = 0;             // the feed's: among the subscribers of its shape
   SubscriptionQueryPtr query;
 
   int64_t boundary = 0;      // changes at or below are in the snapshot, or were caught up
