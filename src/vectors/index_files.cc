@@ -37,10 +37,18 @@ std::string IndexFiles::PathOf(std::string_view prefix, int64_t after) const {
   return fmt::format("{}/{:016x}-{}", deps_.directory, Fnv1a64(prefix), after);
 }
 
-Result<IndexFiles::Chain> IndexFiles::ReadChain(const IndexPart& part) const {
+IndexFilePtr IndexFiles::OpenIfReadable(const std::string& path) const {
+  Result<IndexFilePtr> file = IndexFile::Open(path);
+  if (file.ok()) return file.Take();
+  deps_.log->Repeated(LogLevel::kWarn, "vectors", "{}; searches read the store meanwhile",
+                      file.status().message());
+  return nullptr;
+}
+
+IndexFiles::Chain IndexFiles::ReadChain(const IndexPart& part) const {
   Chain chain;
   for (int64_t after = 0; has_directory_; after = chain.back()->header().until) {
-    KDB_ASSIGN_OR_RETURN(IndexFilePtr file, IndexFile::Open(PathOf(part.prefix, after)));
+    IndexFilePtr file = OpenIfReadable(PathOf(part.prefix, after));
     if (file == nullptr || file->prefix() != part.prefix || file->header().after != after ||
         file->header().dimension != part.dimension ||
         file->header().metric != static_cast<uint64_t>(part.metric)) {
@@ -51,8 +59,8 @@ Result<IndexFiles::Chain> IndexFiles::ReadChain(const IndexPart& part) const {
   return chain;
 }
 
-Result<IndexFiles::Chain> IndexFiles::ChainOf(const IndexPart& part) {
-  uint64_t built = 0;
+IndexFiles::Chain IndexFiles::ChainOf(const IndexPart& part) {
+  uint64_t changes = 0;
   {
     const std::lock_guard lock(mutex_);
     const auto known = chains_.find(part.prefix);
@@ -60,12 +68,12 @@ Result<IndexFiles::Chain> IndexFiles::ChainOf(const IndexPart& part) {
         known->second[0]->header().metric == static_cast<uint64_t>(part.metric)) {
       return known->second;
     }
-    built = built_;
+    changes = file_changes_;
   }
-  KDB_ASSIGN_OR_RETURN(Chain chain, ReadChain(part));
+  Chain chain = ReadChain(part);
   std::map<std::string, Chain, std::less<>> forgotten;  // unmapped outside of the lock
   const std::lock_guard lock(mutex_);
-  if (chain.empty() || built != built_) return chain;
+  if (chain.empty() || changes != file_changes_) return chain;
   if (chains_.size() == kMostChains) forgotten.swap(chains_);
   chains_[part.prefix] = chain;
   return chain;
@@ -74,7 +82,7 @@ Result<IndexFiles::Chain> IndexFiles::ChainOf(const IndexPart& part) {
 Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snapshot& snapshot,
                                       const QueryVector& query, size_t most, bool thorough,
                                       WorkMeter* work) {
-  KDB_ASSIGN_OR_RETURN(const Chain chain, ChainOf(part));
+  const Chain chain = ChainOf(part);
   Shortlist nearest(most);
   bool all = true, whole_chain = true;
   int64_t after = 0;
@@ -172,7 +180,7 @@ void IndexFiles::Work() {
 
 Status IndexFiles::Run(const Build& build) {
   const IndexPart& part = build.part;
-  KDB_ASSIGN_OR_RETURN(const Chain chain, ReadChain(part));
+  const Chain chain = ReadChain(part);
   WorkMeter work(deps_.stop);
   storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
   size_t kept = build.whole ? 0 : chain.size();
@@ -194,6 +202,8 @@ Status IndexFiles::Run(const Build& build) {
   std::error_code error;
   fs::create_directory(deps_.directory, error);        // the writer tells of a failure
   if (!has_directory_.exchange(true)) RequestSweep();  // OnCommit has not looked until now
+  // A chain of another metric, or one that begins with a damaged file, leaves its later files.
+  if (chain.empty() && fs::exists(PathOf(part.prefix, 0), error)) RequestSweep();
   FileHeader header;
   header.after = end_of_kept();
   header.moment = snapshot->moment().sequence;
@@ -214,6 +224,7 @@ Status IndexFiles::Run(const Build& build) {
   const std::lock_guard lock(mutex_);
   chains_.erase(part.prefix);
   ++built_;
+  ++file_changes_;
   return {};
 }
 
@@ -225,7 +236,7 @@ Status IndexFiles::Sweep() {
   for (const std::string path : paths) {
     KDB_RETURN_IF_ERROR(deps_.stop->Check());
     if (!path.ends_with("-0")) continue;
-    KDB_ASSIGN_OR_RETURN(const IndexFilePtr first, IndexFile::Open(path));
+    const IndexFilePtr first = OpenIfReadable(path);
     if (first == nullptr) continue;
     const IndexPart part{std::string(first->prefix()), first->header().dimension,
                          static_cast<VectorMetric>(first->header().metric)};
@@ -234,7 +245,7 @@ Status IndexFiles::Sweep() {
     it.SeekToFirst();
     KDB_RETURN_IF_ERROR(it.status());
     if (!it.Valid()) continue;
-    KDB_ASSIGN_OR_RETURN(const Chain chain, ReadChain(part));
+    const Chain chain = ReadChain(part);
     for (const IndexFilePtr& file : chain) {
       std::string link = PathOf(part.prefix, file->header().after);
       if (!bodies_checked_) {
@@ -256,6 +267,10 @@ Status IndexFiles::Sweep() {
     std::error_code error;
     if (!needed.contains(path)) fs::remove(path, error);
     if (error) removed = FileError("remove", path, error);
+  }
+  {
+    const std::lock_guard lock(mutex_);
+    ++file_changes_;
   }
   ReleaseMemory();
   return removed;

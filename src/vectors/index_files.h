@@ -76,8 +76,10 @@ class IndexFiles {
   };
 
   [[nodiscard]] std::string PathOf(std::string_view prefix, int64_t after) const;
-  Result<Chain> ReadChain(const IndexPart& part) const;
-  Result<Chain> ChainOf(const IndexPart& part);
+  // Null: it is missing, damaged or unreadable. The files are only a cache.
+  [[nodiscard]] IndexFilePtr OpenIfReadable(const std::string& path) const;
+  Chain ReadChain(const IndexPart& part) const;
+  Chain ChainOf(const IndexPart& part);
   void Request(const IndexPart& part, bool whole);
   void RequestSweep();
   // Under `mutex_`.
@@ -98,6 +100,7 @@ class IndexFiles {
   bool working_ = false;
   int64_t pause_until_micros_ = 0;  // set after a failed build
   uint64_t built_ = 0;
+  uint64_t file_changes_ = 0;  // a chain that was read across one of them is not kept
 };
 
 }  // namespace kalamdb::vectors
