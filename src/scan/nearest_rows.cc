@@ -18,6 +18,9 @@ namespace {
 // more. Each further search asks for kWidening times as many as the one before.
 constexpr size_t kFirstCandidates = 256, kCandidatesPerRow = 8, kWidening = 8;
 constexpr size_t kMostCandidates = 32 << 10;
+// Reading a candidate by its key costs about as much as scanning so many rows. Beyond the first
+// candidates, a search gives up when it has cost as much as the scan would.
+constexpr size_t kScannedPerCandidate = 16;
 // Rows that are read together, which makes cold ones much cheaper.
 constexpr size_t kMostTogether = 256;
 // Index files are rebuilt when a search finds this many deleted or replaced rows, and more of them
@@ -44,7 +47,7 @@ class NearestRows final : public RankedKeys {
     if (asked_ == 0) {
       // The index knows nothing of what the transaction has written.
       context_.view.ForEachOwnKey(scope_, [&](std::string_view key) { keys->emplace_back(key); });
-      KDB_RETURN_IF_ERROR(Ask(std::max(kFirstCandidates, kCandidatesPerRow * wanted_)));
+      KDB_RETURN_IF_ERROR(Ask(first_candidates()));
     }
     while (keys->empty()) {
       const bool full = distances_.size() == wanted_;
@@ -55,6 +58,9 @@ class NearestRows final : public RankedKeys {
         KDB_RETURN_IF_ERROR(Ask(asked_ * kWidening));
       } else if (full && candidates_.nearest[next_].key > distances_.top()) {
         return Step::kDone;
+      } else if (seen_.size() - gone_ >=
+                 std::max(first_candidates(), candidates_.entries / kScannedPerCandidate)) {
+        return Step::kGaveUp;
       } else {
         KDB_RETURN_IF_ERROR(TakeSome(keys));
       }
@@ -89,6 +95,10 @@ class NearestRows final : public RankedKeys {
   }
 
  private:
+  [[nodiscard]] size_t first_candidates() const {
+    return std::max(kFirstCandidates, kCandidatesPerRow * wanted_);
+  }
+
   Status Ask(size_t most) {
     const bool thorough = std::exchange(asked_, most) != 0;
     next_ = 0;

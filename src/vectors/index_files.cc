@@ -84,6 +84,7 @@ Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snap
                                       WorkMeter* work) {
   const Chain chain = ChainOf(part);
   Shortlist nearest(most);
+  Candidates candidates;
   bool all = true, whole_chain = true;
   int64_t after = 0;
   for (const IndexFilePtr& file : chain) {
@@ -95,6 +96,7 @@ Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snap
     if (!whole_chain) break;
     KDB_ASSIGN_OR_RETURN(const bool all_of_file, file->Search(query, thorough, work, &nearest));
     all = all && all_of_file;
+    candidates.entries += file->header().count;
     after = file->header().until;
   }
   size_t entries = 0;
@@ -104,7 +106,7 @@ Result<Candidates> IndexFiles::Search(const IndexPart& part, const storage::Snap
         nearest.Offer(query.LowerBound(VectorCode(code.data()), /*certain=*/true), seq);
         return work->Spend(kUnitsPerEntry + code.size()) ? Status() : work->status();
       }));
-  Candidates candidates;
+  candidates.entries += entries;
   candidates.all = all && nearest.has_all();
   candidates.nearest = nearest.Take();
   std::ranges::sort(candidates.nearest, {}, &Shortlist::Item::key);

@@ -41,7 +41,8 @@ struct Candidates {
   // The _seq of rows, keyed by the lower bounds of their distances, nearest first. Some may have
   // been deleted or replaced.
   std::vector<Shortlist::Item> nearest;
-  bool all = false;  // no other row has a vector
+  bool all = false;    // no other row has a vector
+  size_t entries = 0;  // of the whole index
 };
 
 // Thread-safe. The worker threads must end before this object is destroyed.
