@@ -68,8 +68,20 @@ class Revocation(unittest.TestCase):
         # DuckDB is loaded for the join, and so after the INSERT.
         until(lambda: "libduckdb" in open("/proc/%d/maps" % self.server.process.pid).read(), "the SELECT runs")
         self.root.sql("DROP USER eve CASCADE")
-        self.assertIn("the account was changed", str(write.result()))
+        self.assertEqual(write.result()[0], 401)
         self.assertEqual(self.root.rows("SELECT id FROM t WHERE id = 0"), [])
+
+    def test_a_paused_select_sets_no_sequence_after_its_account_is_gone(self):
+        self.start("dba")
+        self.root.sql("CREATE SEQUENCE s; CREATE TABLE big (id INT PRIMARY KEY); INSERT INTO big SELECT g FROM generate_series(1, 2000) g")
+        connection = self.server.connect()
+        self.addCleanup(connection.close)
+        sql = "SELECT repeat('x', 20000), CASE WHEN id = 2000 THEN setval('s', id) END FROM big"
+        connection.request("POST", "/v1/api/sql", json.dumps({"sql": sql}), {"Content-Type": "application/json", "Authorization": "Bearer " + self.eve.token})
+        answer = connection.getresponse()
+        self.root.sql("DROP USER eve")
+        self.assertIn(b"the account was changed", answer.read()[-1000:])
+        self.assertEqual(self.root.value("SELECT nextval('s')::int"), 1)
 
     def test_a_long_alter_table_does_not_outlive_the_role_of_its_account(self):
         self.start("service")
