@@ -221,16 +221,31 @@ class Files(VectorCase):
             with open(path, "r+b") as file:
                 file.seek(4096)
                 file.write(bytes(4096))
-        for damage, builds in ((None, 0), (lambda path: os.truncate(path, 5000), 1), (overwrite, 1)):
+
+        def make_unreadable(path):
+            os.remove(path)
+            os.symlink(path, path)
+        for damage, builds in ((None, 0), (lambda path: os.truncate(path, 5000), 1), (overwrite, 1), (make_unreadable, 1)):
             self.server.kill()
             if damage:
                 damage(files(self.server)[0])
             self.server.start()
-            if damage:
+            if damage not in (None, make_unreadable):
                 until(lambda: not files(self.server), "the damaged file is deleted")
             self.same(t)
             settle(self.root)
             self.assertEqual(stat(self.root, "vector_files_built"), builds)
+
+    def test_a_new_metric_leaves_no_file_of_the_old_one(self):
+        t = self.table()
+        for rows in (5000, 1100):
+            t.insert(self.root, rows)
+            self.same(t)
+            settle(self.root)
+        self.assertEqual(len(files(self.server)), 2)
+        t.index("DOT")
+        self.same(t)
+        until(lambda: len(files(self.server)) == 1, "the second file goes")
 
     def test_they_go_with_their_index_their_rows_and_their_owner(self):
         t = self.table(kind="'USER'")
