@@ -292,6 +292,13 @@ class TestLimits(unittest.TestCase):
             self.assertIn(429, codes)
             self.assertGreaterEqual(codes.count(200), 20)
 
+    def test_streams_of_events_and_downloads_for_others_count_towards_the_rate(self):
+        with Server(extra="\n[rate_limit]\nmax_queries_per_sec = 5\n") as server:
+            headers = {"Authorization": "Bearer " + server.login().token}
+            for path in ("/v1/api/live?sql=SELECT%20*%20FROM%20no.such", "/v1/files/no/such/f0001/1-a.txt?user_id=ann"):
+                bodies = [server.request("GET", path, headers=headers)[2] for _ in range(40)]
+                self.assertTrue(any(b"Too many" in body for body in bodies), bodies[-1])
+
     def test_configured_row_limits_are_told(self):
         with Server(limits="default_query_limit = 3\nmax_query_limit = 5") as server:
             root = server.login()

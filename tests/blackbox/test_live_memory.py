@@ -22,7 +22,7 @@ class Client:
     def __init__(self, loop, server, token, sql, reads=True, options=None, gzip=False):
         self.sql, self.reads, self.options = sql, reads, options or {}
         self.subscribed = self.acknowledged = self.closed = False
-        self.ids, self.errors, self.changes = set(), [], []
+        self.ids, self.errors, self.changes, self.columns = set(), [], [], []
         self.socket = Socket(loop, server.port, token, self, receive_buffer=None if reads else 4096, header=not gzip, compress=gzip)
 
     def on_open(self):
@@ -36,6 +36,8 @@ class Client:
         self.acknowledged |= message["type"] == "subscription_ack"
         if message["type"] == "change":
             self.changes.append(message["change_type"])
+        if message["type"] == "schema_change":
+            self.columns.append(len(message["schema"]))
         if message["type"] == "error":
             self.errors.append(message)
 
@@ -134,6 +136,22 @@ class TestLiveMemory(MemoryTest):
         clients = self.connect(*args, **how)
         self.loop.until(lambda: all(c.acknowledged for c in clients), 60, "the acknowledgements")
         return clients
+
+    def test_a_client_with_a_full_queue_skips_schemas_and_is_told_to_reload(self):
+        # The messages have 15 MB together, which is more than the kernel and the queue take.
+        wide, added, subscriptions = 500, 10, 30
+        self.root.sql("CREATE TABLE m.wide (id INT PRIMARY KEY, %s)" % ", ".join("c%062d INT" % i for i in range(wide)))
+        client, = self.follow(1, "SELECT * FROM m.wide")
+        for i in range(1, subscriptions):
+            client.socket.send({"type": "subscribe", "subscription": {"id": str(i), "sql": client.sql, "options": {}}})
+        self.loop.until(lambda: int(self.root.value("SELECT count(*) FROM system.live")) == subscriptions and not self.unsent(), 60, "all of them")
+        client.socket.pause()
+        for i in range(added):
+            self.root.sql("ALTER TABLE m.wide ADD COLUMN d%d INT" % i)
+        client.socket.go_on()
+        self.loop.until(lambda: client.columns.count(wide + added + 3) == subscriptions, 60, "the newest schema")
+        self.assertLess(len(client.columns), added * subscriptions)
+        self.assertEqual({error["code"] for error in client.errors}, {"RESUME_TOO_OLD"})
 
     def test_a_small_message_of_a_large_row_does_not_wait(self):
         # A catch-up would not report this delete.

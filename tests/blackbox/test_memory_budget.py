@@ -180,6 +180,14 @@ class TestBudget(MemoryTest):
 
         self.say("peak of repeated values", self.peak_of(server, send), 320)
 
+    def test_literal_arrays_count_with_all_their_elements(self):
+        _, root = self.start(WITH_BUDGET)
+        root.sql("INSERT INTO m.rows (id) VALUES (1)")
+        arrays = lambda count, size: "SELECT %s FROM m.rows" % ", ".join(["id >= ALL('{%s1}')" % ("1," * size)] * count)  # noqa: E731
+        self.assertEqual(root.rows(arrays(1, 30_000)), [[True]])
+        self.assertEqual(root.rows(arrays(1, 1) + " WHERE '%s' <> ''" % ("," * 100_000)), [[True]])
+        self.assertIn("memory", root.error(arrays(90, 980)).message)
+
     def test_expressions_that_multiply_a_text_stay_within_the_budget(self):
         server, root = self.start(WITH_BUDGET)
         root.sql("CREATE INDEX ON m.rows (length(body)); INSERT INTO m.rows VALUES (1, repeat('a', 100000), repeat(chr(1), 10000))")
