@@ -148,8 +148,9 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   if (portal->rows != nullptr) return send_some();
   if (block_ != nullptr && block_->implicit && !block_->skips_next && !statement.joins_blocks()) {
     // The engine checks it first, so that a typing error cannot commit half a script.
-    return Describe(portal->prepared,
-                    [=, this] { CommitInBetween([=, this] { RunPortal(portal, alone, most); }); });
+    return Describe(
+        portal->prepared,
+        [=, this] { CommitInBetween([=, this] { RunPortal(portal, alone, most); }); }, portal->ns);
   }
   if (std::exchange(portal->ran, true)) {
     if (statement.tag == "SELECT") return AppendComplete(&host_->out(), TagOfRows("SELECT", 0));

@@ -206,7 +206,9 @@ class Session {
   // Closes the newer portals, because their rows may be rolled back.
   void ClosePortalsAfter(uint64_t number);
   static Result<PortalPtr> BindValues(const PreparedPtr& prepared, const Bind& bind);
-  void Describe(const PreparedPtr& prepared, std::function<void()> then);
+  // `ns`: as in Portal.
+  void Describe(const PreparedPtr& prepared, std::function<void()> then,
+                const std::string& ns = {});
   // Keeps the signature of the columns that the client is told, and counts them with `other_bytes`.
   // False: there is no memory for them.
   bool Remember(Prepared* prepared, Signature told, size_t other_bytes);

@@ -203,6 +203,7 @@ void Session::Run(const DeclareCursor& s, const PortalPtr& portal) {
   }
   const auto cursor = std::make_shared<Portal>(
       Portal{portal->prepared, std::move(portal->values), std::move(portal->types)});
+  cursor->ns = portal->ns;
   cursor->held = s.held;
   cursor->ran = true;
   RunKeeping(cursor, s.sql, [this, portal, cursor, name = s.name] {

@@ -246,8 +246,10 @@ bool Session::RunPending(char type, std::string_view body) {
   if (portal->rows != nullptr) {
     SendRowDescription(portal->rows->columns, portal->formats);
   } else {
-    Describe(portal->prepared,
-             [this, portal] { SendRowDescription(portal->prepared->columns, portal->formats); });
+    Describe(
+        portal->prepared,
+        [this, portal] { SendRowDescription(portal->prepared->columns, portal->formats); },
+        portal->ns);
   }
   return true;
 }
@@ -277,7 +279,8 @@ engine::SqlRequest Session::DescribingRequest(const Prepared& prepared) {
   return request;
 }
 
-void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) {
+void Session::Describe(const PreparedPtr& prepared, std::function<void()> then,
+                       const std::string& ns) {
   const Statement& statement = prepared->statement;
   if (!CheckBlock(statement)) return;
   const auto learn = [this, prepared, then = std::move(then)](Outcome& outcome) {
@@ -298,6 +301,7 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then) 
     Outcome nothing;
     return learn(nothing);
   }
+  request.ns = ns;
   Submit(std::move(request), {.before = statement.before}, learn);
 }
 
