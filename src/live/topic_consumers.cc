@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include "base/id_source.h"
 #include "base/json_text.h"
 #include "topics/broker.h"
@@ -61,7 +62,6 @@ void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
   }
   const auto consumer = std::make_shared<Consumer>();
   consumer->id = id;
-  consumer->partition = fetch.partition.value_or(0);
   consumer->fetch = std::move(fetch);
   consumer->fetch.consumer = topics::ConsumerNamed(RandomHex32());
   consumer->fetch.ordered = consumer->fetch.one_at_a_time = true;
@@ -89,10 +89,14 @@ void TopicConsumers::FetchNext(const ConsumerPtr& consumer) {
       memory.Allowance(std::min<uint64_t>(fetch.max_bytes, memory.limit() / kBatchShare));
   auto done = [this, consumer, loop = loop_,
                broker = deps_->topics](const Result<topics::Batch>& batch) {
-    loop->Post([this, consumer, broker, partition = batch.ok() ? batch->partition : 0,
+    std::optional<SentBatch> one_of_several;
+    if (batch.ok() && !consumer->fetch.partition && batch->partitions > 1)
+      one_of_several = {batch->partition, batch->first_offset(), batch->next_offset};
+    loop->Post([this, consumer, broker, one_of_several,
                 message = BatchMessage(consumer->id, consumer->fetch.topic, batch)]() mutable {
       const bool has_messages = message.ok() && !message->empty();
-      if (has_messages) consumer->partition = partition;
+      consumer->reads_several |= one_of_several.has_value();
+      if (has_messages && one_of_several) NoteSent(consumer.get(), *one_of_several);
       // `this` lives for as long as the consumer has not ended.
       if (!consumer->ended) return OnFetched(consumer, std::move(message));
       if (has_messages) broker->Release(consumer->fetch);
@@ -124,12 +128,43 @@ void TopicConsumers::OnDrained() {
   }
 }
 
+void TopicConsumers::NoteSent(Consumer* consumer, SentBatch batch) {
+  const auto former = std::ranges::find(consumer->sent, batch.partition, &SentBatch::partition);
+  if (former == consumer->sent.end()) return consumer->sent.push_back(batch);
+  // Batches are ordered, so this one repeats all that is open of its partition.
+  if (batch.begin < former->end) batch.deliveries += former->deliveries;
+  *former = batch;
+}
+
+std::optional<uint32_t> TopicConsumers::TakeSent(Consumer* consumer,
+                                                 const topics::Acknowledgement& ack,
+                                                 bool names_partition) {
+  const auto may_be_meant = [&](const SentBatch& b) {
+    return ack.upto >= b.begin && ack.upto < b.end &&
+           (!names_partition || b.partition == ack.partition);
+  };
+  if (std::ranges::count_if(consumer->sent, may_be_meant) != 1) return std::nullopt;
+  const auto batch = std::ranges::find_if(consumer->sent, may_be_meant);
+  const uint32_t partition = batch->partition;
+  if (ack.upto + 1 == batch->end && --batch->deliveries == 0) consumer->sent.erase(batch);
+  return partition;
+}
+
 void TopicConsumers::Acknowledge(const std::string& id, topics::Acknowledgement ack,
                                  bool names_partition) {
   const auto found = consumers_.find(id);
   if (found == consumers_.end()) return Refuse(id, NotFound("There is no consumer with this id"));
   const ConsumerPtr consumer = found->second;
-  if (!names_partition) ack.partition = consumer->partition;
+  const std::optional<uint32_t> sent = TakeSent(consumer.get(), ack, names_partition);
+  if (!names_partition) {
+    // In a guessed partition, the offset could skip messages that nobody has got.
+    if (consumer->reads_several && !sent) {
+      End(id);
+      return Refuse(id, {ErrorCode::kInvalidInput,
+                         "The offset does not tell which batch is meant; send partition_id"});
+    }
+    ack.partition = sent.value_or(consumer->fetch.partition.value_or(0));
+  }
   ack.topic = consumer->fetch.topic;
   ack.group = consumer->fetch.group;
   ack.consumer = consumer->fetch.consumer;

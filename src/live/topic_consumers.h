@@ -5,7 +5,9 @@
 #include <atomic>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "live/hub.h"
 #include "live_protocol/client_message.h"
@@ -32,16 +34,27 @@ class TopicConsumers {
   void OnDrained();
 
  private:
+  struct SentBatch {
+    uint32_t partition;
+    int64_t begin, end;
+    uint32_t deliveries = 1;  // that are not acknowledged; the client may answer each
+  };
   struct Consumer {
     std::string id;
     topics::Fetch fetch;
-    uint32_t partition = 0;  // of its last batch
+    // If it reads several partitions: its last unacknowledged batch of each.
+    std::vector<SentBatch> sent;
+    bool reads_several = false;
     std::atomic<bool> ended{false};
     bool started = false;       // the client was told so
     bool awaits_drain = false;  // its next fetch waits for an empty queue
   };
   using ConsumerPtr = std::shared_ptr<Consumer>;
 
+  static void NoteSent(Consumer* consumer, SentBatch batch);
+  // The partition of the one batch that `ack` can mean, which is forgotten if `ack` ends it.
+  static std::optional<uint32_t> TakeSent(Consumer* consumer, const topics::Acknowledgement& ack,
+                                          bool names_partition);
   void FetchNext(const ConsumerPtr& consumer);
   // `message`: empty for an empty batch.
   void OnFetched(const ConsumerPtr& consumer, Result<std::string> message);
