@@ -129,8 +129,9 @@ Status Broker::Wait(Topic* topic, const Selection& selection, Polls* poll) {
   if (waiting_ >= kMaxWaiting) return TooManyWaiting();
   Poll& p = poll->front();
   if (!p.empty_offset) p.empty_offset = selection.empty_offset;
-  // "Latest" is where the partition ended when it was asked.
-  if (p.fetch.partition) p.fetch.start = {Start::Kind::kOffset, *p.empty_offset};
+  // "Latest" is where the partition ended when it was asked. StoreStart fixes that for a group.
+  if (p.fetch.partition && p.fetch.group.empty())
+    p.fetch.start = {Start::Kind::kOffset, *p.empty_offset};
   p.wake = std::min(p.deadline, selection.next_expiry);
   SetTimer(p.wake);
   topic->waiting.splice(topic->waiting.end(), *poll);
@@ -232,8 +233,13 @@ void Broker::Consume(Fetch fetch, std::function<bool()> wanted,
 }
 
 Result<Batch> Broker::ConsumeNow(const Fetch& fetch) {
-  KDB_ASSIGN_OR_RETURN(std::optional<Batch> batch, Attempt(fetch, nullptr));
-  return std::move(*batch);
+  // Its callers cannot tell that an empty batch has more behind it.
+  constexpr int kMostAttempts = 16;
+  for (int attempt = 1;; ++attempt) {
+    KDB_ASSIGN_OR_RETURN(std::optional<Batch> found, Attempt(fetch, nullptr));
+    Batch batch = std::move(found).value_or(Batch());  // only a poll gets nothing
+    if (!batch.messages.empty() || !batch.has_more || attempt == kMostAttempts) return batch;
+  }
 }
 
 void Broker::Work() {
@@ -327,7 +333,8 @@ Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims:
 
 Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
   const bool has_waited = poll != nullptr && poll->front().empty_offset;
-  if (!has_waited) KDB_RETURN_IF_ERROR(StoreStart(fetch));
+  // The group may have been dropped meanwhile. For all partitions, each wake would cost too much.
+  if (!has_waited || fetch.partition) KDB_RETURN_IF_ERROR(StoreStart(fetch));
   if (poll != nullptr) {
     KDB_ASSIGN_OR_RETURN(const bool admitted, Admit(poll));
     if (!admitted) return std::optional<Batch>();
@@ -488,6 +495,7 @@ Result<shard::Command> Broker::BeginAcknowledge(const Acknowledgement& ack) {
                        state.CursorOf(ack.group, ack.partition, {Start::Kind::kEarliest}, Now()));
   const size_t ranges = cursor->claims.ranges();
   cursor->claims.Acknowledge(upto, ack.consumer);
+  if (ack.upto > upto) cursor->claims.SkipTo(upto + 1);  // that offset was never given
   if (cursor->claims.ranges() < ranges) Wake(topic);
   AddProgress(state.info, ack.group, ack.partition, *cursor, &command);
   return command;
