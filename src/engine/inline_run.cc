@@ -188,6 +188,7 @@ bool TryInTransaction(const CallPtr& call, const InlineLimits& limits) {
   const TransactionEnd end = TransactionEndIn(call->request.sql);
   if (end == TransactionEnd::kNone) return TryOnlyStatement(call, limits);
   if (end == TransactionEnd::kOther || t.work->rows() > kInlineRows) return false;
+  if (call->request.has_params) return false;  // a worker decides whether that is an error
   if (end == TransactionEnd::kRollback) {
     AnswerEndOfTransaction(call.get(), RollbackTransaction(&session));
     return true;

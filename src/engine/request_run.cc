@@ -120,8 +120,9 @@ Status RequestRun::EnterTransaction() {
   if (request.atomic && controls_transaction_) {
     return InvalidOperation("an atomic request has no BEGIN, COMMIT or ROLLBACK of its own");
   }
-  // One statement is atomic by itself.
-  const bool atomic = request.atomic && count() > 1;
+  // One statement is atomic by itself, but ACK means more in a transaction.
+  const bool atomic =
+      request.atomic && (count() > 1 || std::holds_alternative<sql::Ack>(statements_[0].body));
   return atomic ? BeginTransaction(call_.deps, &call_.session, false).status() : Status();
 }
 

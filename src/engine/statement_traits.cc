@@ -22,7 +22,7 @@ constexpr StatementTraits TraitsOfWrite(StatementKind kind) {
 
 // Every kind of statement is named here: a new one does not compile until it is.
 template <typename S>
-constexpr StatementTraits TraitsOfType(const S&) {
+constexpr StatementTraits TraitsOfType([[maybe_unused]] const S& statement) {
   if constexpr (kIsOneOf<S, sql::SelectPtr>) {
     return {.kind = StatementKind::kSelect,
             .takes_parameters = true,
@@ -46,8 +46,9 @@ constexpr StatementTraits TraitsOfType(const S&) {
     return {.changes_nothing = true, .controls_transaction = true};
   } else if constexpr (kIsOneOf<S, sql::RollbackTo>) {
     return {.changes_nothing = true, .repairs_transaction = true};
-  } else if constexpr (kIsOneOf<S, sql::SetOption, sql::SubscribeTo, sql::Consume, sql::Ack,
-                                sql::Unsupported>) {
+  } else if constexpr (kIsOneOf<S, sql::Consume>) {
+    return {.changes_nothing = statement.group.empty(), .fits_transactions = true};
+  } else if constexpr (kIsOneOf<S, sql::SetOption, sql::SubscribeTo, sql::Ack, sql::Unsupported>) {
     return {.fits_transactions = true};
   } else if constexpr (kIsOneOf<S, sql::CreateTable, sql::AlterTable, sql::DropTable,
                                 sql::AlterSteps, sql::TruncateTable, sql::CreateIndex,
