@@ -65,6 +65,16 @@ Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
     if (removed) change.batch.Delete(Family::kMeta, it.key());
   }
   KDB_RETURN_IF_ERROR(it.status());
+  storage::Iterator begun =
+      storage::WalkPrefix(store, Family::kMeta, catalog::kBegunFilePrefix, nullptr);
+  for (; begun.Valid(); begun.Next()) {
+    const std::optional<catalog::BegunFile> file = catalog::ReadBegunFileKey(begun.key());
+    if (!file) return Corruption("the record of a begun file is damaged");
+    if (storage::OwnedKey part; !part.Read(file->scope) || part.owner != owner) continue;
+    KDB_ASSIGN_OR_RETURN(const bool removed, remover.RemoveAll(file->storage_id, file->path));
+    if (removed) change.batch.Delete(Family::kMeta, begun.key());
+  }
+  KDB_RETURN_IF_ERROR(begun.status());
   if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor->Execute(std::move(change)));
   return remover.first_failure();
 }

@@ -18,7 +18,8 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end, const StopToken& stop);
 
-// Deletes the directories in which files of this owner, in any table, wait for the FileCollector.
+// Deletes the directories in which files of this owner, in any table, wait for the FileCollector,
+// and the files that an interrupted flush has begun.
 // The rules of RemoveSegments apply. It goes on with the other storages when one fails.
 Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, std::string_view owner,

@@ -124,22 +124,38 @@ Status Uploads::Commit(catalog::MetaChange* change, bool last) const {
   return deps_.executor->Execute(std::exchange(*change, {}));
 }
 
-Status Uploads::Remove(const Upload& upload, const StopToken& stop,
+Status Uploads::Remove(const Upload& upload, FileRemover* remover,
                        catalog::MetaChange* change) const {
-  KDB_RETURN_IF_ERROR(deps_.storages->Remove(upload.storage_id, upload.path, &stop));
+  KDB_ASSIGN_OR_RETURN(const bool removed, remover->Remove(upload.storage_id, upload.path));
+  if (!removed) return remover->first_failure();
   change->batch.Delete(Family::kMeta, catalog::UploadKey(upload.scope(), upload.key.id));
   return Commit(change, false);
 }
 
 Result<bool> Uploads::RemoveParts(std::span<const std::string> prefixes, jobs::FileLease* lease,
                                   const StopToken& stop) {
-  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveFiles(prefix, lease, stop));
-  if (!lease->TryTake()) return false;
-  for (const std::string& prefix : prefixes) KDB_RETURN_IF_ERROR(RemoveRest(prefix, stop));
+  // A part that fails does not keep the files of the others.
+  FileRemover remover(deps_.storages, &stop);
+  Status first_failure;
+  std::vector<std::string_view> emptied;
+  for (const std::string& prefix : prefixes) {
+    Status removed = RemoveFiles(prefix, lease, &remover, stop);
+    if (removed.ok()) emptied.push_back(prefix);
+    if (first_failure.ok()) first_failure = std::move(removed);
+    KDB_RETURN_IF_ERROR(stop.Check());
+  }
+  // A failure goes before the wait, or failing jobs would pass the lease around without a pause.
+  if (!lease->TryTake()) return first_failure.ok() ? Result<bool>(false) : first_failure;
+  for (const std::string_view prefix : emptied) {
+    Status removed = RemoveRest(prefix, &remover, stop);
+    if (first_failure.ok()) first_failure = std::move(removed);
+    KDB_RETURN_IF_ERROR(stop.Check());
+  }
+  KDB_RETURN_IF_ERROR(first_failure);
   return true;
 }
 
-Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease,
+Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease, FileRemover* remover,
                             const StopToken& stop) {
   catalog::MetaChange change;
   std::optional<Upload> first;
@@ -152,17 +168,19 @@ Status Uploads::RemoveFiles(std::string_view prefix, jobs::FileLease* lease,
           return {};
         }
         lease->Release();  // only here, so that a second call keeps it
-        return Remove(upload, stop, &change);
+        return Remove(upload, remover, &change);
       }));
   return Commit(&change, true);
 }
 
-Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
+Status Uploads::RemoveRest(std::string_view prefix, FileRemover* remover, const StopToken& stop) {
   catalog::MetaChange change;
   std::optional<Upload> last;
   // The files are deleted before their directory, because an object store limits its listings.
-  const auto remove_directory = [&] {
-    return deps_.storages->RemoveAll(last->storage_id, std::string(last->directory()), &stop);
+  const auto remove_directory = [&]() -> Status {
+    KDB_ASSIGN_OR_RETURN(const bool removed,
+                         remover->RemoveAll(last->storage_id, std::string(last->directory())));
+    return removed ? Status() : remover->first_failure();
   };
   KDB_RETURN_IF_ERROR(
       ForEachUpload(*deps_.store, nullptr, prefix, [&](const Upload& upload) -> Status {
@@ -170,7 +188,7 @@ Status Uploads::RemoveRest(std::string_view prefix, const StopToken& stop) {
         if (IsHeld(upload.key.id)) return {};  // it is still being stored, and has a note
         if (last && !last->LiesBeside(upload)) KDB_RETURN_IF_ERROR(remove_directory());
         last = upload;
-        return Remove(upload, stop, &change);
+        return Remove(upload, remover, &change);
       }));
   if (last) KDB_RETURN_IF_ERROR(remove_directory());
   return Commit(&change, true);

@@ -81,9 +81,10 @@ class Uploads {
 
   // Does the slow work, without the lease. It deletes all files but the first of each directory, by
   // which RemoveRest finds the part's directory.
-  Status RemoveFiles(std::string_view prefix, jobs::FileLease* lease, const StopToken& stop);
+  Status RemoveFiles(std::string_view prefix, jobs::FileLease* lease, FileRemover* remover,
+                     const StopToken& stop);
   // Deletes the remaining files and their directories. It needs the lease: segments lie there too.
-  Status RemoveRest(std::string_view prefix, const StopToken& stop);
+  Status RemoveRest(std::string_view prefix, FileRemover* remover, const StopToken& stop);
   Status CheckNotDropped(const catalog::StorageInfo& storage) const;
   Result<uint64_t> NextNumber(std::string_view scope) const;
   [[nodiscard]] bool IsHeld(int64_t id);
@@ -92,7 +93,7 @@ class Uploads {
   Status ReadNote(std::string_view note, Pass* pass);
   Status DeleteUnused(Pass* pass, const StopToken& stop) const;
   // Deletes the file, and adds the deletion of its record to `change`.
-  Status Remove(const Upload& upload, const StopToken& stop, catalog::MetaChange* change) const;
+  Status Remove(const Upload& upload, FileRemover* remover, catalog::MetaChange* change) const;
   // Commits the change if it is large or `last`.
   Status Commit(catalog::MetaChange* change, bool last) const;
 
