@@ -12,17 +12,19 @@
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
+#include "ddl/existing_rows.h"
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
 #include "shard/owner_eraser.h"
+#include "vectors/index_files.h"
 
 namespace kalamdb::admin {
 namespace {
 
 constexpr std::string_view kErasure = "user_cleanup";
 constexpr std::string_view kFilesLeft = "files ";
-// With pauses of up to ten minutes, this lasts over a week. Nobody would notice if the job gave up.
-constexpr int kRetries = 2000;
+// How long the job waits before it asks again whether the files of vector indexes are gone.
+constexpr int64_t kSweepPauseMillis = 20;
 
 // An unreachable storage must not prevent erasing the rows, so this does not fail the job.
 void WarnOfUnnamedFiles(const Deps& deps, const jobs::JobContext& context, const Status& why) {
@@ -111,21 +113,30 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     shard::OwnerEraser eraser = new_eraser();
     KDB_ASSIGN_OR_RETURN(size_t rows, EraseRows(deps, &eraser, *context));
     if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
-    KDB_RETURN_IF_ERROR(backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user));
+    // Reported last, so that it keeps nothing else.
+    const Status export_removed =
+        backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user);
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     // This comes last, because a storage may be unreachable. A failure keeps the count.
     progress = fmt::format("{}{}", kFilesLeft, rows);
     KDB_ASSIGN_OR_RETURN(const bool done, EraseFiles(deps, user, eraser, *context));
     if (!done) return jobs::JobOutcome::AwaitFiles();
+    KDB_RETURN_IF_ERROR(export_removed);
     progress = fmt::format("{} {}", store.LastWrite(), rows);
     context->files->Release();
   }
+  const auto erased_by =
+      ParseWhole<uint64_t>(progress.substr(0, progress.find(' '))).value_or(UINT64_MAX);
+  const Result<bool> swept =
+      deps.sources.vectors == nullptr ? true : deps.sources.vectors->HasSwept(erased_by);
+  if (swept.ok() && !*swept) return jobs::JobOutcome::Again(kSweepPauseMillis);
   storage::ReclaimRequest request;
   request.thorough = true;
   KDB_ASSIGN_OR_RETURN(request.ranges, new_eraser().Ranges());
   KDB_ASSIGN_OR_RETURN(const auto bytes,
                        jobs::ReclaimWhenUnread(&store, std::move(request), context));
   if (!bytes) return jobs::AwaitReaders();
+  KDB_RETURN_IF_ERROR(swept.status());  // last, so that it keeps no row on the disk
   const std::string_view rows =
       std::string_view(context->progress).substr(context->progress.find(' ') + 1);
   return jobs::JobOutcome::Completed(fmt::format("Erased what '{}' owned: {} rows", user, rows));
@@ -143,11 +154,15 @@ jobs::JobType ErasureType(const Deps& deps) {
   jobs::JobType type;
   type.name = kErasure;
   type.prefix = "UC";
-  type.max_retries = kRetries;
+  type.max_retries = ddl::kRetriesOfScans;  // nobody would notice if the job gave up
   type.run = [deps](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string user,
                          jobs::TextParameter(context.parameters, "user_id"));
-    return EraseUser(deps, user, &context);
+    Result<jobs::JobOutcome> outcome = EraseUser(deps, user, &context);
+    // An operator can repair such a refusal, as that of a storage with another server's mark.
+    if (outcome.code() == ErrorCode::kInvalidOperation)
+      return Status(outcome.status()).As(ErrorCode::kStorage);
+    return outcome;
   };
   return type;
 }

@@ -123,6 +123,15 @@ void IndexFiles::OnCommit(const storage::WriteBatch& writes) {
   if (deletes_range) RequestSweep();
 }
 
+Result<bool> IndexFiles::HasSwept(uint64_t write) {
+  const std::lock_guard lock(mutex_);
+  if (swept_until_ >= write || (!sweep_ && !sweeping_ && swept_.ok())) return true;
+  const Status failed = sweep_ || sweeping_ ? Status() : swept_;
+  sweep_ |= !failed.ok();
+  Dispatch();
+  return failed.ok() ? Result<bool>(false) : failed;
+}
+
 void IndexFiles::ReleaseMemory() {
   std::map<std::string, Chain, std::less<>> forgotten;
   const std::lock_guard lock(mutex_);
@@ -158,7 +167,8 @@ void IndexFiles::Dispatch() {
 
 void IndexFiles::Work() {
   std::unique_lock lock(mutex_);
-  const bool sweeps = std::exchange(sweep_, false);
+  const bool sweeps = sweeping_ = std::exchange(sweep_, false);
+  const uint64_t last_write = deps_.store->LastWrite();
   Status status;
   try {
     const Build build = sweeps ? Build() : builds_.front();
@@ -171,6 +181,9 @@ void IndexFiles::Work() {
     deps_.log->Warn("vectors", "{}; searches read the store meanwhile", status.message());
   }
   if (!lock.owns_lock()) lock.lock();
+  sweeping_ = false;
+  if (sweeps) swept_ = status;
+  if (sweeps && status.ok()) swept_until_ = last_write;
   if (!sweeps) builds_.pop_front();
   if (!sweeps && !status.ok()) {
     builds_.clear();

@@ -60,6 +60,9 @@ class IndexFiles {
   // Call it after `writes` were committed. Removes the files of the indexes and owners that they
   // deleted. Does not block.
   void OnCommit(const storage::WriteBatch& writes);
+  // Whether those removals are done for the commits up to `write` (HotStore::LastWrite). An error
+  // is that of the last attempt, which is then repeated.
+  Result<bool> HasSwept(uint64_t write);
   // Unmaps the files that nobody reads.
   void ReleaseMemory();
 
@@ -96,7 +99,10 @@ class IndexFiles {
   mutable std::mutex mutex_;
   std::map<std::string, Chain, std::less<>> chains_;  // by prefix; none is empty
   std::deque<Build> builds_;                          // the first one may run
-  bool sweep_ = false;
+  bool sweep_ = false;                                // one is due
+  bool sweeping_ = false;                             // one runs
+  Status swept_;                                      // the outcome of the last one
+  uint64_t swept_until_ = 0;     // the store's last write before the last successful one
   bool bodies_checked_ = false;  // by the first sweep; only the worker uses it
   bool working_ = false;
   int64_t pause_until_micros_ = 0;  // set after a failed build
