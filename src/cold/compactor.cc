@@ -60,18 +60,25 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
                                        }
                                        return true;
                                      }));
-  // So many failures that are not for lack of memory mean that the storage or the disk fails.
+  // Failures that are many and slow, and not for lack of memory, mean that the storage or the disk
+  // fails. Quick ones, as of missing files, must not keep the owners behind them from their merge.
   constexpr size_t kMostFailures = 3;
+  constexpr int64_t kMostFailingMicros = 1'000'000;
   size_t failures = 0;
+  int64_t failing_micros = 0;
   Compacted compacted;
   for (const std::string& scope : scopes) {
     if (max_segments != 0 && oversized_.PausedUntil(scope) > deps_.clock->WallMillis()) continue;
+    const int64_t began = deps_.clock->MonotonicMicros();
     Status merged = CompactPart(table, scope, max_segments, stop, &compacted);
     if (EndsWork(merged, stop)) return merged;
     oversized_.Record(scope, merged, deps_.clock->WallMillis());
-    if (!merged.ok() && merged.code() != ErrorCode::kLimit) ++failures;
+    if (!merged.ok() && merged.code() != ErrorCode::kLimit) {
+      ++failures;
+      failing_micros += deps_.clock->MonotonicMicros() - began;
+    }
     if (compacted.first_failure.ok()) compacted.first_failure = std::move(merged);
-    if (failures == kMostFailures) break;
+    if (failures >= kMostFailures && failing_micros >= kMostFailingMicros) break;
   }
   return compacted;
 }

@@ -123,8 +123,9 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
 
 Result<std::string> FlushJobs::Flush(const catalog::TablePtr& table, jobs::JobContext* context) {
   KDB_ASSIGN_OR_RETURN(const Flushed flushed, flusher_.Flush(table, {}, context->stop));
-  KDB_RETURN_IF_ERROR(AfterFlush(table, flushed, context));
+  const Status merged = AfterFlush(table, flushed, context);
   KDB_RETURN_IF_ERROR(FailureOf(*table, flushed));
+  KDB_RETURN_IF_ERROR(merged);
   // An earlier attempt of this job may have left some.
   KDB_RETURN_IF_ERROR(
       WriteStaleManifests(deps_, storage::TablePrefix(table->id), context->stop).status());
@@ -177,8 +178,9 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
   if (interval_millis != 0 && flushed->oldest_left_millis != INT64_MAX) {
     *next_due_millis = std::min(*next_due_millis, flushed->oldest_left_millis + interval_millis);
   }
-  KDB_RETURN_IF_ERROR(AfterFlush(table, *flushed, context));
-  return FailureOf(*table, *flushed);
+  Status merged = AfterFlush(table, *flushed, context);
+  KDB_RETURN_IF_ERROR(FailureOf(*table, *flushed));
+  return merged;
 }
 
 void FlushJobs::DueIn(int64_t millis, jobs::RecurringOutcome* outcome) const {
