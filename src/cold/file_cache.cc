@@ -2,8 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <set>
 
 #include "base/exception_status.h"
 #include "base/local_files.h"
@@ -194,6 +196,19 @@ void FileCache::RemoveUnread() {
   std::lock_guard lock(mutex_);
   Open();
   EvictTo(0);
+  // Their names tell of owners. A directory that is not empty cannot be removed.
+  std::vector<fs::path> directories;
+  std::error_code error;
+  for (fs::recursive_directory_iterator it(directory_, error), end; !error && it != end;
+       it.increment(error)) {
+    if (std::error_code unreadable; it->is_directory(unreadable)) directories.push_back(it->path());
+  }
+  std::set<fs::path> awaited;  // by fetches that have not made their file yet
+  for (const auto& [name, entry] : entries_) awaited.insert(fs::path(PathOf(name)).parent_path());
+  std::ranges::reverse(directories);  // the deepest first
+  for (const fs::path& directory : directories) {
+    if (!awaited.contains(directory)) fs::remove(directory, error);
+  }
 }
 
 Status FileCache::RemoveAll(const std::string& directory) {

@@ -46,7 +46,7 @@ class FileCache {
   void Remove(const std::string& name);
   // Removes a directory, and those above it that become empty: their names tell of the owner.
   Status RemoveAll(const std::string& directory);
-  // All files that nobody reads or fetches.
+  // All files that nobody reads or fetches, and the directories that become empty.
   void RemoveUnread();
 
  private:

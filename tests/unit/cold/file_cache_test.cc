@@ -72,6 +72,8 @@ TEST_F(FileCacheTest, NoDirectoryKeepsTheNameOfAnOwner) {
   ASSERT_TRUE(cache.RemoveAll("s/ann/1").ok());
   EXPECT_FALSE(There("s/ann"));
   EXPECT_TRUE(There("s/anna/1/a"));
+  cache.RemoveUnread();
+  EXPECT_FALSE(There("s/anna"));
 }
 
 TEST_F(FileCacheTest, AFileStaysWhileItIsRead) {
