@@ -67,7 +67,13 @@ class Backup {
     // After a failure here the mark may name either copy, so both stay.
     KDB_RETURN_IF_ERROR(PublishMark(directory_));
     for (const uint64_t number : copies) {
-      if (CopyAt(number) != copy_) fs::remove_all(CopyAt(number), error);
+      if (CopyAt(number) == copy_) continue;
+      // It may hold the data of an erased account, so the operator has to know.
+      if (fs::remove_all(CopyAt(number), error); error) {
+        return InvalidOperation(
+            fmt::format("the backup is complete, but its former copy '{}' cannot be deleted: {}",
+                        CopyAt(number).string(), error.message()));
+      }
     }
     return bytes;
   }

@@ -193,10 +193,10 @@ std::chrono::milliseconds AgeByName(const fs::path& file, int64_t now_millis) {
 }
 
 // Deletes the expired archives. Returns when the next one expires, in Unix milliseconds.
-Result<int64_t> DeleteOldExports(const ExportSource& source) {
+Result<int64_t> DeleteOldExportsIn(const ExportSource& source, const fs::path& directory) {
   int64_t next = jobs::kNever;
   const int64_t now = source.clock->WallMillis();
-  KDB_ASSIGN_OR_RETURN(const auto files, ListFilesBelow(source.data.Path(storage::part::kExports)));
+  KDB_ASSIGN_OR_RETURN(const auto files, ListFilesBelow(directory));
   for (const fs::path& file : files) {
     std::error_code error;
     const auto age = std::max<fs::file_time_type::duration>(
@@ -210,6 +210,24 @@ Result<int64_t> DeleteOldExports(const ExportSource& source) {
       next = std::min<int64_t>(next, now + left.count());
     }
   }
+  return next;
+}
+
+// The same for all accounts. One whose directory fails does not keep the archives of the others.
+Result<int64_t> DeleteOldExports(const ExportSource& source) {
+  const fs::path all = source.data.Path(storage::part::kExports);
+  int64_t next = jobs::kNever;
+  Status first_failure;
+  std::error_code error;
+  for (fs::directory_iterator it(all, error), end; !error && it != end; it.increment(error)) {
+    if (std::error_code unreadable; !it->is_directory(unreadable) || IsLostAndFound(it->path()))
+      continue;
+    const Result<int64_t> due = DeleteOldExportsIn(source, it->path());
+    if (due.ok()) next = std::min(next, *due);
+    if (first_failure.ok()) first_failure = due.status();
+  }
+  if (error && error != std::errc::no_such_file_or_directory) return FileError("read", all, error);
+  KDB_RETURN_IF_ERROR(first_failure);
   return next;
 }
 
