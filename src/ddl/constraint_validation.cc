@@ -60,9 +60,7 @@ Status ScanRows(const Deps& deps, const catalog::TableInfo& table, const Constra
         std::ranges::find(table.references, constraint.name, &catalog::ReferenceInfo::name);
     return ProveReference(deps, table.id, *it, stop);
   }
-  catalog::TableInfo with_it_alone = table;
-  std::erase_if(with_it_alone.checks, [&](const auto& c) { return c.name != constraint.name; });
-  return CheckExistingRows(deps.sources, rows, with_it_alone, stop, /*tests_nulls=*/false);
+  return CheckOneCheck(deps.sources, rows, table, constraint.name, stop);
 }
 
 // False: it was gone already.

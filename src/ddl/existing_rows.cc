@@ -27,6 +27,14 @@ Status HasNullRows(const Column& column) {
 
 }  // namespace
 
+Status CheckOneCheck(const query::Sources& sources, const storage::ReadView& rows,
+                     const catalog::TableInfo& table, const std::string& name,
+                     const StopToken& stop) {
+  catalog::TableInfo with_it_alone = table;
+  std::erase_if(with_it_alone.checks, [&](const auto& check) { return check.name != name; });
+  return CheckExistingRows(sources, rows, with_it_alone, stop, /*tests_nulls=*/false);
+}
+
 Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
                     const StopToken& stop) {
   const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {

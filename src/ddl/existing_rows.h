@@ -26,6 +26,10 @@ inline storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo&
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
                          const catalog::TableInfo& table, const StopToken& stop,
                          bool tests_nulls = true);
+// The same for one check. Others may be new too, and their statements judge them.
+Status CheckOneCheck(const query::Sources& sources, const storage::ReadView& rows,
+                     const catalog::TableInfo& table, const std::string& name,
+                     const StopToken& stop);
 // The same for NULLs in one column.
 Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
                     const StopToken& stop);

@@ -378,7 +378,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
     KDB_RETURN_IF_ERROR(catalog::CheckRules(table.get(), wanted));
     KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, wanted, nullptr));
     KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*wanted.schema, name));
-    KDB_RETURN_IF_ERROR(CheckExistingRows(deps.sources, RowsToJudge(deps, wanted), wanted, stop));
+    KDB_RETURN_IF_ERROR(CheckOneCheck(deps.sources, RowsToJudge(deps, wanted), wanted, name, stop));
   }
   catalog::TablePtr changed;
   PendingValidation validation(deps);
@@ -390,7 +390,7 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
                                          nullptr, &validation));
   }
   KDB_RETURN_IF_ERROR(validation.Finish(
-      scope, CheckExistingRows(deps.sources, RowsToJudge(deps, *changed), *changed, stop)));
+      scope, CheckOneCheck(deps.sources, RowsToJudge(deps, *changed), *changed, name, stop)));
   return Report{
       fmt::format("Constraint {} of {} created successfully", name, changed->qualified())};
 }
