@@ -208,7 +208,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     if (files_.empty()) {
       if (!IsLongExpired(token_expires_seconds_, *context_->deps.clock))
         return cold::Uploads::Hold();
-      fault_code_ = "TOKEN_EXPIRED";
+      token_expired_ = true;
       return Unauthorized("the token has expired while the request arrived");
     }
     for (const auto& file : files_) {
@@ -245,6 +245,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     ErrorReply reply = MakeErrorReply(failure, request_.role);
     if (status.code() == ErrorCode::kTableNotFound) reply.code = "TABLE_NOT_FOUND";
     if (!fault_code_.empty()) reply.code = fault_code_;
+    if (token_expired_) reply = TokenErrorReply(auth::AuthFailure::kExpired);
     const int64_t took = deps.clock->MonotonicMicros() - started_micros_;
     return ErrorResponse(reply, static_cast<double>(took) / 1000.0);
   }
@@ -264,6 +265,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   uint64_t staged_bytes_ = 0;  // taken from staging_
   uint64_t other_bytes_ = 0;   // the bytes of the body so far, without the content of files
   std::string_view fault_code_;
+  bool token_expired_ = false;
   // The current part is written to one of these. If both are null, it is skipped.
   std::string* field_ = nullptr;
   std::set<std::string> seen_fields_;

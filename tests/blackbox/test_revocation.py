@@ -109,7 +109,8 @@ class Revocation(unittest.TestCase):
         set_clock(30 * 86400)
         for connection, body in held:
             connection.send(body)
-            self.assertEqual(json.load(connection.getresponse())["error"]["code"], "TOKEN_EXPIRED")
+            answer = connection.getresponse()
+            self.assertEqual((answer.status, json.load(answer)["error"]["code"]), (401, "TOKEN_EXPIRED"))
 
     def test_a_download_that_waits_does_not_outlive_its_account(self):
         self.start("dba")
