@@ -394,7 +394,9 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
     for (const Peer& peer : options.peers) {
       if (fetched.ok() || fetched.code() == ErrorCode::kStorage || before.term == 0) break;
       const Status copied = fetch.FromPeer(peer);
-      if (copied.ok() || copied.code() == ErrorCode::kStorage) fetched = copied;
+      if (copied.ok() || copied.code() == ErrorCode::kStorage ||
+          copied.code() == ErrorCode::kCorruption)
+        fetched = copied;
     }
     if (fetched.ok()) break;
     if (fetched.code() == ErrorCode::kStorage) return fetched;
