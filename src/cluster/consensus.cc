@@ -65,8 +65,7 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
     return Refused(code);
   }
   c->started_ = true;
-  // The default tracer formats a line for each step, and then discards it.
-  c->raft_->tracer = nullptr;
+  DisableTracer(c->raft_.get());
   raft_seed(c->raft_.get(), options.seed);
   raft_set_election_timeout(c->raft_.get(), options.election_millis);
   raft_set_heartbeat_timeout(c->raft_.get(), options.heartbeat_millis);
@@ -350,19 +349,14 @@ void Consensus::ForgetMatchIfRefusalsLast(uint64_t from, const raft_append_entri
 // A candidate asks the voters of its own log, and this node may not have heard of its promotion.
 // The library would refuse the vote then, and no leader could ever tell the node.
 Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
-  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
-  const auto self = std::ranges::find(servers, raft_->id, &raft_server::id);
-  if (self == servers.end()) return Step(event, now);
-  const int role = std::exchange(self->role, RAFT_VOTER);
+  const std::optional<int> role = ExchangeOwnRole(raft_.get(), RAFT_VOTER);
   const Status answered = Step(event, now);  // a vote changes no members
-  self->role = role;
+  if (role) ExchangeOwnRole(raft_.get(), *role);
   return answered;
 }
 
 Status Consensus::OnTime(int64_t now) {
-  // A voter becomes a candidate now. A standby would keep the silent leader, and refuse every vote.
-  // The leader's address may stay: the library reads it only within a call that stores entries.
-  if (role() == Role::kFollower && now >= due()) raft_->follower_state.current_leader.id = 0;
+  if (role() == Role::kFollower && now >= due()) ForgetLeader(raft_.get());
   raft_event event{};
   event.type = RAFT_TIMEOUT;
   return Step(&event, now);

@@ -85,6 +85,18 @@ uint64_t LastEntryFor(const raft& r, uint64_t member) {
   return found != servers.end() && found->role == RAFT_VOTER ? UINT64_MAX : r.commit_index;
 }
 
+void DisableTracer(raft* r) { r->tracer = nullptr; }
+
+// The leader's address may stay: the library reads it only within a call that stores entries.
+void ForgetLeader(raft* r) { r->follower_state.current_leader.id = 0; }
+
+std::optional<int> ExchangeOwnRole(raft* r, int role) {
+  const std::span servers(r->configuration.servers, r->configuration.n);
+  const auto self = std::ranges::find(servers, r->id, &raft_server::id);
+  if (self == servers.end()) return std::nullopt;
+  return std::exchange(self->role, role);
+}
+
 bool CorrectOutgoing(raft* r, raft_message* message) {
   // The library answers a pre-vote with the asker's term. An asker whose term is lower would never
   // learn that, and be refused for ever by a node that it refuses for a shorter log.

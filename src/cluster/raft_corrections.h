@@ -1,9 +1,10 @@
 // Corrections to the Raft library that need no state of their own; Consensus applies them around
-// each step (docs/decisions/024-one-log-for-a-cluster.md). They read and write private fields of
-// the library, so check each of them when its version changes.
+// each step (docs/decisions/024-one-log-for-a-cluster.md). Only they write private fields of the
+// library, so check each of them when its version changes.
 #pragma once
 
 #include <cstdint>
+#include <optional>
 
 #include "base/status.h"
 #include "cluster/message.h"
@@ -35,6 +36,16 @@ void SkipKnown(const LogBase& base, raft_append_entries* m);
 // also learns of its demotion only after the commit. A standby never campaigns, but a candidate
 // with another list of members may need its vote, and must not be refused for a shorter log.
 uint64_t LastEntryFor(const raft& r, uint64_t member);
+
+// The default tracer formats a line for each step, and then discards it.
+void DisableTracer(raft* r);
+
+// A voter becomes a candidate when its leader is silent. A standby would keep that leader, and
+// refuse every vote. `r` must follow.
+void ForgetLeader(raft* r);
+
+// Gives this replica a role, in its memory only. Returns the former one; none: it is no member.
+std::optional<int> ExchangeOwnRole(raft* r, int role);
 
 // Corrects a message of the library before it leaves. False: it must not be sent.
 bool CorrectOutgoing(raft* r, raft_message* message);
