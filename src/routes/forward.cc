@@ -179,7 +179,11 @@ class ForwardRoute final : public Route {
 void AddForwardRoutes(Router* router, Forwarder* forwarder) {
   router->Add(net::Method::kPost, kSqlPath,
               std::make_unique<ForwardRoute>(forwarder, /*takes_files=*/true));
-  router->AddPrefix(net::Method::kGet, "/api/v1/files/", std::make_unique<ForwardRoute>(forwarder));
+  for (const std::string_view path : kFilePaths) {
+    if (!path.starts_with("/v1/"))
+      router->AddPrefix(net::Method::kGet, std::string(path),
+                        std::make_unique<ForwardRoute>(forwarder));
+  }
   router->AddPrefix(net::Method::kGet, "/v1/", std::make_unique<ForwardRoute>(forwarder));
   router->AddPrefix(net::Method::kPost, "/v1/", std::make_unique<ForwardRoute>(forwarder));
 }
