@@ -25,6 +25,7 @@ void ServiceLayer::OpenReclaimer() {
   cluster::ReclaimerDeps d{runtime_.node,        copy.get(),      data_.store.get(),
                            data_.executor.get(), &runtime_.clock, runtime_.log};
   d.storages = data_.storages.get();
+  d.has_swept_vectors = std::bind_front(&vectors::IndexFiles::HasSwept, data_.vector_files.get());
   d.erasure_delay_millis = int64_t{runtime_.config.cluster.erasure_delay_secs} * 1000;
   d.run_on_worker = [this](std::function<void()> run) {
     runtime_.activity->Touch();  // so that a quiet step follows

@@ -110,7 +110,8 @@ Result<int64_t> Reclaimer::Attempt(const std::string& key, Progress* progress) {
     if (!progress->store_done) return kShortPauseMillis;
     // The order does not name the erased files. Nobody reads them any more, so they are among the
     // unread copies.
-    if (order.request.thorough) deps_.storages->DropUnreadCopies();
+    // A failure is reported below, so that it does not delay the wiping of the log.
+    if (order.request.thorough) progress->cache_done = deps_.storages->DropUnreadCopies().ok();
     // Only here, so that a wrong clock cannot make it wait more than once.
     const int64_t age = std::max<int64_t>(0, deps_.clock->WallMillis() - order.given_millis);
     if (order.request.thorough && age < deps_.erasure_delay_millis)
@@ -119,6 +120,9 @@ Result<int64_t> Reclaimer::Attempt(const std::string& key, Progress* progress) {
   if (order.request.thorough) {
     KDB_ASSIGN_OR_RETURN(const bool wiped, WipeLog(order.position));
     if (!wiped) return kShortPauseMillis;
+    if (!progress->cache_done) KDB_RETURN_IF_ERROR(deps_.storages->DropUnreadCopies());
+    KDB_ASSIGN_OR_RETURN(const bool swept, deps_.has_swept_vectors(progress->deleted_by));
+    if (!swept) return kShortPauseMillis;
     deps_.log->Info("cluster", "what job {} has erased is wiped from this node's disk", order.job);
   }
   // This write is not in the log: each node removes its own copy of the order.

@@ -26,6 +26,7 @@ struct ReclaimerDeps {
   const Clock* clock = nullptr;
   Logger* log = nullptr;
   cold::Storages* storages = nullptr;
+  std::function<Result<bool>(uint64_t write)> has_swept_vectors;  // vectors::IndexFiles::HasSwept
   // How long the log keeps an erased account's entries, for nodes that are away.
   int64_t erasure_delay_millis = 0;
   std::function<bool(std::function<void()>)> run_on_worker;  // false: refused
@@ -52,6 +53,7 @@ class Reclaimer final : public catalog::MetaListener {
   struct Progress {
     uint64_t deleted_by = 0;  // see storage::ReclaimRequest
     bool store_done = false;
+    bool cache_done = false;
     int64_t next_attempt = 0;  // see Now
   };
 

@@ -192,23 +192,36 @@ void FileCache::Remove(const std::string& name) {
   if (const auto known = entries_.find(name); known != entries_.end()) Erase(known);
 }
 
-void FileCache::RemoveUnread() {
+Status FileCache::RemoveUnread() {
   std::lock_guard lock(mutex_);
   Open();
   EvictTo(0);
-  // Their names tell of owners. A directory that is not empty cannot be removed.
   std::vector<fs::path> directories;
+  Status first_failure;
   std::error_code error;
   for (fs::recursive_directory_iterator it(directory_, error), end; !error && it != end;
        it.increment(error)) {
-    if (std::error_code unreadable; it->is_directory(unreadable)) directories.push_back(it->path());
+    std::error_code failed;
+    if (IsLostAndFound(it->path())) {
+      it.disable_recursion_pending();
+    } else if (it->is_directory(failed)) {
+      directories.push_back(it->path());
+    } else if (it->path().extension() != kPart &&
+               !entries_.contains(it->path().lexically_relative(directory_))) {
+      fs::remove(it->path(), failed);  // an eviction could not
+      if (failed && first_failure.ok()) first_failure = FileError("delete", it->path(), failed);
+    }
   }
+  if (error && error != std::errc::no_such_file_or_directory)
+    return FileError("read", directory_, error);
+  // Their names tell of owners. A directory that is not empty cannot be removed.
   std::set<fs::path> awaited;  // by fetches that have not made their file yet
   for (const auto& [name, entry] : entries_) awaited.insert(fs::path(PathOf(name)).parent_path());
   std::ranges::reverse(directories);  // the deepest first
   for (const fs::path& directory : directories) {
     if (!awaited.contains(directory)) fs::remove(directory, error);
   }
+  return first_failure;
 }
 
 Status FileCache::RemoveAll(const std::string& directory) {

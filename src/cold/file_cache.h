@@ -47,7 +47,7 @@ class FileCache {
   // Removes a directory, and those above it that become empty: their names tell of the owner.
   Status RemoveAll(const std::string& directory);
   // All files that nobody reads or fetches, and the directories that become empty.
-  void RemoveUnread();
+  Status RemoveUnread();
 
  private:
   struct Entry {

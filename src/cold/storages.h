@@ -101,7 +101,7 @@ class Storages {
   Status RemoveAll(const std::string& storage_id, const std::string& directory,
                    const StopToken* stop);
   // Empties this node's cache of object stores, but for the files that are being read.
-  void DropUnreadCopies() { cache_.RemoveUnread(); }
+  Status DropUnreadCopies() { return cache_.RemoveUnread(); }
   // Deletes the files that an earlier run had begun to write for object stores.
   void DropUnfinishedCopies() { cache_.RemoveUnfinished(); }
   // kStorage if the storage has files, and its directory is empty. New files would be hidden

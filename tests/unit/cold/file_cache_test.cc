@@ -72,7 +72,7 @@ TEST_F(FileCacheTest, NoDirectoryKeepsTheNameOfAnOwner) {
   ASSERT_TRUE(cache.RemoveAll("s/ann/1").ok());
   EXPECT_FALSE(There("s/ann"));
   EXPECT_TRUE(There("s/anna/1/a"));
-  cache.RemoveUnread();
+  ASSERT_TRUE(cache.RemoveUnread().ok());
   EXPECT_FALSE(There("s/anna"));
 }
 
