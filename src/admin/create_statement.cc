@@ -6,10 +6,12 @@
 #include <vector>
 
 #include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "binder/definition_text.h"
 #include "catalog/index_key.h"
 #include "expr/identifier.h"
 #include "query/view.h"
+#include "sql/lexer.h"
 #include "sql/named_type.h"
 #include "types/convert.h"
 #include "types/type_marks.h"
@@ -149,6 +151,31 @@ bool NeedsNamespace(catalog::ViewInfo view) {
          std::ranges::any_of(*read, [](const auto& name) { return name.schema.empty(); });
 }
 
+// Stored SQL has the spelling of its author, and an administrator may replay it with psql. psql
+// knows no names in backticks, and no escapes in the continuation of an E'' string. It would take
+// what follows such a quote for commands, so this spells both in a way that psql reads as we do.
+std::string SafeForPsql(std::string_view text) {
+  std::string out;
+  size_t escaped_end = 0;  // of the last token, if that is a string with escapes
+  for (SqlScanner scanner(text); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    std::string part(token.In(text));
+    if (token.kind == SqlTokenKind::kQuotedName && part[0] == '`')
+      part = QuoteName(sql::NameValue(part));
+    const bool is_string = token.kind == SqlTokenKind::kString;
+    const bool continues = is_string && part[0] == '\'' && escaped_end != 0 &&
+                           JoinsStrings(text.substr(escaped_end, token.offset - escaped_end));
+    for (size_t i = 1; continues && i + 1 < part.size(); ++i) {
+      if (part[i] == '\\' && part[++i] == '\'') part[i - 1] = '\'';
+    }
+    if (!token.is_blank_or_comment())
+      escaped_end =
+          continues || (is_string && (part[0] == 'e' || part[0] == 'E')) ? token.end() : 0;
+    out += part;
+  }
+  return out;
+}
+
 }  // namespace
 
 Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_policies,
@@ -223,7 +250,7 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
   text += fmt::format("CREATE TABLE {} (\n{}\n) WITH ({})", QualifiedName(table),
                       fmt::join(lines, ",\n"), fmt::join(OptionTexts(table), ", "));
   for (const std::string& statement : later) text += ";\n" + statement;
-  return text;
+  return SafeForPsql(text);
 }
 
 std::string CreateStatement(const catalog::ViewInfo& view) {
@@ -234,7 +261,8 @@ std::string CreateStatement(const catalog::ViewInfo& view) {
   if (!columns.empty()) columns += ')';
   const std::string use =
       NeedsNamespace(view) ? fmt::format("USE {};\n", QuoteIfNeeded(view.default_ns)) : "";
-  return fmt::format("{}CREATE VIEW {}{} AS {}", use, QualifiedName(view), columns, view.text);
+  return SafeForPsql(
+      fmt::format("{}CREATE VIEW {}{} AS {}", use, QualifiedName(view), columns, view.text));
 }
 
 }  // namespace kalamdb::admin
