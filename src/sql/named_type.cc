@@ -130,6 +130,7 @@ Result<std::string> WithColumnRenamed(std::string_view condition, std::string_vi
   KDB_ASSIGN_OR_RETURN(const std::vector<Token> mentions, MentionsOf(condition, from));
   for (const Token& token : mentions) {
     text += condition.substr(copied, token.offset - copied);
+    if (text.ends_with('&')) text += ' ';  // U&"name" is one token
     text += fmt::format("\"{}\"", to);
     copied = token.end();
   }
