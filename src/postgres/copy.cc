@@ -4,6 +4,7 @@
 
 #include <charconv>
 
+#include "base/ascii.h"
 #include "base/json_text.h"
 #include "postgres/messages.h"
 #include "postgres/values.h"
@@ -63,7 +64,7 @@ CopyReader::CopyReader(CopyFormat format, std::string_view table,
       head_(fmt::format("INSERT INTO {} ", table)),
       heading_(format_.header || format_.binary) {
   for (const query::ResultColumn& column : columns) {
-    head_ += fmt::format("{}\"{}\"", types_.empty() ? '(' : ',', column.name);
+    head_ += (types_.empty() ? '(' : ',') + QuoteName(column.name);
     types_.push_back(WireTypeOf(column.type).oid);
   }
   head_ += ") OVERRIDING SYSTEM VALUE VALUES ";
