@@ -300,9 +300,13 @@ Result<std::string> ColumnSequences::NameFor(const sql::TableName& given,
     std::string reason = sql::BadTableNameReason(given.table, scope_.dialect);
     if (!reason.empty()) return InvalidOperation(std::move(reason));
   }
-  const std::string wanted =
-      given.table.empty() ? fmt::format("{}_{}_seq", table_.name, column.name) : given.table;
-  std::string name = wanted;
+  // A generated name has to fit into the statement that SHOW CREATE TABLE prints.
+  const auto generated = [&](const std::string& suffix) {
+    return fmt::format("{}_{}", table_.name, column.name)
+               .substr(0, sql::kMaxNameLength - suffix.size()) +
+           suffix;
+  };
+  std::string name = given.table.empty() ? generated("_seq") : given.table;
   for (int i = 1;; ++i) {
     const Status free = deps_.sources.catalog->CheckFree(table_.ns, name);
     if (free.code() != ErrorCode::kAlreadyExists) KDB_RETURN_IF_ERROR(free);
@@ -315,7 +319,7 @@ Result<std::string> ColumnSequences::NameFor(const sql::TableName& given,
     if (free.ok() && !is_own) return name;
     if (!given.table.empty())
       return AlreadyExists(fmt::format("{}.{} already exists", table_.ns, name));
-    name = fmt::format("{}{}", wanted, i);
+    name = generated(fmt::format("_seq{}", i));
   }
 }
 

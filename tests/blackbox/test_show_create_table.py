@@ -2,6 +2,7 @@
 import unittest
 
 from kalamdb import PASSWORD, Server
+from pgwire import PgServer
 
 DEFINITIONS = {
     "plain": "(id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), v TEXT NOT NULL DEFAULT 'it''s', m DECIMAL(10, 2) DEFAULT 1.50, "
@@ -20,6 +21,29 @@ DEFINITIONS = {
 
 
 class ShowCreateTable(unittest.TestCase):
+    def test_psql_finds_no_command_in_the_rules_of_an_ordinary_account(self):
+        with PgServer() as server:
+            root = server.login()
+            root.sql("CREATE USER eve WITH PASSWORD '%s' ROLE user" % PASSWORD)
+            eve = server.login("eve")
+            eve.sql("CREATE TABLE default.x (id INT PRIMARY KEY, v TEXT, CHECK (`v` <> E'a' -- \n'\\\\\\' \\echo taken\n')) WITH (TYPE = 'USER')")
+            statement = root.dicts("SHOW CREATE TABLE default.x")[0]["create_statement"]
+            root.sql("DROP TABLE default.x")
+            self.assertNotIn("taken", str(server.psql(text=statement + ";")))
+            self.assertIn("violat", eve.error("INSERT INTO default.x VALUES (1, $1)", ["a\\' echo taken\n"]).message)
+
+    def test_the_sequence_of_long_names_can_be_made_again(self):
+        with PgServer() as server, server.pg() as db:
+            db.execute("CREATE TABLE public.%s (id INT PRIMARY KEY, %s SERIAL, %s2 SERIAL)" % ("t" * 40, "c" * 30, "c" * 30))
+            statement = db.execute("SHOW CREATE TABLE public." + "t" * 40).fetchone()[-1]
+            db.execute("DROP TABLE public." + "t" * 40)
+            db.execute(statement)
+
+    def test_a_renamed_column_does_not_join_the_token_before_it(self):
+        with PgServer() as server, server.pg() as db:
+            db.execute("CREATE TABLE public.b (id INT PRIMARY KEY, u INT, v INT, CHECK (u&v = 0)); ALTER TABLE public.b RENAME v TO w")
+            db.execute("INSERT INTO public.b VALUES (1, 1, 2)")
+
     def test_the_statement_makes_the_same_table(self):
         with Server() as server:
             root = server.login()
