@@ -381,7 +381,7 @@ class SqlWriter {
   Result<std::string> WriteFrame(const sql::Window& window, const Fragment& unit,
                                  const Scope& scope);
   // `avoids_zero`: an offset of 0 becomes CURRENT ROW, or an error if it is computed.
-  Result<std::string> WriteBound(const sql::FrameBound& bound, bool avoids_zero,
+  Result<std::string> WriteBound(const sql::FrameBound& bound, bool counts_rows, bool avoids_zero,
                                  const Fragment& unit, const Scope& scope);
 
   const query::Sources& sources_;

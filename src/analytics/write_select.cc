@@ -547,8 +547,14 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
     }
     // No columns here: only what surrounds the query.
     KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(**expr, scope));
-    *sql += word + (count.text_value ? Cast(count, DataType::Of(TypeKind::kBigInt), false).sql
-                                     : count.sql);
+    if (count.text_value) count = Cast(count, DataType::Of(TypeKind::kBigInt), false);
+    if (bare->whole_number() >= 0) {
+      *sql += word + count.sql;
+    } else {
+      // NULL means no limit, or no offset.
+      *sql += fmt::format("{}least(coalesce({}, {}), {})", word, count.sql,
+                          expr == &select.limit ? kMostRows : 0, kMostRows);
+    }
   }
   return Status::Ok();
 }

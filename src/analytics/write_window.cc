@@ -221,11 +221,7 @@ Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragm
   // With an offset of 0 in these two bounds, DuckDB leaves out some peers (duckdb#23664).
   const auto write = [&](const sql::FrameBound& bound, BoundKind faulty) -> Result<std::string> {
     const bool loses_peers = window.mode == sql::Window::Mode::kRange && bound.kind == faulty;
-    if (window.mode != sql::Window::Mode::kRange && bound.offset != nullptr &&
-        bound.offset->whole_number() > kMostRows) {
-      return fmt::format("{} {}", kMostRows, DirectionOf(bound));
-    }
-    return WriteBound(bound, loses_peers, unit, scope);
+    return WriteBound(bound, window.mode != sql::Window::Mode::kRange, loses_peers, unit, scope);
   };
   KDB_ASSIGN_OR_RETURN(const std::string start, write(window.start, BoundKind::kFollowing));
   KDB_ASSIGN_OR_RETURN(const std::string end, write(window.end, BoundKind::kPreceding));
@@ -235,8 +231,9 @@ Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragm
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }
 
-Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool avoids_zero,
-                                          const Fragment& unit, const Scope& scope) {
+Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool counts_rows,
+                                          bool avoids_zero, const Fragment& unit,
+                                          const Scope& scope) {
   switch (bound.kind) {
     case BoundKind::kUnboundedPreceding:
       return std::string("UNBOUNDED PRECEDING");
@@ -263,8 +260,12 @@ Result<std::string> SqlWriter::WriteBound(const sql::FrameBound& bound, bool avo
     Unify({&key, bound.offset.get()}, &both);
     offset = std::move(both[1]);
   }
-  return fmt::format("{} {}", CheckedOffset(offset, *bound.offset, avoids_zero),
-                     DirectionOf(bound));
+  std::string sql = CheckedOffset(offset, *bound.offset, avoids_zero);
+  // DuckDB adds it to the position of a row, which may overflow.
+  const std::optional<int64_t> written = bound.offset->whole_number();
+  if (counts_rows && !(written >= 0 && written <= kMostRows))
+    sql = fmt::format("least({}, {})", sql, kMostRows);
+  return fmt::format("{} {}", sql, DirectionOf(bound));
 }
 
 }  // namespace kalamdb::analytics

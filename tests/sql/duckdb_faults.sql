@@ -108,6 +108,21 @@ SELECT count(*) FROM a, LATERAL (SELECT y FROM b WHERE b.x <= a.x ORDER BY y LIM
 6
 
 query
+SELECT count(*) FROM a, LATERAL (SELECT y FROM b WHERE b.x <= a.x ORDER BY y LIMIT '9223372036854775807' OFFSET 1) l
+----
+6
+
+query
+SELECT count(*) FROM a, LATERAL (SELECT y FROM b WHERE b.x <= a.x ORDER BY y LIMIT 9223372036854775807 + 0 OFFSET 1) l
+----
+6
+
+query
+SELECT count(s) FROM (SELECT sum(g) OVER (ORDER BY g ROWS BETWEEN 9223372036854775807::bigint FOLLOWING AND UNBOUNDED FOLLOWING) s FROM generate_series(1, 3) g) t
+----
+0
+
+query
 SELECT (WITH w AS (SELECT gen_random_uuid() r, a.x) SELECT count(*) FROM w p JOIN w q USING (r)) FROM a WHERE id = 1
 ----
 1
