@@ -91,7 +91,7 @@ kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
   kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|engine|errors|library|registration|spelling)" "aggregate_.*" cold_scan explain
-           interval_arithmetic repeated_operands run_watch scope semi_joins vector_search)
+           interval_arithmetic limit_parameters repeated_operands run_watch scope semi_joins vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
   list(APPEND server_rooms analytics)

@@ -122,8 +122,8 @@ Status TranslateError(const char* text, std::string_view sql, bool* broken) {
   }
   if (kind == "Catalog" || kind == "Not implemented") return NotImplemented(std::move(message));
   // Mistakes of the client that only DuckDB's parser finds. Its other errors are about our SQL.
-  for (const char* words :
-       {"not allowed in window definitions", "multiple ORDER BY clauses", "Non-constant limit"}) {
+  for (const char* words : {"not allowed in window definitions", "multiple ORDER BY clauses",
+                            "Non-constant limit", "Non-constant offset"}) {
     if (kind == "Parser" && message.find(words) != std::string::npos) return InvalidSql(message);
   }
   if (kind == "Parser" || kind == "Permission" || kind == "Syntax") {

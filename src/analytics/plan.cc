@@ -7,6 +7,7 @@
 #include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
+#include "analytics/limit_parameters.h"
 #include "analytics/planning_guard.h"
 #include "analytics/semi_joins.h"
 #include "expr/placeholder.h"
@@ -121,8 +122,9 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_ASSIGN_OR_RETURN(
       std::vector<ScanSource> scans,
       ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
+  KDB_ASSIGN_OR_RETURN(const std::string sql, FillLimitParameters(statement_.sql, context.params));
   KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
-                       ExpandColdScans(statement_.sql, std::move(scans), engine_->sources, context,
+                       ExpandColdScans(sql, std::move(scans), engine_->sources, context,
                                        engine_->options.memory_limit_bytes));
   return engine_->Run(
       expanded.sql, expanded.scans, context,

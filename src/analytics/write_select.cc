@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "analytics/duckdb_functions.h"
+#include "analytics/limit_parameters.h"
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
 #include "scan/ranking.h"
@@ -545,16 +546,25 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
       *sql += fmt::format("{}{}", word, kMostRows);
       continue;
     }
+    const sql::Expr* param = bare;
+    while (param->kind == sql::ExprKind::kCast && IsInteger(param->type.kind))
+      param = param->args[0].get();
+    if (const auto index = static_cast<size_t>(param->number - 1);
+        param->kind == sql::ExprKind::kParam && index < options_.params.size() &&
+        !options_.params[index].null()) {
+      *sql += word + LimitParameter(index);
+      continue;
+    }
     // No columns here: only what surrounds the query.
     KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(**expr, scope));
-    if (count.text_value) count = Cast(count, DataType::Of(TypeKind::kBigInt), false);
     if (bare->whole_number() >= 0) {
       *sql += word + count.sql;
-    } else {
-      // NULL means no limit, or no offset.
-      *sql += fmt::format("{}least(coalesce({}, {}), {})", word, count.sql,
-                          expr == &select.limit ? kMostRows : 0, kMostRows);
+      continue;
     }
+    // NULL means no limit, or no offset.
+    *sql += fmt::format("{}least(coalesce({}, {}), {})", word,
+                        Cast(count, DataType::Of(TypeKind::kBigInt), false).sql,
+                        expr == &select.limit ? kMostRows : 0, kMostRows);
   }
   return Status::Ok();
 }

@@ -50,6 +50,14 @@ class TestSessions(PgTest):
             self.db.execute("EXECUTE put(%d, '2020-01-01 10:00+02')" % key)
             self.assertEqual(self.value("SELECT at FROM t WHERE id = %d" % key).hour, 10)
 
+    def test_limit_and_offset_of_a_correlated_subquery_may_be_parameters(self):
+        sql = "SELECT a.id, l.id FROM z.t a, LATERAL (SELECT id FROM y.t b WHERE b.id >= a.id ORDER BY id LIMIT %s OFFSET %s) l WHERE a.id >= %s ORDER BY 1, 2"
+        for values, rows in (((1, 0, 1), [(1, 1), (2, 2)]), ((2 ** 63 - 1, 1, 1), [(1, 2)]), (("1", "0", 2), [(2, 2)]), ((None, None, 1), [(1, 1), (1, 2), (2, 2)])):
+            self.assertEqual(self.rows(sql, values), rows)
+            self.assertEqual(self.root.rows(sql % ("$1", "$2", "$3"), list(values)), list(map(list, rows)))
+        self.assertIn("must not be negative", self.root.error(sql % ("$1", "$2", "$3"), [-1, 0, 1]).message)
+        self.assertEqual(self.wire.ask(parse(sql % ("$1", "$2", "$3")), message("D", b"S", ""), bind(b"1", b"1", b"1"), execute(), SYNC), "1 t T 2 D C Z")
+
     def test_a_binary_copy_loses_no_data_silently(self):
         dump = b"PGCOPY\n\xff\r\n\0" + bytes(8) + struct.pack("!hiih", 1, 4, 7, -1)
         for parts, whole in (([dump + dump], False), ([dump, dump], False), ([], False), ([dump], True)):

@@ -196,3 +196,7 @@ query sorted
 SELECT id FROM a WHERE (id, y) IN (SELECT id, y FROM b WHERE b.x = a.x)
 ----
 1
+
+query
+SELECT x FROM a GROUP BY x ORDER BY x LIMIT (SELECT '0')
+----

@@ -1,0 +1,33 @@
+#include "analytics/limit_parameters.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "analytics/sql_writer.h"
+#include "base/whole_number.h"
+#include "types/convert.h"
+
+namespace kalamdb::analytics {
+
+std::string LimitParameter(size_t index) { return fmt::format("{0}{1}{0}", '\0', index); }
+
+Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params) {
+  std::string filled;
+  Arena arena;
+  for (size_t begin = sql.find('\0'); begin != std::string_view::npos; begin = sql.find('\0')) {
+    const size_t end = sql.find('\0', begin + 1);
+    const std::optional<size_t> index = ParseWhole<size_t>(sql.substr(begin + 1, end - begin - 1));
+    if (end == std::string_view::npos || !index || *index >= params.size())
+      return InternalError("the plan names no parameter for its LIMIT");
+    KDB_ASSIGN_OR_RETURN(const Datum count, CastDatum(params[*index].datum(),
+                                                      DataType::Of(TypeKind::kBigInt), &arena));
+    if (count.null) return InternalError("the plan was made for a LIMIT that is not NULL");
+    if (count.i < 0) return ExecutionError("LIMIT and OFFSET must not be negative");
+    filled += fmt::format("{}{}", sql.substr(0, begin), std::min(count.i, kMostRows));
+    sql.remove_prefix(end + 1);
+  }
+  return filled.append(sql);
+}
+
+}  // namespace kalamdb::analytics

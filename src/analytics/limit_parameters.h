@@ -1,0 +1,20 @@
+// Parameters in LIMIT and OFFSET. DuckDB needs their values while it plans: without them it refuses
+// a correlated subquery, and reads on behind the limit. Plans hold no values, so the SQL of a plan
+// has a mark for each, and every run puts a number in its place.
+//
+//   a mark: NUL | index of the parameter, in digits | NUL      no other part of the SQL has a NUL
+#pragma once
+
+#include <span>
+#include <string>
+
+#include "base/status.h"
+#include "types/datum.h"
+
+namespace kalamdb::analytics {
+
+std::string LimitParameter(size_t index);
+// Fails if a value is no number, or is negative.
+Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params);
+
+}  // namespace kalamdb::analytics
