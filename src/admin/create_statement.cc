@@ -161,7 +161,7 @@ std::string SafeForPsql(std::string_view text) {
     const SqlToken token = scanner.Next();
     std::string part(token.In(text));
     if (token.kind == SqlTokenKind::kQuotedName && part[0] == '`')
-      part = QuoteName(sql::NameValue(part));
+      part = " " + QuoteName(sql::NameValue(part)) + " ";  // or it could join a neighbour
     const bool is_string = token.kind == SqlTokenKind::kString;
     const bool continues = is_string && part[0] == '\'' && escaped_end != 0 &&
                            JoinsStrings(text.substr(escaped_end, token.offset - escaped_end));

@@ -207,7 +207,10 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
             long_names_.push_back(std::move(name));
             name = fmt::format("{}{}", kStandIn, long_names_.size() - 1);
           }
-          Replace(token.offset, token.length, QuoteName(name));
+          // The blanks keep it from joining a neighbour, as in u&"name" or "a""name".
+          const char before = token.offset == 0 ? ' ' : text[token.offset - 1];
+          Replace(token.offset, token.length,
+                  (before == '&' || before == '"' ? " " : "") + QuoteName(name) + " ");
         }
         break;
       }

@@ -555,3 +555,9 @@ query
 SELECT to_char(5, '"a\"b"9')
 ----
 a"b 5
+
+# A name in backticks does not join the token before it.
+query
+SELECT u&`v` FROM (SELECT 1 AS u, 3 AS v) t
+----
+1
