@@ -25,7 +25,7 @@ class TestLiveShapes(unittest.TestCase):
         return live
 
     def next_change(self, subscription):
-        while (message := subscription.next())["type"] != "change":
+        while (message := subscription.next(timeout=120))["type"] != "change":  # the backlog takes long under ThreadSanitizer
             pass
         return message
 
