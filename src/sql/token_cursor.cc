@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "base/characters.h"
+#include "base/take_word.h"
 #include "base/whole_number.h"
 #include "sql/type_name.h"
 
@@ -284,11 +285,7 @@ Status TokenCursor::ExpectEnd() const {
        {"NOT VALID", "NULLS NOT DISTINCT", "PARTITION BY", "INCLUDE", "INHERITS", "TABLESPACE"}) {
     std::string_view rest = clause;
     bool matches = true;
-    for (size_t i = 0; matches && !rest.empty(); ++i) {
-      const std::string_view word = rest.substr(0, rest.find(' '));
-      rest.remove_prefix(std::min(rest.size(), word.size() + 1));
-      matches = Is(word, i);
-    }
+    for (size_t i = 0; matches && !rest.empty(); ++i) matches = Is(TakeWord(&rest), i);
     if (matches)
       return NotImplemented(fmt::format("{} is not supported", clause)).At(Peek().offset);
   }
