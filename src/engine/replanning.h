@@ -12,20 +12,16 @@ class Replanning {
   // `outcome` is that of the statement.
   bool IsDue(Status* outcome, query::PlanOptions* options, query::RunContext* context) {
     if (outcome->code() == ErrorCode::kRetry) return MayRetry();
-    const bool next = fallback_.TryNext(outcome, options, context);
-    changed_engine_ |= next;
-    return next;
+    return fallback_.TryNext(outcome, options, context);
   }
   // Counts an attempt that a change of others has spoiled. False: it was the last one.
   bool MayRetry() { return ++spoiled_ < kMaxAttempts; }
-  [[nodiscard]] bool changed_engine() const { return changed_engine_; }
 
  private:
   static constexpr int kMaxAttempts = 32;
 
   query::EngineFallback fallback_;
   int spoiled_ = 0;
-  bool changed_engine_ = false;
 };
 
 }  // namespace kalamdb::engine
