@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+
 #include "base/id_source.h"
 #include "base/json_text.h"
 #include "topics/broker.h"
