@@ -7,6 +7,33 @@
 
 namespace kalamdb::server {
 
+std::string NetworkLayer::WriteProblem() const {
+  if (runtime_.node != nullptr && runtime_.node->StoreHangs()) return "its store does not answer";
+  std::string problem = data_.store->WriteProblem();
+  // If the queue is full, the next question tries again.
+  if (!problem.empty())
+    (void)runtime_.workers->admin.TryRun("", [this] { data_.store->TryToRecover(); });
+  return problem;
+}
+
+RouteDeps NetworkLayer::MakeRouteDeps() const {
+  RouteDeps deps;
+  deps.health = {std::string(kVersion), std::string(BuildDate()), runtime_.started_micros,
+                 [this] { return WriteProblem(); }};
+  deps.reports.memory = [this] {
+    return system::MemoryJson(system::ReadMemoryReport(sql_.system_tables->sources()));
+  };
+  deps.reports.metrics = [this](PrometheusText* text) {
+    sql_.metrics.AppendTo(text);
+    const Status stats = system::AppendStats(sql_.system_tables->sources(), text);
+    if (!stats.ok()) runtime_.log->Warn("stats", "/metrics: {}", stats.message());
+  };
+  deps.files = sql_.file_service.get();
+  deps.topics = services_.broker.get();
+  deps.copy = services_.copy.get();
+  return deps;
+}
+
 Status NetworkLayer::Open(OpenSockets* sockets) {
   if (runtime_.config.logging.otlp.enabled) {
     telemetry =
@@ -16,7 +43,6 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
   deps.config = &runtime_.config;
   deps.telemetry = telemetry.get();
   deps.clock = &runtime_.clock;
-  deps.started_micros = runtime_.started_micros;
   deps.log = runtime_.log;
   deps.authenticator = services_.authenticator.get();
   deps.users = services_.users.get();
@@ -24,36 +50,20 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
   deps.audit = services_.audit.get();
   deps.workers = runtime_.workers.get();
   deps.sql = sql_.engine.get();
-  deps.files = sql_.file_service.get();
-  deps.topics = services_.broker.get();
 #if KDB_LIVE
   deps.sessions = sql_.hub.get();
 #endif
   deps.activity = runtime_.activity.get();
-  deps.store = data_.store.get();
-  deps.recover_store = [this] {
-    // If the queue is full, the next request tries again.
-    (void)runtime_.workers->admin.TryRun("", [this] { data_.store->TryToRecover(); });
-  };
   deps.request_memory = runtime_.request_memory;
   deps.send_memory = runtime_.send_memory.get();
   deps.memory_guard = runtime_.memory_guard.get();
-  deps.memory_report = [this] {
-    return system::MemoryJson(system::ReadMemoryReport(sql_.system_tables->sources()));
-  };
-  deps.metrics = [this](PrometheusText* text) {
-    sql_.metrics.AppendTo(text);
-    const Status stats = system::AppendStats(sql_.system_tables->sources(), text);
-    if (!stats.ok()) runtime_.log->Warn("stats", "/metrics: {}", stats.message());
-  };
   deps.max_sockets = runtime_.files.sockets;
+  const RouteDeps routes = MakeRouteDeps();
   if (runtime_.node == nullptr) {
-    deps.router = MakeRouter();
+    deps.router = MakeRouter(routes);
   } else {
     deps.cluster = &runtime_.node->gate();
-    deps.store_hangs = [this] { return runtime_.node->StoreHangs(); };
-    if (!runtime_.follows) deps.leader_router = MakeRouter();
-    deps.copy = services_.copy.get();
+    if (!runtime_.follows) deps.leader_router = MakeRouter(routes);
     deps.follows = runtime_.follows;
     forwarder = std::make_unique<Forwarder>(
         &runtime_.node->gate(), std::bind_front(&cluster::Node::Outcome, runtime_.node),
@@ -61,14 +71,12 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
         std::chrono::seconds(runtime_.config.execution.handler_timeout_seconds == 0
                                  ? 3600
                                  : runtime_.config.execution.handler_timeout_seconds + 5));
-    deps.router = MakeNodeRouter(forwarder.get());
+    deps.router = MakeNodeRouter(routes, forwarder.get());
     if (runtime_.follows) {
       services_.authenticator->set_leader_refuses(
           [this](std::string_view token) { return forwarder->LeaderRefuses(token); });
     }
   }
-  deps.version = kVersion;
-  deps.build_date = BuildDate();
   KDB_ASSIGN_OR_RETURN(http, HttpServer::Start(deps, sockets));
   runtime_.serving = http.get();
   runtime_.serving.notify_all();

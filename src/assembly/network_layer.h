@@ -5,6 +5,7 @@
 
 #include "assembly/sql_layer.h"
 #include "routes/forwarder.h"
+#include "routes/route_deps.h"
 #include "server/http_server.h"
 #include "server/telemetry.h"
 
@@ -25,6 +26,11 @@ class NetworkLayer {
   std::unique_ptr<HttpServer> http;
 
  private:
+  // Why the server cannot write; empty while it can. The question also starts an attempt to
+  // recover, because no client may be sending writes.
+  [[nodiscard]] std::string WriteProblem() const;
+  [[nodiscard]] RouteDeps MakeRouteDeps() const;
+
   Runtime& runtime_;
   DataLayer& data_;
   ServiceLayer& services_;

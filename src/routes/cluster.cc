@@ -101,6 +101,7 @@ class JoinRoute final : public NodeRoute {
 // one: that copy is not needed any more.
 class CopyRoute final : public NodeRoute {
  public:
+  explicit CopyRoute(cluster::CopySource* source) : source_(source) {}
   void Handle(Exchange* x) const override {
     uint64_t done = 0;
     (void)std::from_chars(x->body.data(), x->body.data() + x->body.size(), done);
@@ -110,17 +111,21 @@ class CopyRoute final : public NodeRoute {
       if (!ParseInt64(*text, &entry) || entry < 0) return x->Answer(Response::Empty(400));
       behind = static_cast<uint64_t>(entry);
     }
-    AnswerWithBytes(x, [source = x->context->deps.copy, done, behind]() -> Result<std::string> {
+    AnswerWithBytes(x, [source = source_, done, behind]() -> Result<std::string> {
       if (done == 0) return source->Begin(behind);
       source->End(done);
       return std::string();
     });
   }
+
+ private:
+  cluster::CopySource* const source_;
 };
 
 // ?from=<offset>&name=<file>, or &file=<the same, percent-encoded>
 class ReadCopyRoute final : public NodeRoute {
  public:
+  explicit ReadCopyRoute(cluster::CopySource* source) : source_(source) {}
   void Handle(Exchange* x) const override {
     const std::string_view query = x->head.query();
     const size_t name = std::min(query.find("&name="), query.find("&file="));
@@ -131,19 +136,21 @@ class ReadCopyRoute final : public NodeRoute {
     }
     std::string file(query.substr(name + 6));
     if (query.substr(name).starts_with("&file=")) file = PercentDecoded(file).value_or("");
-    AnswerWithBytes(
-        x, [source = x->context->deps.copy, from, file] { return source->Read(file, from); });
+    AnswerWithBytes(x, [source = source_, from, file] { return source->Read(file, from); });
   }
+
+ private:
+  cluster::CopySource* const source_;
 };
 
 }  // namespace
 
-void AddClusterRoutes(Router* router) {
+void AddClusterRoutes(Router* router, cluster::CopySource* copy) {
   router->Add(net::Method::kPost, cluster::kMessagesPath, std::make_unique<MessagesRoute>());
   router->Add(net::Method::kGet, cluster::kLeaderPath, std::make_unique<LeaderRoute>());
   router->Add(net::Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
-  router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>());
-  router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>());
+  router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>(copy));
+  router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>(copy));
 }
 
 }  // namespace kalamdb::server

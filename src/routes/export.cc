@@ -30,6 +30,8 @@ void Send(ReplyChannel* channel, File file, const std::string& name) {
 
 class ExportRoute final : public Route {
  public:
+  explicit ExportRoute(const engine::FileService* files) : files_(files) {}
+
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
 
   void Handle(Exchange* x) const override {
@@ -46,20 +48,18 @@ class ExportRoute final : public Route {
         EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
     if (*user != x->identity.user && !IsAdmin(x->identity.role))
       return x->Answer(Response(refusal));
-    const ServerDeps& deps = x->context->deps;
-    if (deps.files == nullptr) return x->Answer(NotThere());
+    if (files_ == nullptr) return x->Answer(NotThere());
     const std::string path = backup::ExportPath(x->context->data, {*user, *id});
     const engine::FileReader reader{x->identity, x->client.ToString()};
-    const auto send = [&deps, path, name = *id, reader, owner = *user,
+    const auto send = [files = files_, path, name = *id, reader, owner = *user,
                        refusal](const std::shared_ptr<ReplyChannel>& channel) {
-      if (!deps.files->CheckMayActAs(reader, owner).ok())
-        return channel->Complete(Response(refusal));
+      if (!files->CheckMayActAs(reader, owner).ok()) return channel->Complete(Response(refusal));
       File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
       if (file == nullptr) return channel->Complete(NotThere());
       Send(channel.get(), std::move(file), FileName(name));
     };
     x->ExpectLongAnswer();
-    x->DeferTo(&deps.workers->downloads, {x->identity.user, send});
+    x->DeferTo(&x->context->deps.workers->downloads, {x->identity.user, send});
   }
 
  private:
@@ -77,12 +77,15 @@ class ExportRoute final : public Route {
     for (const char c : id) name += c > ' ' && c < 127 && c != '"' ? c : '_';
     return name + ".zip";
   }
+
+  const engine::FileService* const files_;
 };
 
 }  // namespace
 
-void AddExportRoute(Router* router) {
-  router->AddPrefix(net::Method::kGet, std::string(kExportPath), std::make_unique<ExportRoute>());
+void AddExportRoute(Router* router, const engine::FileService* files) {
+  router->AddPrefix(net::Method::kGet, std::string(kExportPath),
+                    std::make_unique<ExportRoute>(files));
 }
 
 }  // namespace kalamdb::server

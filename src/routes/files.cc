@@ -41,14 +41,15 @@ std::optional<engine::FileAddress> ParseFileAddress(std::string_view path) {
 
 // Runs on a worker.
 struct Download {
-  const ServerDeps* deps;
+  const engine::FileService* files;
+  Logger* log;
   engine::FileReader reader;
   engine::FileAddress address;
   std::string range, if_none_match;
   std::optional<std::string> if_range;
 
   void Answer(ReplyChannel* channel) const {
-    const Result<cold::Upload> file = deps->files->Find(reader, address);
+    const Result<cold::Upload> file = files->Find(reader, address);
     if (!file.ok()) return channel->Complete(Refusal(file.status()));
     const std::string etag = fmt::format("\"{}\"", HexEncode(file->key.sha256));
     Response head = Response::Empty(200);
@@ -90,10 +91,10 @@ struct Download {
       return taken ? Status() : Status(ErrorCode::kUnavailable, "client gone");
     };
     const Status sent =
-        deps->files->Read(file, {bytes.offset, bytes.length, take}, channel->client_gone());
+        files->Read(file, {bytes.offset, bytes.length, take}, channel->client_gone());
     if (sent.ok()) return channel->End();
     if (sent.code() != ErrorCode::kUnavailable) {
-      deps->log->Warn("files", "download from '{}': {}", file.storage_id, sent.message());
+      log->Warn("files", "download from '{}': {}", file.storage_id, sent.message());
     }
     began ? channel->BreakOff() : channel->Complete(Refusal(sent));
   }
@@ -113,7 +114,8 @@ struct Download {
 
 class FileRoute final : public Route {
  public:
-  explicit FileRoute(size_t prefix_bytes) : prefix_bytes_(prefix_bytes) {}
+  FileRoute(const engine::FileService* files, size_t prefix_bytes)
+      : files_(files), prefix_bytes_(prefix_bytes) {}
 
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
 
@@ -123,7 +125,7 @@ class FileRoute final : public Route {
     std::optional<engine::FileAddress> address =
         ParseFileAddress(head.path().substr(prefix_bytes_));
     if (!address) return x->Answer(EnvelopeError(*x, 400, "INVALID_INPUT", "Invalid file path"));
-    if (deps.files == nullptr) return x->Answer(Response::Empty(404));
+    if (files_ == nullptr) return x->Answer(Response::Empty(404));
     if (fmt::format("&{}", head.query()).find("&user_id=") != std::string::npos) {
       address->user = QueryParameter(head.query(), "user_id").value_or("");
       // It writes to the audit log, as EXECUTE AS USER does.
@@ -132,7 +134,8 @@ class FileRoute final : public Route {
                                        x->context->TooManyStatements().message()));
       }
     }
-    Download download{&deps,
+    Download download{files_,
+                      deps.log,
                       {x->identity, x->client.ToString()},
                       std::move(*address),
                       std::string(head.value(net::Header::kRange)),
@@ -146,15 +149,16 @@ class FileRoute final : public Route {
   }
 
  private:
+  const engine::FileService* const files_;
   const size_t prefix_bytes_;
 };
 
 }  // namespace
 
-void AddFileRoutes(Router* router) {
+void AddFileRoutes(Router* router, const engine::FileService* files) {
   for (const std::string_view prefix : kFilePaths) {
     router->AddPrefix(net::Method::kGet, std::string(prefix),
-                      std::make_unique<FileRoute>(prefix.size()));
+                      std::make_unique<FileRoute>(files, prefix.size()));
   }
 }
 

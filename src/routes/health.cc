@@ -14,42 +14,48 @@ namespace {
 
 class LocalRoute : public Route {
  public:
+  explicit LocalRoute(HealthDeps health) : health_(std::move(health)) {}
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 65536; }
   [[nodiscard]] Response RefuseBody(const Exchange&, BodyFault fault) const override {
     return BareRefusal(fault);
   }
 
  protected:
-  // Why the server cannot write; empty while it can. The question also triggers an attempt to
-  // recover, because no client may be sending writes.
-  static std::string WriteProblem(const Exchange& x) {
-    const ServerDeps& deps = x.context->deps;
-    if (deps.store_hangs && deps.store_hangs()) return "its store does not answer";
-    std::string problem = deps.store == nullptr ? std::string() : deps.store->WriteProblem();
-    if (!problem.empty() && deps.recover_store) deps.recover_store();
-    return problem;
-  }
+  const HealthDeps health_;
 };
 
 class HealthRoute final : public LocalRoute {
  public:
+  using LocalRoute::LocalRoute;
   void Handle(Exchange* x) const override {
     if (!x->local) {
       return x->Answer(
           Response::Json(403, R"({"error":"Access denied. Health endpoint is localhost-only."})"));
     }
-    const std::string problem = WriteProblem(*x);
-    if (problem.empty()) return x->Answer(Response::Json(200, x->context->healthy_answer));
-    std::string body = x->context->healthy_answer;
-    body.replace(body.find("healthy"), 0, "un").pop_back();
-    body += R"(,"error":)";
-    AppendJsonString(&body, "The server cannot write: " + problem);
-    x->Answer(Response::Json(503, body + '}'));
+    const std::string problem = health_.write_problem();
+    x->Answer(problem.empty() ? Response::Json(200, healthy_) : Response::Json(503, Body(problem)));
   }
+
+ private:
+  [[nodiscard]] std::string Body(const std::string& problem) const {
+    std::string body =
+        fmt::format(R"({{"status":"{}","version":)", problem.empty() ? "healthy" : "unhealthy");
+    AppendJsonString(&body, health_.version);
+    body += R"(,"api_version":"v1","build_date":)";
+    AppendJsonString(&body, health_.build_date);
+    if (!problem.empty()) {
+      body += R"(,"error":)";
+      AppendJsonString(&body, "The server cannot write: " + problem);
+    }
+    return body + '}';
+  }
+
+  const std::string healthy_ = Body({});  // monitors ask often
 };
 
 class ClusterHealthRoute final : public LocalRoute {
  public:
+  using LocalRoute::LocalRoute;
   void Handle(Exchange* x) const override {
     if (!x->local || IsFromForeignPage(*x, /*any_host=*/true)) {
       return x->Answer(
@@ -70,13 +76,13 @@ class ClusterHealthRoute final : public LocalRoute {
       status.members.push_back({{self, x->context->api_address, true}, 0});
     }
     const bool in_cluster = deps.cluster != nullptr;
-    const char* const health = !WriteProblem(*x).empty() ? "unhealthy"
-                               : status.leader == 0      ? "degraded"
-                                                         : "healthy";
+    const char* const health = !health_.write_problem().empty() ? "unhealthy"
+                               : status.leader == 0             ? "degraded"
+                                                                : "healthy";
     std::string body = fmt::format(R"({{"status":"{}","version":)", health);
-    AppendJsonString(&body, deps.version);
+    AppendJsonString(&body, health_.version);
     body += R"(,"build_date":)";
-    AppendJsonString(&body, deps.build_date);
+    AppendJsonString(&body, health_.build_date);
     body += R"(,"is_cluster_mode":true,"cluster_id":)";
     AppendJsonString(&body, cluster_id);
     fmt::format_to(std::back_inserter(body),
@@ -102,8 +108,8 @@ class ClusterHealthRoute final : public LocalRoute {
     host[sizeof host - 1] = '\0';
     return host;
   }
-  static void AppendNode(std::string* body, const Exchange& x, const cluster::NodeStatus& status,
-                         const cluster::NodeStatus::Other& other, bool self, bool in_cluster) {
+  void AppendNode(std::string* body, const Exchange& x, const cluster::NodeStatus& status,
+                  const cluster::NodeStatus::Other& other, bool self, bool in_cluster) const {
     const bool leads = other.member.id == status.leader;
     fmt::format_to(std::back_inserter(*body),
                    R"({{"node_id":{},"role":"{}","status":"{}","api_addr":)", other.member.id,
@@ -118,7 +124,7 @@ class ClusterHealthRoute final : public LocalRoute {
     if (self) {
       AppendJsonString(body, HostName());
       const int64_t uptime =
-          (x.context->deps.clock->MonotonicMicros() - x.context->deps.started_micros) / 1'000'000;
+          (x.context->deps.clock->MonotonicMicros() - health_.started_micros) / 1'000'000;
       fmt::format_to(std::back_inserter(*body),
                      R"(,"memory_usage_mb":{},"cpu_usage_percent":null,"uptime_seconds":{},)"
                      R"("uptime_human":"{}d {}h {}m {}s"}})",
@@ -133,10 +139,11 @@ class ClusterHealthRoute final : public LocalRoute {
 
 }  // namespace
 
-void AddHealthRoutes(Router* router) {
-  router->Add(net::Method::kGet, "/health", std::make_unique<HealthRoute>());
-  router->Add(net::Method::kGet, "/v1/api/healthcheck", std::make_unique<HealthRoute>());
-  router->Add(net::Method::kGet, "/v1/api/cluster/health", std::make_unique<ClusterHealthRoute>());
+void AddHealthRoutes(Router* router, const HealthDeps& deps) {
+  router->Add(net::Method::kGet, "/health", std::make_unique<HealthRoute>(deps));
+  router->Add(net::Method::kGet, "/v1/api/healthcheck", std::make_unique<HealthRoute>(deps));
+  router->Add(net::Method::kGet, "/v1/api/cluster/health",
+              std::make_unique<ClusterHealthRoute>(deps));
 }
 
 }  // namespace kalamdb::server

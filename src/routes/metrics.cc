@@ -1,6 +1,7 @@
 // /metrics and /metrics/memory: what operators and their tools ask. They need the token of an
 // administrator, or to come from this machine.
 #include "base/heap_profile.h"
+#include "base/prometheus_text.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/foreign_page.h"
@@ -34,10 +35,15 @@ class ReportRoute : public Route {
 };
 
 class MemoryRoute final : public ReportRoute {
-  [[nodiscard]] Response Report(const ServerContext& context) const override {
-    const auto& report = context.deps.memory_report;
-    return report ? Response::Json(200, report()) : Response::Empty(404);
+ public:
+  explicit MemoryRoute(const ReportDeps& deps) : memory_(deps.memory) {}
+
+ private:
+  [[nodiscard]] Response Report(const ServerContext&) const override {
+    return memory_ ? Response::Json(200, memory_()) : Response::Empty(404);
   }
+
+  const std::function<std::string()> memory_;
 };
 
 // A profile of the heap is begun, ended or fetched.
@@ -64,6 +70,10 @@ class ProfileRoute final : public ReportRoute {
 };
 
 class PrometheusRoute final : public ReportRoute {
+ public:
+  explicit PrometheusRoute(const ReportDeps& deps) : metrics_(deps.metrics) {}
+
+ private:
   [[nodiscard]] Response Report(const ServerContext& context) const override {
     PrometheusText text;
     text.Metric("kalamdb_http_responses_total", "counter", "Answers over HTTP by status");
@@ -71,16 +81,18 @@ class PrometheusRoute final : public ReportRoute {
       const uint64_t count = context.responses[i].load(std::memory_order_relaxed);
       if (count != 0) text.Sample(count, fmt::format("status=\"{}\"", i + 100));
     }
-    if (context.deps.metrics) context.deps.metrics(&text);
+    if (metrics_) metrics_(&text);
     return {200, "text/plain; version=0.0.4; charset=utf-8", text.Take(), {}};
   }
+
+  const std::function<void(PrometheusText*)> metrics_;
 };
 
 }  // namespace
 
-void AddMetricsRoutes(Router* router) {
-  router->Add(net::Method::kGet, "/metrics", std::make_unique<PrometheusRoute>());
-  router->Add(net::Method::kGet, "/metrics/memory", std::make_unique<MemoryRoute>());
+void AddMetricsRoutes(Router* router, const ReportDeps& deps) {
+  router->Add(net::Method::kGet, "/metrics", std::make_unique<PrometheusRoute>(deps));
+  router->Add(net::Method::kGet, "/metrics/memory", std::make_unique<MemoryRoute>(deps));
   const std::string profile = "/metrics/memory/profile";
   using Step = ProfileRoute::Step;
   router->Add(net::Method::kGet, profile, std::make_unique<ProfileRoute>(Step::kRead));

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string_view>
 
+#include "routes/route_deps.h"
 #include "server/router.h"
 
 namespace kalamdb::server {
@@ -16,24 +17,24 @@ inline constexpr char kSqlPath[] = "/v1/api/sql";
 class Forwarder;
 
 // The routes of a server that is alone, or answers as the leader of a cluster.
-std::unique_ptr<Router> MakeRouter();
+std::unique_ptr<Router> MakeRouter(const RouteDeps& deps);
 // What every node of a cluster answers itself; all other requests go to the leader.
 // `forwarder` outlives the router.
-std::unique_ptr<Router> MakeNodeRouter(Forwarder* forwarder);
+std::unique_ptr<Router> MakeNodeRouter(const RouteDeps& deps, Forwarder* forwarder);
 
 // One function per family of routes, each in a file of its own.
-void AddHealthRoutes(Router* router);
+void AddHealthRoutes(Router* router, const HealthDeps& deps);
 void AddAuthRoutes(Router* router);
 void AddOidcRoutes(Router* router);
-void AddSqlRoute(Router* router);
+void AddSqlRoute(Router* router, const engine::FileService* files);
 void AddSignupRoutes(Router* router);
 void AddLiveRoutes(Router* router);
 void AddWebRoutes(Router* router);
-void AddExportRoute(Router* router);
-void AddMetricsRoutes(Router* router);
-void AddTopicRoutes(Router* router);
-void AddFileRoutes(Router* router);
-void AddClusterRoutes(Router* router);
+void AddExportRoute(Router* router, const engine::FileService* files);
+void AddMetricsRoutes(Router* router, const ReportDeps& deps);
+void AddTopicRoutes(Router* router, topics::Broker* broker);
+void AddFileRoutes(Router* router, const engine::FileService* files);
+void AddClusterRoutes(Router* router, cluster::CopySource* copy);
 void AddForwardRoutes(Router* router, Forwarder* forwarder);
 
 }  // namespace kalamdb::server

@@ -22,7 +22,8 @@ constexpr size_t kMostFormCollected = 64 << 10;
 
 class SqlRoute final : public Route {
  public:
-  SqlRoute() : Route({.unpacks = true, .takes_files = true}) {}
+  explicit SqlRoute(const engine::FileService* files)
+      : Route({.unpacks = true, .takes_files = true}), files_(files) {}
 
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;
@@ -37,7 +38,7 @@ class SqlRoute final : public Route {
     if (!head.chunked && head.content_length <= std::min(limit, kMostFormCollected)) return nullptr;
     Response busy = RefuseBody(*x, BodyFault::kNoMemory);
     return std::make_shared<BodyStream>(
-        MakeSqlFormReader(x->context, head.value(net::Header::kContentType), CallerOf(*x),
+        MakeSqlFormReader(x->context, files_, head.value(net::Header::kContentType), CallerOf(*x),
                           x->started_micros, limit, x->token_expires_seconds),
         &x->context->deps.workers->uploads, x->identity.user, MemoryFor(*x), std::move(busy));
   }
@@ -73,7 +74,7 @@ class SqlRoute final : public Route {
     const ServerDeps& deps = asked.context->deps;
     // The time that files take to be stored is not the statement's.
     if (!form) asked.request.arrived_micros = deps.clock->MonotonicMicros();
-    auto read = [asked = std::move(asked), packed,
+    auto read = [this, asked = std::move(asked), packed,
                  copy = std::string(body)](const std::shared_ptr<ReplyChannel>& channel) mutable {
       asked.channel = channel;
       packed ? Unpack(std::move(asked), copy) : Read(std::move(asked), copy);
@@ -116,7 +117,7 @@ class SqlRoute final : public Route {
     asked.channel->Complete(ErrorResponse(reply, static_cast<double>(took) / 1000.0));
   }
 
-  static void Unpack(PendingSqlRequest&& asked, std::string_view body) {
+  void Unpack(PendingSqlRequest&& asked, std::string_view body) const {
     std::string plain;
     const InflateOutcome outcome = InflateGzip(body, asked.limit, &plain);
     if (outcome != InflateOutcome::kOk) {
@@ -134,7 +135,7 @@ class SqlRoute final : public Route {
   }
 
   // `memory`: of the body, until the answer is made.
-  static void Read(PendingSqlRequest&& asked, std::string_view text, MemoryShare memory = {}) {
+  void Read(PendingSqlRequest&& asked, std::string_view text, MemoryShare memory = {}) const {
     if (!asked.form.empty()) return ReadForm(std::move(asked), text);
     const Status status = ParseSqlJson(text, &asked.request);
     if (!status.ok()) {
@@ -146,20 +147,23 @@ class SqlRoute final : public Route {
     asked.context->deps.sql->Execute(std::move(asked.request), std::move(answer));
   }
 
-  static void ReadForm(PendingSqlRequest&& asked, std::string_view text) {
-    std::unique_ptr<BodyReader> reader = MakeSqlFormReader(
-        asked.context, asked.form, std::move(asked.request), asked.started_micros, asked.limit);
+  void ReadForm(PendingSqlRequest&& asked, std::string_view text) const {
+    std::unique_ptr<BodyReader> reader =
+        MakeSqlFormReader(asked.context, files_, asked.form, std::move(asked.request),
+                          asked.started_micros, asked.limit);
     std::optional<Response> refusal = reader->Read(text);
     if (!refusal) return reader->Finish(asked.channel);
     reader.reset();
     asked.channel->Complete(std::move(*refusal));
   }
+
+  const engine::FileService* const files_;
 };
 
 }  // namespace
 
-void AddSqlRoute(Router* router) {
-  router->Add(net::Method::kPost, kSqlPath, std::make_unique<SqlRoute>());
+void AddSqlRoute(Router* router, const engine::FileService* files) {
+  router->Add(net::Method::kPost, kSqlPath, std::make_unique<SqlRoute>(files));
 }
 
 }  // namespace kalamdb::server

@@ -40,9 +40,11 @@ Status AppendToFile(const std::string& path, std::string_view bytes) {
 
 class SqlForm final : public BodyReader, private net::FormVisitor {
  public:
-  SqlForm(ServerContext* context, std::string_view content_type, engine::SqlRequest caller,
-          int64_t started_micros, size_t most_text, int64_t token_expires_seconds)
+  SqlForm(ServerContext* context, const engine::FileService* service, std::string_view content_type,
+          engine::SqlRequest caller, int64_t started_micros, size_t most_text,
+          int64_t token_expires_seconds)
       : context_(context),
+        service_(service),
         limits_(context->config.files),
         staging_(context->staging),
         started_micros_(started_micros),
@@ -122,7 +124,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   }
 
   Status BeginFile(const net::FormPart& part) {
-    if (context_->deps.files == nullptr) return NotImplemented("This server stores no files");
+    if (service_ == nullptr) return NotImplemented("This server stores no files");
     if (++file_parts_ > limits_.max_files_per_request) {
       return Fault("TOO_MANY_FILES", fmt::format("Too many files: maximum {} allowed",
                                                  limits_.max_files_per_request));
@@ -185,7 +187,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
     engine::SqlRequest request = request_;
     KDB_RETURN_IF_ERROR(ParseFields({fields_.sql, std::nullopt, fields_.ns}, &request));
     KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request.sql));
-    const Status status = context_->deps.files->CheckUpload(request, placeholders);
+    const Status status = service_->CheckUpload(request, placeholders);
     // The table may be in a namespace that a later part names.
     return status.code() == ErrorCode::kTableNotFound && !fields_.ns ? Status() : status;
   }
@@ -215,7 +217,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
       if (std::ranges::count(placeholders, file.first, &sql::FilePlaceholder::name) != 0) continue;
       return Fault("EXTRA_FILE", fmt::format("The statement has no FILE(\"{}\")", file.first));
     }
-    return context_->deps.files->Store(&request_, placeholders, &files_);
+    return service_->Store(&request_, placeholders, &files_);
   }
 
   void DeleteStaged() {
@@ -251,6 +253,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   }
 
   ServerContext* const context_;
+  const engine::FileService* const service_;
   const FilesSection& limits_;
   const std::shared_ptr<StagingBudget> staging_;
   const int64_t started_micros_;
@@ -276,11 +279,13 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
 
 }  // namespace
 
-std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
+std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context,
+                                              const engine::FileService* service,
+                                              std::string_view content_type,
                                               engine::SqlRequest caller, int64_t started_micros,
                                               size_t most_text, int64_t token_expires_seconds) {
-  return std::make_unique<SqlForm>(context, content_type, std::move(caller), started_micros,
-                                   most_text, token_expires_seconds);
+  return std::make_unique<SqlForm>(context, service, content_type, std::move(caller),
+                                   started_micros, most_text, token_expires_seconds);
 }
 
 }  // namespace kalamdb::server

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "engine/sql_service.h"
+#include "routes/route_deps.h"
 #include "server/body_stream.h"
 
 namespace kalamdb::server {
@@ -13,9 +14,11 @@ namespace kalamdb::server {
 // The largest form that is held in memory. In a streamed form, the files do not count towards it.
 inline constexpr size_t kMaxFormBytes = 10 << 20;
 
-// `caller` is a request in which only the sender is filled in. `most_text` limits the bytes of the
+// `service` is null if the server stores no files. `caller` is a request in which only the sender is filled in. `most_text` limits the bytes of the
 // form that are not the content of a file. Only a form with files may outlast its token.
-std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context, std::string_view content_type,
+std::unique_ptr<BodyReader> MakeSqlFormReader(ServerContext* context,
+                                              const engine::FileService* service,
+                                              std::string_view content_type,
                                               engine::SqlRequest caller, int64_t started_micros,
                                               size_t most_text,
                                               int64_t token_expires_seconds = INT64_MAX);

@@ -57,6 +57,8 @@ struct UnreadGate {
 
 class TopicRoute : public Route {
  public:
+  explicit TopicRoute(topics::Broker* broker) : broker_(broker) {}
+
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
   [[nodiscard]] size_t body_limit(const net::RequestHead&) const override {
     return topics::kMaxRequestBytes;
@@ -85,10 +87,13 @@ class TopicRoute : public Route {
     }
     return {};
   }
+
+  topics::Broker* const broker_;
 };
 
 class ConsumeRoute final : public TopicRoute {
  public:
+  using TopicRoute::TopicRoute;
   void Handle(Exchange* x) const override {
     Result<topics::Fetch> fetch = topics::ParseFetch(x->body);
     if (const Status bad = Accept(*x, "consumption", &fetch); !bad.ok()) {
@@ -111,13 +116,14 @@ class ConsumeRoute final : public TopicRoute {
                  topic = fetch->topic](const Result<topics::Batch>& batch) {
       channel->Complete(BatchResponse(topic, batch));
     };
-    deps.topics->Consume(fetch.Take(), std::move(wanted), std::move(done),
-                         UnreadGate{&x->context->unread_answers, deps.clock, x->identity.user});
+    broker_->Consume(fetch.Take(), std::move(wanted), std::move(done),
+                     UnreadGate{&x->context->unread_answers, deps.clock, x->identity.user});
   }
 };
 
 class AckRoute final : public TopicRoute {
  public:
+  using TopicRoute::TopicRoute;
   void Handle(Exchange* x) const override {
     Result<topics::Acknowledgement> ack = topics::ParseAcknowledgement(x->body);
     if (const Status bad = Accept(*x, "acknowledgment", &ack); !bad.ok()) {
@@ -130,16 +136,17 @@ class AckRoute final : public TopicRoute {
       channel->Complete(
           Response::Json(200, fmt::format(R"({{"success":true,"acknowledged_offset":{}}})", upto)));
     };
-    x->context->deps.topics->Acknowledge(*ack, std::move(done));
+    broker_->Acknowledge(*ack, std::move(done));
   }
 };
 
 }  // namespace
 
-void AddTopicRoutes(Router* router) {
+void AddTopicRoutes(Router* router, topics::Broker* broker) {
   router->Add(net::Method::kPost, std::string(topics::kConsumePath),
-              std::make_unique<ConsumeRoute>());
-  router->Add(net::Method::kPost, std::string(topics::kAckPath), std::make_unique<AckRoute>());
+              std::make_unique<ConsumeRoute>(broker));
+  router->Add(net::Method::kPost, std::string(topics::kAckPath),
+              std::make_unique<AckRoute>(broker));
 }
 
 }  // namespace kalamdb::server

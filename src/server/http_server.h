@@ -15,37 +15,26 @@
 #include "base/latency_histogram.h"
 #include "base/logging.h"
 #include "base/memory_guard.h"
-#include "base/prometheus_text.h"
 #include "base/send_memory.h"
 #include "base/status.h"
 #include "catalog/catalog.h"
 #include "cluster/gate.h"
-#include "cluster/store_copy.h"
 #include "config/config.h"
 #include "engine/sql_service.h"
 #include "live/session.h"
 #include "server/open_sockets.h"
-#include "storage/hot_store.h"
 #include "workers/workers.h"
-
-namespace kalamdb::engine {
-class FileService;
-}
-namespace kalamdb::topics {
-class Broker;
-}
 
 namespace kalamdb::server {
 
 class Telemetry;
 class Router;
 
-// What the server works with; everything outlives it. `sessions` null: built without live queries,
-// so routes that take the socket are 404.
+// What connections work with; everything outlives the server. `sessions` null: built without live
+// queries, so routes that take the socket are 404.
 struct ServerDeps {
   const ServerConfig* config = nullptr;
   const Clock* clock = nullptr;
-  int64_t started_micros = 0;  // of the process, by the monotonic clock
   Logger* log = nullptr;
   std::shared_ptr<const Router> router;
   std::shared_ptr<const Router> leader_router;  // null unless this server leads a cluster
@@ -55,28 +44,16 @@ struct ServerDeps {
   auth::AuditLog* audit = nullptr;
   workers::Workers* workers = nullptr;
   engine::SqlService* sql = nullptr;
-  const engine::FileService* files = nullptr;  // null: there are none
-  topics::Broker* topics = nullptr;
   live::SessionFactory* sessions = nullptr;
   // In a cluster; null: this server is alone.
   cluster::Gate* cluster = nullptr;
-  std::function<bool()> store_hangs;             // runs on I/O threads
-  cluster::CopySource* copy = nullptr;           // for nodes that join
   bool follows = false;                          // another node decides
   Telemetry* telemetry = nullptr;                // may be null
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
-  storage::HotStore* store = nullptr;            // may be null; what /health looks at
-  std::function<void()> recover_store;           // has a worker try it; may be empty
   std::shared_ptr<MemoryBudget> request_memory;  // of all bodies; null: one by the configuration
   SendMemory* send_memory = nullptr;             // counts the queues of live queries; may be null
   MemoryGuard* memory_guard = nullptr;           // null: the process has no budget
   size_t max_sockets = 0;  // connections of all kinds; 0: by the configuration alone
-  // Reports for operators as JSON, made on a worker; may be empty.
-  std::function<std::string()> memory_report;
-  // Likewise as Prometheus reads it, without what the server itself counts.
-  std::function<void(PrometheusText*)> metrics;
-  std::string version;
-  std::string build_date;
 
   [[nodiscard]] auth::LoginReporter logins() const { return {audit, log}; }
 };

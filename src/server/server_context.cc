@@ -9,14 +9,6 @@ namespace kalamdb::server {
 
 namespace {
 
-std::string HealthyAnswer(const ServerDeps& deps) {
-  std::string body = R"({"status":"healthy","version":)";
-  AppendJsonString(&body, deps.version);
-  body += R"(,"api_version":"v1","build_date":)";
-  AppendJsonString(&body, deps.build_date);
-  return body + '}';
-}
-
 // Each node sends one request at a time; the largest takes half of this.
 constexpr size_t kNodeMemoryBytes = 1 << 30;
 
@@ -42,8 +34,7 @@ ServerContext::ServerContext(const ServerDeps& d)
               : std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes)),
       node_memory(d.cluster == nullptr ? nullptr
                                        : std::make_shared<MemoryBudget>(kNodeMemoryBytes)),
-      staging(std::make_shared<StagingBudget>(config.files.max_size_bytes)),
-      healthy_answer(HealthyAnswer(d)) {}
+      staging(std::make_shared<StagingBudget>(config.files.max_size_bytes)) {}
 
 ServerContext::~ServerContext() = default;
 

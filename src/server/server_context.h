@@ -62,8 +62,7 @@ struct ServerContext {
   std::unique_ptr<net::TlsEndpoint> tls;         // null: connections are not encrypted
   const storage::DataDirectory data{config.storage.data_path};
   const std::string temp_directory = data.Path(storage::part::kTemporary);
-  const std::string healthy_answer;  // of /health; monitors ask often
-  std::string api_address;           // host:port, as clients reach it
+  std::string api_address;  // host:port, as clients reach it
 
   std::atomic<bool> shutting_down{false};
   // Set before shutting_down. The next server takes over the HTTP connections, and all requests

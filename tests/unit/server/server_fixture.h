@@ -294,13 +294,12 @@ class ServerTest : public testing::Test {
     deps.users = users_.get();
     deps.audit = audit_.get();
     deps.workers = workers_.get();
-    deps.router = MakeRouter();
+    RouteDeps routes;
+    routes.health = {"0.0.1", "today", 0, [this] { return store_->WriteProblem(); }};
+    deps.router = MakeRouter(routes);
     deps.sql = &sql_;
     deps.sessions = live_ ? &sessions_ : nullptr;
-    deps.store = store_.get();
     deps.max_sockets = max_sockets_;
-    deps.version = "0.0.1";
-    deps.build_date = "today";
     auto server = HttpServer::Start(deps);
     ASSERT_TRUE(server.ok()) << server.status().message();
     server_ = std::move(*server);
