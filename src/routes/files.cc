@@ -129,10 +129,7 @@ class FileRoute final : public Route {
     if (fmt::format("&{}", head.query()).find("&user_id=") != std::string::npos) {
       address->user = QueryParameter(head.query(), "user_id").value_or("");
       // It writes to the audit log, as EXECUTE AS USER does.
-      if (!x->context->AllowStatement(x->identity.user)) {
-        return x->Answer(EnvelopeError(*x, 429, "RATE_LIMIT_EXCEEDED",
-                                       x->context->TooManyStatements().message()));
-      }
+      if (auto refusal = RequireStatementRate(*x)) return x->Answer(std::move(*refusal));
     }
     Download download{files_,
                       deps.log,

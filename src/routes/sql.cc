@@ -27,8 +27,7 @@ class SqlRoute final : public Route {
 
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;
-    if (x->context->AllowStatement(x->identity.user)) return std::nullopt;
-    return EnvelopeError(*x, 429, "RATE_LIMIT_EXCEEDED", x->context->TooManyStatements().message());
+    return RequireStatementRate(*x);
   }
 
   std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {

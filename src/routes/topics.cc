@@ -17,9 +17,7 @@ Response TopicError(const Status& status) {
   std::string body = R"({"error":)";
   AppendJsonString(&body, status.message());
   body += fmt::format(R"(,"code":"{}"}})", error.code);
-  Response response = Response::Json(error.http_status, std::move(body));
-  if (error.http_status == 429) response.headers = kRetrySoon;
-  return response;
+  return Response::Json(error.http_status, std::move(body));
 }
 
 Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batch) {

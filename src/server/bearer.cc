@@ -36,6 +36,13 @@ std::optional<Response> RequireBearer(Exchange* exchange) {
   return RequireToken(exchange, token);
 }
 
+std::optional<Response> RequireStatementRate(const Exchange& exchange) {
+  ServerContext* const context = exchange.context;
+  if (context->AllowStatement(exchange.identity.user)) return std::nullopt;
+  return EnvelopeError(exchange, 429, "RATE_LIMIT_EXCEEDED",
+                       context->TooManyStatements().message());
+}
+
 bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock) {
   constexpr int64_t kGraceSeconds = 60;
   return clock.WallMillis() / 1000 - kGraceSeconds > token_expires_seconds;

@@ -14,6 +14,8 @@ namespace kalamdb::server {
 std::optional<Response> RequireToken(Exchange* exchange, std::string_view token);
 // The same for the token of the Authorization header.
 std::optional<Response> RequireBearer(Exchange* exchange);
+// Takes a statement from the rate of the authenticated account, or answers 429.
+std::optional<Response> RequireStatementRate(const Exchange& exchange);
 // Allows for an honest request that began just before its token expired.
 bool IsLongExpired(int64_t token_expires_seconds, const Clock& clock);
 // For a request whose body has arrived after its head. A client can delay that for hours, and

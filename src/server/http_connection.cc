@@ -386,7 +386,9 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
   if (!content_type.empty()) {
     out->append("content-type: ").append(content_type).append("\r\n");
   }
-  if (!streaming) {
+  if (status == 204 || status == 304) {
+    // They never have a body. A cache would take a length for that of the body it keeps.
+  } else if (!streaming) {
     out->append("content-length: ");
     const fmt::format_int digits(content_length);
     out->append(digits.data(), digits.size()).append("\r\n");
@@ -399,8 +401,10 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
     out->append("access-control-allow-origin: ").append(answer_.allowed_origin).append("\r\n");
   }
   out->append(headers);
-  if (status == 503 && AsciiLower(headers).find("retry-after:") == std::string::npos)
-    out->append(kRetrySoon);
+  if ((status == 429 || status == 503) &&
+      AsciiLower(headers).find("retry-after:") == std::string::npos) {
+    out->append("retry-after: 1\r\n");
+  }
   if (!answer_.keep_alive) {
     out->append("connection: close\r\n");
   } else if (answer_.http10) {

@@ -104,10 +104,7 @@ void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   // An upload is not refused here, because it has been stored already.
   if (exchange->context->unread_answers.HoldsTooMuch(account_, exchange->identity.role) &&
       exchange->stream == nullptr && !route->HasShortAnswer(*exchange)) {
-    Response refusal =
-        EnvelopeError(*exchange, 429, "RATE_LIMIT_EXCEEDED", UnreadAnswers::kRefusal);
-    refusal.headers = kRetrySoon;
-    return OnAnswer(std::move(refusal));
+    return OnAnswer(EnvelopeError(*exchange, 429, "RATE_LIMIT_EXCEEDED", UnreadAnswers::kRefusal));
   }
   const auto handle = [&](std::string_view decoded) {
     exchange->body = decoded;

@@ -114,9 +114,7 @@ class ChannelReply final : public Reply {
   ChannelReply(const ChannelReply&) = delete;
   ChannelReply& operator=(const ChannelReply&) = delete;
   void Complete(int http_status, std::string body) override {
-    Response response = Response::Json(http_status, std::move(body));
-    if (http_status == 429) response.headers = kRetrySoon;
-    channel_->Complete(std::move(response));
+    channel_->Complete(Response::Json(http_status, std::move(body)));
   }
   bool Begin(int http_status) override { return channel_->Begin(Response::Json(http_status, {})); }
   bool Write(std::string chunk) override { return channel_->Write(std::move(chunk)); }

@@ -14,9 +14,7 @@ namespace kalamdb::server {
 inline constexpr std::string_view kJsonType = "application/json";
 inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
 
-// Of answers that refuse because too much is waiting. Every 503 gets it when it is written.
-inline constexpr std::string_view kRetrySoon = "retry-after: 1\r\n";
-
+// A 429 or 503 without a Retry-After of its own gets one of a second when it is written.
 struct Response {
   int status = 200;
   std::string_view content_type;  // static text; empty: no such header

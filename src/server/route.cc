@@ -71,7 +71,6 @@ void Exchange::AnswerFrom(workers::WorkerPool* pool, std::string account,
 void Exchange::AnswerAfterHashing(workers::WorkerPool* pool, std::string account,
                                   std::function<Response()> make) {
   Response refusal = EnvelopeError(*this, 503, "NOT_LEADER", "The leader is changing; try again");
-  refusal.headers = kRetrySoon;
   AnswerFrom(
       pool, std::move(account),
       [server = context, refusal = std::make_shared<Response>(std::move(refusal)),
@@ -98,13 +97,10 @@ Response Route::RefuseBody(const Exchange& exchange, BodyFault fault) const {
 }
 
 Response Route::RefuseWork(const Exchange& exchange, int status) const {
-  Response refusal = status == 429
-                         ? EnvelopeError(exchange, status, "RATE_LIMIT_EXCEEDED",
-                                         "Too many requests of this client are waiting; try again")
-                         : EnvelopeError(exchange, status, "INTERNAL_ERROR",
-                                         "Too many requests are waiting; try again");
-  refusal.headers = kRetrySoon;
-  return refusal;
+  return status == 429 ? EnvelopeError(exchange, status, "RATE_LIMIT_EXCEEDED",
+                                       "Too many requests of this client are waiting; try again")
+                       : EnvelopeError(exchange, status, "INTERNAL_ERROR",
+                                       "Too many requests are waiting; try again");
 }
 
 }  // namespace kalamdb::server

@@ -134,7 +134,8 @@ class Transfers(FilesCase):
             self.assertTrue(download(self.ann, t, ref, **headers)[::2] == (200, LARGE), headers)
         status, headers, _ = download(self.ann, t, ref, Range="bytes=%d-" % MOST)
         self.assertEqual((status, headers["content-range"]), (416, "bytes */%d" % MOST))
-        self.assertEqual(download(self.ann, t, ref, If_None_Match='"other", W/' + etag)[::2], (304, b""))
+        status, headers, body = download(self.ann, t, ref, If_None_Match='"other", W/' + etag)
+        self.assertEqual((status, body, headers.get("content-length")), (304, b"", None))
         self.assertEqual(download(self.ben, t, ref, If_None_Match=etag)[0], 404)
         connection = self.server.connect()  # serves one request after the other
         for _ in range(2):
