@@ -9,6 +9,7 @@
 #include "base/characters.h"
 #include "base/id_source.h"
 #include "types/decimal.h"
+#include "types/file_ref.h"
 #include "types/float_text.h"
 #include "types/json_syntax.h"
 
@@ -182,6 +183,12 @@ Result<Datum> ToTextual(const Conversion& c) {
   if (IsTextual(c.from.kind)) {
     std::string_view value;
     if (c.to.kind == TypeKind::kJson && !ParseJson(c.from.text(), &value)) return c.Malformed();
+    if (c.to.kind == TypeKind::kFile && IsUnreadableFileRef(c.from.text())) {
+      return c.Refuse(
+          fmt::format("it would not keep its file, unless it is well-formed JSON of at most {} "
+                      "bytes and 32 levels",
+                      kMaxFileRefBytes));
+    }
     return Datum::Bytes(c.to.kind, c.from.text());
   }
   if (c.to.kind == TypeKind::kFile) return c.NoSuchCast();

@@ -34,6 +34,15 @@ std::string SlugOf(std::string_view name) {
   return slug;
 }
 
+// The commit thread calls this, and a client may write any text into the cell.
+std::optional<boost::json::value> ParseCell(std::string_view text,
+                                            boost::json::monotonic_resource* memory) {
+  if (text.size() > kMaxFileRefBytes) return std::nullopt;
+  boost::system::error_code bad;
+  boost::json::value value = boost::json::parse({text.data(), text.size()}, bad, memory);
+  return bad ? std::nullopt : std::optional(std::move(value));
+}
+
 }  // namespace
 
 std::string FileRefText(const FileRef& ref) {
@@ -45,14 +54,11 @@ std::string FileRefText(const FileRef& ref) {
 }
 
 std::optional<FileKey> ParseFileKey(std::string_view text) {
-  if (text.size() > kMaxFileRefBytes) return std::nullopt;
-  boost::system::error_code bad;
-  // The commit thread calls this, and a client may write any text into the cell.
   boost::json::monotonic_resource memory;
-  const boost::json::value value = boost::json::parse({text.data(), text.size()}, bad, &memory);
-  if (bad || !value.is_object()) return std::nullopt;
-  const std::optional<int64_t> id = ParseFileId(TextMember(value.get_object(), "id"));
-  const std::string_view digits = TextMember(value.get_object(), "sha256");
+  const std::optional<boost::json::value> value = ParseCell(text, &memory);
+  if (!value || !value->is_object()) return std::nullopt;
+  const std::optional<int64_t> id = ParseFileId(TextMember(value->get_object(), "id"));
+  const std::string_view digits = TextMember(value->get_object(), "sha256");
   if (!id || digits.size() != 2 * kSha256Bytes) return std::nullopt;
   FileKey key{*id, {}};
   for (size_t i = 0; i < digits.size(); i += 2) {
@@ -61,6 +67,12 @@ std::optional<FileKey> ParseFileKey(std::string_view text) {
     key.sha256 += static_cast<char>(high << 4 | low);
   }
   return key;
+}
+
+bool IsUnreadableFileRef(std::string_view text) {
+  boost::json::monotonic_resource memory;
+  return Trim(text).starts_with('{') && text.find(R"("sha256")") != std::string_view::npos &&
+         !ParseCell(text, &memory);
 }
 
 std::optional<int64_t> ParseFileId(std::string_view text) {

@@ -548,3 +548,16 @@ class Elsewhere(unittest.TestCase):
             done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "files.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
                                   env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
             self.assertEqual(json.loads(done.stdout), [])
+
+
+class Cells(FilesCase):
+    def test_a_cell_that_would_lose_its_file_is_refused(self):
+        t = self.table("edited")
+        ref = insert(self.ann, t, 1, b"hello")
+        for change in ({"name": "cat \ud83d"}, {"thumbnail": "x" * 9000}, {"deep": json.loads("[" * 40 + "]" * 40)}):
+            for sql in ("UPDATE %s SET f = $1 WHERE id = 1", "INSERT INTO %s VALUES (2, $1)"):
+                with self.assertRaisesRegex(SqlError, "would not keep its file"):
+                    self.ann.sql(sql % t, [json.dumps(json.loads(ref) | change)])
+        self.ann.sql("UPDATE %s SET f = $1 WHERE id = 1" % t, [json.dumps(json.loads(ref) | {"caption": "fine"})])
+        self.ann.sql("INSERT INTO %s VALUES (3, 'no reference'), (4, '{\"sha256\": 1}')" % t)
+        self.assertEqual(download(self.ann, t, ref)[::2], (200, b"hello"))
