@@ -214,6 +214,12 @@ Status Refuse(std::string_view what) {
       what));
 }
 
+bool ReturnsRows(const sql::Expr& e) {
+  const expr::FunctionInfo* const function =
+      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
+  return function != nullptr && function->kind == expr::FunctionKind::kTable;
+}
+
 Status CheckShape(const sql::Select& s, bool in) {
   const bool plain = s.with.empty() && s.set_op == sql::SetOp::kNone && s.values.empty() &&
                      !s.distinct && s.distinct_on.empty() && s.group_by.empty() &&
@@ -224,9 +230,10 @@ Status CheckShape(const sql::Select& s, bool in) {
       !s.from[0]->column_aliases.empty()) {
     return Refuse("from one table");
   }
-  // An aggregate would make a row out of none.
+  // A look-up does not compute the select list of EXISTS, so that list must not change the number of rows.
   for (const sql::SelectItem& item : s.items) {
     if (ContainsAggregate(*item.expr)) return Refuse("without aggregates");
+    if (sql::AnyNode(*item.expr, ReturnsRows)) return Refuse("without functions that return rows");
   }
   if (in && (s.items.size() != 1 || s.items[0].expr->kind == sql::ExprKind::kStar)) {
     return Refuse("of one column");

@@ -253,6 +253,9 @@ CREATE POLICY p ON guarded USING (EXISTS (SELECT CASE WHEN true THEN 1 ELSE coun
 statement error without aggregates
 CREATE POLICY p ON guarded USING (EXISTS (SELECT CASE max(level) WHEN 1 THEN 1 END FROM levels WHERE level = 1))
 
+statement error without functions that return rows
+CREATE POLICY p ON guarded USING (EXISTS (SELECT 1 + generate_series(1, 0) FROM levels))
+
 statement error needs a boolean expression, not INT
 INSERT INTO levels VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET level = 2 WHERE levels.level
 
