@@ -203,7 +203,7 @@ bool DefaultFunctionFits(Function function, TypeKind kind) {
   switch (function) {
     case Function::kNow:
       return IsDateTimeKind(kind) || kind == TypeKind::kDate || kind == TypeKind::kTime ||
-             IsTextual(kind);
+             kind == TypeKind::kText;
     case Function::kNextValue:
     case Function::kSnowflakeId:
       // A floating point number would round ids until two are the same.

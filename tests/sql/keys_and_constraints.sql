@@ -141,5 +141,8 @@ INSERT INTO tight (id) VALUES (1), (2)
 statement error DEFAULT SNOWFLAKE_ID does not fit column 'id' of type DOUBLE
 CREATE TABLE f (id DOUBLE PRIMARY KEY DEFAULT SNOWFLAKE_ID()) WITH (TYPE = 'SHARED')
 
+statement error DEFAULT NOW does not fit column 'j' of type JSON
+CREATE TABLE f (id INT PRIMARY KEY, j JSON NOT NULL DEFAULT NOW()) WITH (TYPE = 'SHARED')
+
 statement error cannot generate its values
 CREATE TABLE f (id FLOAT AUTO_INCREMENT, PRIMARY KEY (id)) WITH (TYPE = 'USER')
