@@ -29,10 +29,11 @@ struct DecodedChange {
   uint64_t* shared_units;           // see PassesFilterInline
 };
 
-// A version on which the filter fails was never shown, so its removal is not reported.
+// A version on whose values the filter fails was never shown, so its removal is not reported.
 Result<bool> Matched(const SubscriptionQuery& query, const DecodedChange& row, Arena* arena) {
   const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.shared_units, arena);
-  if (matched.code() == ErrorCode::kNeedsPool) return matched;
+  const ErrorCode code = matched.code();
+  if (code == ErrorCode::kNeedsPool || IsTransient(code) || IsOurFault(code)) return matched;
   return matched.ok() && *matched;
 }
 
