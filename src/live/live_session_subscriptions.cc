@@ -77,6 +77,11 @@ void LiveSession::Handle(SubscribeRequest request) {
     return frames_.Error("invalid_subscription",
                          {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot be empty"});
   }
+  // KILL LIVE QUERY could not name it.
+  if (request.id.find('\0') != std::string::npos) {
+    return frames_.Error(request.id,
+                         {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot contain NUL"});
+  }
   if (request.id.size() > kMaxIdBytes) {
     return frames_.Error(
         request.id,

@@ -270,6 +270,8 @@ class TestLive(unittest.TestCase):
         self.assertEqual(self.root.rows("SELECT live_id FROM system.live WHERE subscription_id = 'to-be-killed'"), [])
         self.assertEqual(killed.next()["code"], "SUBSCRIPTION_FAILED")
         self.assertEqual(self.ann.error("KILL LIVE QUERY 'x-y-z'").code, "PERMISSION_DENIED")
+        with self.assertRaisesRegex(SqlError, "cannot contain NUL"):
+            live.subscribe("SELECT * FROM " + t, sub_id="no SQL can name\0this")
         live.close()
 
     def test_a_dropped_table_ends_its_subscriptions_with_an_error(self):
