@@ -13,6 +13,7 @@
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
+#include "cluster/store_copy.h"
 #include "cold/storage_presence.h"
 #include "shard/local_executor.h"
 #include "storage/format_file.h"
@@ -25,10 +26,14 @@ constexpr std::string_view kSnowflakeCounter = "snowflake";
 constexpr std::string_view kRestoredCounter = "restored";
 
 // What an earlier run left of spilled queries and batches.
-void CleanTemporary(const std::string& path) {
+void CleanTemporary(const std::string& path, bool changes_role) {
   std::error_code error;
   if (const auto entries = ListDirectory(path); entries.ok()) {
-    for (const auto& entry : *entries) std::filesystem::remove_all(entry, error);
+    for (const auto& entry : *entries) {
+      // The other nodes wait for this one, and a copy has as many files as the data.
+      if (changes_role && entry.filename() == cluster::kKeptCopiesDirectory) continue;
+      std::filesystem::remove_all(entry, error);
+    }
   }
 }
 
@@ -111,8 +116,9 @@ Status DataLayer::OpenFiles() {
 Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObserver* observer) {
   const storage::DataDirectory& data = runtime_.data;
   store = std::move(kept);
-  if (store == nullptr) KDB_RETURN_IF_ERROR(OpenFiles());
-  CleanTemporary(data.Path(storage::part::kTemporary));
+  const bool changes_role = store != nullptr;
+  if (!changes_role) KDB_RETURN_IF_ERROR(OpenFiles());
+  CleanTemporary(data.Path(storage::part::kTemporary), changes_role);
   if (runtime_.node != nullptr) KDB_RETURN_IF_ERROR(runtime_.node->Open(store.get()));
   catalog =
       std::make_unique<catalog::Catalog>(store.get(), runtime_.config.memory.table_cache_bytes);

@@ -21,16 +21,25 @@ cold::Storages::StorageOfUser ServiceLayer::StorageOfUser() {
   };
 }
 
+bool ServiceLayer::RunInBackground(std::function<void()> run) {
+  runtime_.activity->Touch();  // so that a quiet step follows
+  return runtime_.workers->jobs.TryRun("system", std::move(run));
+}
+
+void ServiceLayer::OpenCopySource() {
+  copy = std::make_unique<cluster::CopySource>(cluster::CopySourceDeps{
+      runtime_.node, data_.store.get(), runtime_.data, &runtime_.clock, runtime_.log,
+      &runtime_.stopping, std::bind_front(&ServiceLayer::RunInBackground, this),
+      std::bind_front(&Runtime::CallAfter, &runtime_)});
+}
+
 void ServiceLayer::OpenReclaimer() {
   cluster::ReclaimerDeps d{runtime_.node,        copy.get(),      data_.store.get(),
                            data_.executor.get(), &runtime_.clock, runtime_.log};
   d.storages = data_.storages.get();
   d.has_swept_vectors = std::bind_front(&vectors::IndexFiles::HasSwept, data_.vector_files.get());
   d.erasure_delay_millis = int64_t{runtime_.config.cluster.erasure_delay_secs} * 1000;
-  d.run_on_worker = [this](std::function<void()> run) {
-    runtime_.activity->Touch();  // so that a quiet step follows
-    return runtime_.workers->jobs.TryRun("system", std::move(run));
-  };
+  d.run_on_worker = std::bind_front(&ServiceLayer::RunInBackground, this);
   d.call_after = std::bind_front(&Runtime::CallAfter, &runtime_);
   reclaimer = std::make_unique<cluster::Reclaimer>(std::move(d));
 }
@@ -122,7 +131,7 @@ Status ServiceLayer::Open() {
   audit =
       std::make_unique<auth::AuditLog>(data_.store.get(), data_.executor.get(), &runtime_.clock);
   if (runtime_.node != nullptr) {
-    copy = std::make_unique<cluster::CopySource>(runtime_.node, data_.store.get(), runtime_.data);
+    OpenCopySource();
     OpenReclaimer();
   }
   KDB_RETURN_IF_ERROR(OpenJobs());
@@ -181,6 +190,7 @@ Status ServiceLayer::EnsureRecords() {
 }
 
 void ServiceLayer::StartWork() {
+  if (copy != nullptr) copy->Start();
   if (reclaimer != nullptr) reclaimer->Start();
   if (data_.restored) {
     // If this fails, the next start acts as after another restore, but keeps the data.

@@ -42,6 +42,9 @@ class ServiceLayer {
   std::unique_ptr<auth::Authenticator> authenticator;
 
  private:
+  // For work of the cluster that is no job. False: the pool is full.
+  bool RunInBackground(std::function<void()> run);
+  void OpenCopySource();
   void OpenReclaimer();
   Status OpenJobs();
   void OpenTopics();

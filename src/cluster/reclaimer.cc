@@ -166,7 +166,7 @@ Result<bool> Reclaimer::WipeLog(uint64_t position) {
   if (!wiped) return false;
   // A copy that has begun meanwhile may have the old files. The order then stays, so that it is
   // copied too.
-  return deps_.copies->RemoveAbandoned();
+  return deps_.copies->RemoveAll();
 }
 
 }  // namespace kalamdb::cluster

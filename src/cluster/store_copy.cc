@@ -17,6 +17,7 @@
 #include "base/local_files.h"
 #include "base/percent.h"
 #include "base/secret_file.h"
+#include "base/whole_number.h"
 #include "client/http_client.h"
 #include "cluster/copy_repair.h"
 #include "cluster/file_entry.h"
@@ -35,10 +36,10 @@ constexpr int kRetryMillis = 300;
 // After a damaged copy. The next one is probably damaged too, and costs the leader as much.
 constexpr int kDamageRetryMillis = 10'000;
 constexpr std::chrono::seconds kHoldLogPeriod(10);
+// The first sweep leaves the disk to a change of the leader.
+constexpr int64_t kFirstSweepMillis = 1000, kSweepMillis = 30'000;
 // In the place of a copy's number: the files of the storage `local` as they are now.
 constexpr std::string_view kCurrentFiles = "current/storage/";
-// Enough copies for nodes that join at the same time, and for one that has given up.
-constexpr uint64_t kKeptCopies = 4;
 
 // The files below a directory of the data are replaced, never changed, so links to them are copies.
 constexpr CopyRules kLinks = {.never_changes = [](const fs::path&) { return true; },
@@ -204,7 +205,7 @@ class Fetch {
       KDB_RETURN_IF_ERROR(
           FetchFile(http, name, size, fs::path(directory_) / name.substr(name.find('/') + 1)));
     }
-    // The copy keeps files of the leader alive. If this request is lost, later copies remove it.
+    // The copy keeps files of the leader alive. If this request is lost, it expires.
     (void)Ask(http, "POST", kCopyPath, copy).ok();
     client::HttpClient asker(http->endpoint(), QuestionTimeouts());
     const std::jthread holder(
@@ -299,79 +300,100 @@ Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& b
   return last;
 }
 
+CopySource::CopySource(CopySourceDeps deps)
+    : deps_(std::move(deps)),
+      kept_(deps_.data.Path(part::kTemporary, kKeptCopiesDirectory), deps_.clock, &stop_) {
+  stop_.WatchServer(deps_.stopping);
+}
+
+void CopySource::Start() {
+  const Result<bool> left = FileExists(kept_.directory());
+  if (!left.ok() || *left) SweepAfter(kFirstSweepMillis);
+}
+
+void CopySource::SweepAfter(int64_t millis) {
+  if (sweep_scheduled_.exchange(true)) return;
+  deps_.call_after(millis, [this] {
+    sweep_scheduled_ = false;
+    if (!deps_.run_on_worker([this] { Sweep(); })) SweepAfter(kSweepMillis);
+  });
+}
+
+void CopySource::Sweep() {
+  const Result<bool> gone = kept_.RemoveAbandoned();
+  if (*deps_.stopping || (gone.ok() && *gone)) return;
+  if (!gone.ok()) {
+    deps_.log->Repeated(LogLevel::kWarn, "cluster", "a copy for another node stays on the disk: {}",
+                        gone.status().message());
+  }
+  SweepAfter(kSweepMillis);
+}
+
 Result<std::string> CopySource::Begin(std::optional<uint64_t> behind) {
+  Gate& gate = deps_.node->gate();
   // The base only rises, so the copy's will be beyond `behind` too.
-  const bool ahead = behind && node_->gate().status().base > *behind;
-  if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
-  const std::lock_guard lock(mutex_);
-  const fs::path all = copies_path_;
-  const fs::path directory = all / fmt::to_string(++number_);
-  std::error_code error;
-  fs::remove_all(all / fmt::to_string(number_ - kKeptCopies), error);
-  fs::create_directories(directory, error);
-  if (error) return FileError("make", directory, error);
-  if (Status made = MakeCopy(storage::DataDirectory(directory)); !made.ok()) {
-    fs::remove_all(directory, error);  // the disk may be full
-    return made;
-  }
+  const bool ahead = behind && gate.status().base > *behind;
+  if (!ahead && !gate.HoldsLeaderLease()) return NotLeader();
   std::string files;
-  KDB_RETURN_IF_ERROR(ForEachFileBelow(directory, [&](const fs::path& path) -> Status {
-    const uint64_t size = fs::file_size(path, error);
-    if (error) return FileError("read", path, error);
-    fmt::format_to(std::back_inserter(files), "{} {}\n", size,
-                   path.lexically_relative(all).string());
+  const Status made = kept_.Add([&](const fs::path& directory) -> Status {
+    KDB_RETURN_IF_ERROR(MakeCopy(storage::DataDirectory(directory)));
+    KDB_RETURN_IF_ERROR(ForEachFileBelow(directory, [&](const fs::path& path) -> Status {
+      std::error_code error;
+      const uint64_t size = fs::file_size(path, error);
+      if (error) return FileError("read", path, error);
+      fmt::format_to(std::back_inserter(files), "{} {}\n", size,
+                     path.lexically_relative(kept_.directory()).string());
+      return stop_.Check();
+    }));
+    if (!ahead && !gate.HoldsLeaderLease()) return NotLeader();
+    // Until its log names a second node, the first one draws a new history at each start.
+    if (!ahead && gate.status().members.size() == 1) {
+      return {ErrorCode::kUnavailable, "the leader has not stored the new member yet"};
+    }
     return {};
-  }));
-  if (!ahead && !node_->gate().HoldsLeaderLease()) return NotLeader();
-  // Until its log names a second node, the first one draws a new history at each start.
-  if (!ahead && node_->gate().status().members.size() == 1) {
-    return Status(ErrorCode::kUnavailable, "the leader has not stored the new member yet");
-  }
+  });
+  SweepAfter(kSweepMillis);
+  KDB_RETURN_IF_ERROR(made);
   return files;
 }
 
 Status CopySource::MakeCopy(const storage::DataDirectory& copy) {
-  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(data_));
-  KDB_RETURN_IF_ERROR(CheckRoomForCopy(data_, copy.root()));
+  KDB_RETURN_IF_ERROR(CheckStorageIsMounted(deps_.data));
+  KDB_RETURN_IF_ERROR(CheckRoomForCopy(deps_.data, copy.root()));
   // OWNER is copied too, so that all nodes claim storages with one id (cold::Storages::Claim).
-  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(data_.Path(part::kOwner)).status());
+  KDB_RETURN_IF_ERROR(ReadOrCreateSecret(deps_.data.Path(part::kOwner)).status());
   // In this order: the log goes back to something that the store has.
-  node_->HoldLog();
+  deps_.node->HoldLog();
   // No file that the checkpoint names is deleted while this snapshot is read.
-  const storage::SnapshotPtr reader = store_->GetSnapshot();
-  KDB_RETURN_IF_ERROR(node_->CheckpointLog(copy.Path(part::kLog)));
-  KDB_RETURN_IF_ERROR(store_->Checkpoint(copy.Path(part::kStore)));
+  const storage::SnapshotPtr reader = deps_.store->GetSnapshot();
+  KDB_RETURN_IF_ERROR(deps_.node->CheckpointLog(copy.Path(part::kLog)));
+  KDB_RETURN_IF_ERROR(deps_.store->Checkpoint(copy.Path(part::kStore)));
   std::error_code error;
+  CopyRules links = kLinks;
+  links.stop = &stop_;
   for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
-    KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(data_.Path(one)));
+    KDB_ASSIGN_OR_RETURN(const bool has_part, FileExists(deps_.data.Path(one)));
     if (!has_part || fs::exists(copy.Path(one), error)) continue;
-    KDB_RETURN_IF_ERROR(CopyTree(data_.Path(one), copy.Path(one), kLinks));
+    KDB_RETURN_IF_ERROR(CopyTree(deps_.data.Path(one), copy.Path(one), links));
   }
   return {};
 }
 
-void CopySource::End(uint64_t number) {
-  const std::lock_guard lock(mutex_);
-  std::error_code error;
-  fs::remove_all(fmt::format("{}/{}", copies_path_, number), error);
+Result<bool> CopySource::RemoveAll() {
+  return kept_.RemoveAllUnless([this] { return deps_.node->HoldsLog(); });
 }
 
-Result<bool> CopySource::RemoveAbandoned() {
-  const std::lock_guard lock(mutex_);
-  if (node_->HoldsLog()) return false;
-  std::error_code error;
-  fs::remove_all(copies_path_, error);
-  if (error) return FileError("remove", copies_path_, error);
-  return true;
-}
-
-Result<std::string> CopySource::Read(std::string_view name, uint64_t from) const {
+Result<std::string> CopySource::Read(std::string_view name, uint64_t from) {
   if (!IsInside(name)) return NotFound("no such file");
   const bool current = name.starts_with(kCurrentFiles);
-  if (!current) node_->HoldLog();
-  const std::string path = current
-                               ? data_.Path(part::kLocalStorage, name.substr(kCurrentFiles.size()))
-                               : fmt::format("{}/{}", copies_path_, name);
+  if (!current) {
+    deps_.node->HoldLog();
+    const std::optional<uint64_t> number = ParseWhole<uint64_t>(name.substr(0, name.find('/')));
+    if (!number || !kept_.Touch(*number)) return NotFound("no such file");
+  }
+  const std::string path =
+      current ? deps_.data.Path(part::kLocalStorage, name.substr(kCurrentFiles.size()))
+              : (kept_.directory() / name).string();
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return NotFound("no such file");
   std::string piece(kMaxCopiedPiece, '\0');

@@ -8,8 +8,9 @@
 //   <data>/copy/COMPLETE   written last
 #pragma once
 
+#include <atomic>
 #include <cstdint>
-#include <mutex>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/status.h"
+#include "cluster/kept_copies.h"
 #include "cluster/node_options.h"
 #include "cluster/replica_log.h"
 #include "storage/hot_store.h"
@@ -28,36 +30,50 @@ class Node;
 // An I/O thread sends each piece, and other requests wait meanwhile.
 inline constexpr size_t kMaxCopiedPiece = 512 << 10;
 
-// The side of the node that gives the copy. Thread-safe; all calls block.
+// Within the temporary directory. Only a CopySource deletes it while the process runs.
+inline constexpr char kKeptCopiesDirectory[] = "cluster-copy";
+
+struct CopySourceDeps {
+  Node* node = nullptr;
+  storage::HotStore* store = nullptr;
+  storage::DataDirectory data;
+  const Clock* clock = nullptr;
+  Logger* log = nullptr;
+  const std::atomic<bool>* stopping = nullptr;               // of the server
+  std::function<bool(std::function<void()>)> run_on_worker;  // false: refused
+  std::function<void(int64_t millis, std::function<void()>)> call_after;
+};
+
+// The side of the node that gives the copy. Thread-safe; all calls block. It outlives the calls
+// that it has scheduled.
 class CopySource {
  public:
-  // `data`: of this server; the copy is made below its tmp/.
-  CopySource(Node* node, storage::HotStore* store, storage::DataDirectory data)
-      : node_(node), store_(store), data_(std::move(data)) {}
+  explicit CopySource(CopySourceDeps deps);
+  // Has the copies of an earlier server deleted.
+  void Start();
   // Makes a copy and returns a line for each file: size, blank, name. The name begins with the
   // copy's number. Only the leader makes copies, unless this node has cut its own log beyond
   // `behind`, the last entry of the asking member's log
   // (docs/decisions/049-a-copy-without-a-leader.md).
   Result<std::string> Begin(std::optional<uint64_t> behind);
   // The copy is not needed any more.
-  void End(uint64_t number);
-  // Removes the copies of nodes that never came to End. False: a node may still read one.
-  Result<bool> RemoveAbandoned();
+  void End(uint64_t number) { kept_.Remove(number); }
+  // Removes all copies. False: a node may still read one.
+  Result<bool> RemoveAll();
   // At most kMaxCopiedPiece bytes of a file of a copy, or of "current/storage/<path>", with which
   // another node repairs its copy (cluster/copy_repair.h). kNotFound: there is no such file.
-  Result<std::string> Read(std::string_view name, uint64_t from) const;
+  Result<std::string> Read(std::string_view name, uint64_t from);
 
  private:
   Status MakeCopy(const storage::DataDirectory& copy);
+  // Deletes abandoned copies after that time, and again until no copy is left.
+  void SweepAfter(int64_t millis);
+  void Sweep();
 
-  Node* const node_;
-  storage::HotStore* const store_;
-  const storage::DataDirectory data_;
-  const std::string copies_path_ = data_.Path(storage::part::kTemporary, "cluster-copy");
-  std::mutex mutex_;
-  // Of the last copy. It starts from the clock, so that a node which still reads a copy of an
-  // earlier server never gets the files of a new one.
-  uint64_t number_ = static_cast<uint64_t>(SystemClock().WallMillis());
+  const CopySourceDeps deps_;
+  StopToken stop_;
+  KeptCopies kept_;
+  std::atomic<bool> sweep_scheduled_{false};
 };
 
 // URL of the leader, as another node knows it. kInvalidOperation when `interrupt_fd` becomes

@@ -1,4 +1,5 @@
 """Nodes that come back with an older disk, at other addresses, or after the others have changed."""
+import pathlib
 import shutil
 import threading
 import unittest
@@ -82,6 +83,13 @@ class TestReturns(ClusterTest):
         behind = "SELECT max(last_applied_log) - min(last_applied_log) FROM system.cluster"
         until(lambda: int(self.root.value(behind)) == 0, "it has applied all")
         self.assert_has_rows(old, 41)
+
+    def test_the_copies_of_a_former_leader_are_deleted_after_it_serves_again(self):
+        leader, heir, _ = self.serve()
+        left = pathlib.Path(leader.directory, "data/tmp/cluster-copy")
+        (left / "9/storage").mkdir(parents=True)
+        self.cluster.hand_to(heir)
+        until(lambda: not left.exists(), "the copy is deleted")
 
     def test_all_nodes_move_at_once(self):
         nodes = self.serve()
