@@ -765,6 +765,12 @@ class TestValues(PgTest):
         self.db.execute("SET statement_timeout = 7000")
         self.assertEqual(self.value("SELECT set_config('statement_timeout', NULL, false)"), "0")
 
+    def test_copy_writes_no_nul(self):
+        for options in ("", "CSV"):
+            sql = r"""COPY (SELECT '{"a": "x\u0000y"}'::json ->> 'a') TO STDOUT """ + options
+            with self.assertRaisesRegex(psycopg.Error, "contains NUL"), self.db.cursor().copy(sql) as copy:
+                list(copy)
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
