@@ -359,7 +359,8 @@ class Translation final : public sql::TreeWalk {
     } else if (MarkOf(type) == TypeMark::kInterval) {
       *e = sql::BuildNode(ExprKind::kInterval, {}, std::move(*e));
       SpellInterval(e);
-    } else if (NeedsCast(type.kind)) {
+    } else if (NeedsCast(type.kind) || IsFloating(type.kind)) {
+      // Without its cast, a DOUBLE would count as a number of JSON, which means its digits.
       *e = CastTo(type, std::move(*e));
     }
   }

@@ -771,6 +771,11 @@ class TestValues(PgTest):
             with self.assertRaisesRegex(psycopg.Error, "contains NUL"), self.db.cursor().copy(sql) as copy:
                 list(copy)
 
+    def test_a_declared_float_stays_one_beside_a_decimal(self):
+        self.assertEqual(self.db.execute("SELECT round((1000000000.10::numeric(20, 2) * %s)::numeric, 2)::text, 1.01::numeric(20, 2) = %s",
+                                         [4e-11, 1.0099999999999]).fetchall(), [("0.04", False)])
+        self.assertEqual(self.db.execute("SELECT %s::text", [psycopg.types.numeric.Float4(0.1)]).fetchall(), [("0.1",)])
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
