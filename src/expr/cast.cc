@@ -170,8 +170,9 @@ Result<ExprPtr> MakeCast(ExprPtr arg, DataType to, bool try_cast) {
 }
 
 ExprPtr MakeColumnCoercion(ExprPtr arg, DataType to, std::string column) {
-  // Bounds of DECIMAL and EMBEDDING are of the value, so equal types are not enough.
-  if (arg->type() == to && to.kind != TypeKind::kDecimal && to.kind != TypeKind::kEmbedding) {
+  // The bounds of these types are of the value, so equal types are not enough.
+  constexpr auto kBounded = KindSet(TypeKind::kDecimal, TypeKind::kEmbedding, TypeKind::kJson);
+  if (arg->type() == to && !KindIn(to.kind, kBounded)) {
     return arg;
   }
   if (IsConstant(*arg)) {

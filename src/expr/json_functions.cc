@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "base/json_text.h"
 #include "expr/json_scan.h"
 #include "expr/scalar.h"
 #include "expr/utf8.h"
@@ -387,6 +388,32 @@ class Containment {
   EvalFrame& frame_;
 };
 
+// Boost.JSON refuses two things that a JSON value may hold: half a surrogate pair, and an exponent
+// beyond 32 bits. This spells them so that it reads what the other functions read.
+std::string SpelledForBoost(std::string_view value) {
+  constexpr size_t kMostExponentDigits = 8;
+  std::string out;
+  for (JsonScanner scan(value); !scan.AtEnd();) {
+    const char* const begin = scan.at();
+    if (*begin == '"') {
+      (void)scan.String();
+      std::string plain;
+      AppendJsonUnescaped(&plain, {begin, scan.at()});
+      AppendJsonString(&out, plain);
+    } else if (IsDigit(*begin)) {
+      (void)scan.Value(0);
+      const std::string_view number(begin, scan.at());
+      const size_t exponent =
+          std::min(number.find_first_of("123456789", number.find_first_of("eE")), number.size());
+      out += number.substr(0, exponent + kMostExponentDigits);
+    } else {
+      out += *begin;
+      (void)scan.Take(*begin);
+    }
+  }
+  return out;
+}
+
 Datum ContainsJson(const ScalarCall& call, Args a) {
   json::parse_options options;
   options.max_depth = kMaxJsonDepth;
@@ -398,7 +425,13 @@ Datum ContainsJson(const ScalarCall& call, Args a) {
       parser.reset(&memory);
       boost::system::error_code bad;
       parser.write(a[i].text(), bad);
-      if (bad) return call.Null();
+      if (bad) {
+        std::string_view value;
+        if (!ParseJson(a[i].text(), &value)) return call.Null();
+        parser.reset(&memory);
+        parser.write(SpelledForBoost(value), bad);
+        if (bad) return call.Fail("@> cannot read a JSON document: " + bad.message());
+      }
       documents[i] = parser.release();
     }
     const bool holds = Containment(call.frame).Holds(documents[0], documents[1], true);

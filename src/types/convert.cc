@@ -363,7 +363,13 @@ Result<Datum> Convert(const Conversion& c) {
 
 Result<Datum> CoerceForColumn(const Datum& d, const DataType& to, std::string_view column,
                               Arena* arena) {
-  return Convert({d, to, arena, true, column});
+  const Conversion c{d, to, arena, true, column};
+  // Functions that build JSON do not count its levels, and readers take a deeper value for NULL.
+  std::string_view value;
+  if (!d.null && d.kind == TypeKind::kJson && to.kind == d.kind && !ParseJson(d.text(), &value)) {
+    return c.Refuse(fmt::format("it has more than {} levels", kMaxJsonDepth));
+  }
+  return Convert(c);
 }
 
 uint8_t DecimalPlaces(std::string_view text) {
