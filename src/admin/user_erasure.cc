@@ -94,6 +94,14 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
   return true;
 }
 
+// Asks the store to rewrite every file that has bytes of the erased rows.
+Result<storage::ReclaimRequest> WipeOf(const shard::OwnerEraser& eraser) {
+  storage::ReclaimRequest request;
+  request.thorough = true;
+  KDB_ASSIGN_OR_RETURN(request.ranges, eraser.Ranges());
+  return request;
+}
+
 Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
                                    jobs::JobContext* context) {
   storage::HotStore& store = *deps.sources.store;
@@ -111,16 +119,27 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     if (!context->refuse_kill()) return jobs::JobOutcome::Skipped("The job was killed");
     // Rows that were written during a wait go too, because the files that follow may hold them.
     shard::OwnerEraser eraser = new_eraser();
-    KDB_ASSIGN_OR_RETURN(size_t rows, EraseRows(deps, &eraser, *context));
+    KDB_ASSIGN_OR_RETURN(const size_t erased_rows, EraseRows(deps, &eraser, *context));
+    size_t rows = erased_rows;
     if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
-    // Reported last, so that it keeps nothing else.
+    // Its failure is reported at the end, so that the other data is erased anyway.
     const Status export_removed =
         backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user);
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     // This comes last, because a storage may be unreachable. A failure keeps the count.
     progress = fmt::format("{}{}", kFilesLeft, rows);
-    KDB_ASSIGN_OR_RETURN(const bool done, EraseFiles(deps, user, eraser, *context));
-    if (!done) return jobs::JobOutcome::AwaitFiles();
+    const Result<bool> done = EraseFiles(deps, user, eraser, *context);
+    if (!done.ok()) {
+      // A storage may be away for long, and the rows need not stay on this disk meanwhile. If this
+      // fails or somebody still reads them, they go when the job ends.
+      context->files->Release();
+      if (auto request = WipeOf(eraser); request.ok() && erased_rows != 0) {
+        request->deleted_by = store.LastWrite();
+        (void)jobs::Reclaim(&store, request.Take(), *context);
+      }
+      return done.status();
+    }
+    if (!*done) return jobs::JobOutcome::AwaitFiles();
     KDB_RETURN_IF_ERROR(export_removed);
     progress = fmt::format("{} {}", store.LastWrite(), rows);
     context->files->Release();
@@ -130,13 +149,11 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   const Result<bool> swept =
       deps.sources.vectors == nullptr ? true : deps.sources.vectors->HasSwept(erased_by);
   if (swept.ok() && !*swept) return jobs::JobOutcome::Again(kSweepPauseMillis);
-  storage::ReclaimRequest request;
-  request.thorough = true;
-  KDB_ASSIGN_OR_RETURN(request.ranges, new_eraser().Ranges());
+  KDB_ASSIGN_OR_RETURN(storage::ReclaimRequest request, WipeOf(new_eraser()));
   KDB_ASSIGN_OR_RETURN(const auto bytes,
                        jobs::ReclaimWhenUnread(&store, std::move(request), context));
   if (!bytes) return jobs::AwaitReaders();
-  KDB_RETURN_IF_ERROR(swept.status());  // last, so that it keeps no row on the disk
+  KDB_RETURN_IF_ERROR(swept.status());  // after the rows are wiped, which it must not prevent
   const std::string_view rows =
       std::string_view(context->progress).substr(context->progress.find(' ') + 1);
   return jobs::JobOutcome::Completed(fmt::format("Erased what '{}' owned: {} rows", user, rows));

@@ -1,5 +1,6 @@
 """An erasure is complete only when no file of the account is left, also after faults of an object store."""
 import glob
+import subprocess
 import os
 import time
 import unittest
@@ -31,6 +32,18 @@ class ErasureInBuckets(unittest.TestCase):
         wait_for(lambda: job(self.root, erasure)["status"] in ("retrying", "completed"))
         self.assertEqual(job(self.root, erasure)["status"], "retrying")
         return erasure
+
+    def test_the_rows_leave_the_disk_while_a_storage_refuses(self):
+        self.root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER', STORAGE_ID = 'b')")
+        self.ann.sql("INSERT INTO t VALUES (1, 'flushed')")
+        flush(self.root, "default.t")
+        self.ann.sql("INSERT INTO t VALUES (2, $1)", ["only-ann-wrote-this"])
+        search = ["grep", "-rl", "only-ann-wrote-this", self.server.directory + "/data"]
+        self.assertTrue(subprocess.run(search, capture_output=True).stdout)
+        with self.s3.fault("/ann/", 403, "<Error><Code>AccessDenied</Code></Error>", method="DELETE"):
+            erasure = self.erase_until_it_waits()
+            self.assertEqual(subprocess.run(search, capture_output=True).stdout, b"")
+        self.assertEqual(ended(self.root, erasure)["status"], "completed")
 
     def test_it_waits_for_files_that_a_merge_has_left_in_a_former_storage(self):
         self.root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = TRUE); ALTER USER ann SET STORAGE 'b'")
