@@ -248,12 +248,16 @@ TopicConsumers* LiveSession::ConsumersFor(std::string_view id) {
 
 void LiveSession::Handle(const AuthRequest& request) {
   if (authenticated()) return SayWhoThisIs();
-  if (!outbox()->AllowAuthAttempt()) {
+  const auth::TokenCheck check = deps().authenticator->CheckAccessToken(request.token);
+  const bool foreign = check.failure == auth::AuthFailure::kForeign;
+  // A good token takes no attempt: after a restart, all clients behind one address come at once.
+  if (!check.ok() && !outbox()->AllowAuthAttempt()) {
+    // This token may be good, and clients give up after 1008.
+    if (foreign) return End(1013, "Too many authentication attempts; try again");
     frames_.Text(AuthError("Too many authentication attempts. Please retry shortly."));
     return EndForRights();
   }
-  const auth::TokenCheck check = deps().authenticator->CheckAccessToken(request.token);
-  if (check.failure == auth::AuthFailure::kForeign) return AskIssuer(request);
+  if (foreign) return AskIssuer(request);
   FinishAuthentication(check, request.encoding);
 }
 

@@ -259,6 +259,16 @@ class TestLive(unittest.TestCase):
         self.seam("USER")
         self.seam("SHARED")
 
+    def test_good_tokens_leave_the_attempts_of_their_address_to_logins(self):
+        with Server(extra="[rate_limit]\nmax_auth_requests_per_ip_per_sec = 2\n") as server:
+            token = server.login().token
+            for _ in range(20):
+                live = Live(server, token)
+                self.addCleanup(live.close)
+                with self.assertRaisesRegex(SqlError, "missing"):
+                    live.subscribe("SELECT * FROM default.missing")
+            server.login()
+
     def test_sessions_are_counted_and_killed(self):
         t = self.table()
         live = Live(self.server, self.ann.token)
