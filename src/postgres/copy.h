@@ -72,6 +72,7 @@ class CopyMessages final : public RowFormat {
   void Begin(std::string* out, const std::vector<query::ResultColumn>& columns) override;
   Status Row(std::string* out, std::span<const Datum> cells) override;
   void End(std::string* out) override;
+  [[nodiscard]] bool is_export() const override { return true; }
 
  private:
   void AppendField(std::string* out, std::string_view text) const;

@@ -136,6 +136,12 @@ Status ResultWriter::Row(std::span<const Datum> cells) {
 void ResultWriter::EndRows(std::string_view /*as_user*/, bool truncated) {
   if (options_.format == nullptr) return;
   if (outcome_.kept != nullptr) outcome_.kept->messages = std::exchange(body_, {});
+  if (truncated && options_.format->is_export()) {
+    outcome_.failed = true;
+    return AppendError(&body_,
+                       LimitExceeded("[limits] of the server have cut the rows of this COPY"),
+                       options_.reader, {}, 0);
+  }
   if (truncated)
     AppendError(&body_, {.severity = "WARNING",
                          .state = kWarning,

@@ -39,6 +39,8 @@ class RowFormat {
   // After an error, `out` must not be sent.
   virtual Status Row(std::string* out, std::span<const Datum> cells) = 0;
   virtual void End(std::string* /*out*/) {}
+  // Whether a result that the server has cut is an error, and not only worth a warning.
+  [[nodiscard]] virtual bool is_export() const { return false; }
 };
 
 // As 'T' and 'D' messages, or the latter alone.

@@ -46,7 +46,7 @@ class Host {
   // Sends notifications of this session. Any thread may call it, also after the session has ended.
   using Publisher = std::function<void(const std::vector<Notify>&)>;
   virtual Publisher publisher() = 0;
-  // Ends the connection behind what out() has.
+  // Ends the connection once the bytes in out() are sent.
   virtual void End() = 0;
 };
 

@@ -765,6 +765,15 @@ class TestValues(PgTest):
         self.db.execute("SET statement_timeout = 7000")
         self.assertEqual(self.value("SELECT set_config('statement_timeout', NULL, false)"), "0")
 
+    def test_a_copy_that_the_limits_cut_fails(self):
+        with PgServer(limits="default_query_limit = 2") as server:
+            server.psql("-c", "CREATE TABLE three (id INT PRIMARY KEY); INSERT INTO three VALUES (1), (2), (3)")
+            with server.pg() as db:
+                with self.assertRaisesRegex(psycopg.Error, "cut the rows"), db.cursor().copy("COPY three TO STDOUT") as copy:
+                    list(copy)
+                with db.cursor().copy("COPY (SELECT id FROM three LIMIT 10) TO STDOUT") as copy:
+                    self.assertEqual(len(list(copy)), 3)
+
     def test_copy_writes_no_nul(self):
         for options in ("", "CSV"):
             sql = r"""COPY (SELECT '{"a": "x\u0000y"}'::json ->> 'a') TO STDOUT """ + options
