@@ -58,16 +58,11 @@ constexpr const char* kClusterVariables[] = {"KALAMDB_CLUSTER_ID",       "KALAMD
 
 // A half-configured cluster is worse than none: an operator who sets these expects other nodes.
 void RefuseClusterVariables(const Environment& env, Notes* notes) {
-  const char* first = nullptr;
   for (const char* name : kClusterVariables) {
-    if (first == nullptr && env.contains(name)) first = name;
+    if (!env.contains(name)) continue;
+    return notes->Fail(fmt::format(
+        "{} has no effect: a cluster is described in the section [cluster]; unset it", name));
   }
-  if (first == nullptr) return;
-  if (!env.contains("KALAMDB_NODE_ID") && !env.contains("KALAMDB_CLUSTER_NODE_ID")) {
-    return notes->Fail("KALAMDB_NODE_ID is required when overriding cluster settings");
-  }
-  notes->Fail(fmt::format(
-      "{} has no effect: a cluster is described in the section [cluster]; unset it", first));
 }
 
 }  // namespace

@@ -265,6 +265,14 @@ void WarnOfZeroLimits(ServerConfig* config) {
       {"rate_limit.max_auth_requests_per_ip_per_sec", rate.max_auth_requests_per_ip_per_sec == 0},
       {"rate_limit.max_requests_per_ip_per_sec", rate.max_requests_per_ip_per_sec == 0},
       {"rate_limit.request_body_limit_bytes", rate.request_body_limit_bytes == 0},
+      {"rate_limit.max_subscriptions_per_user", rate.max_subscriptions_per_user == 0},
+      {"security.max_ws_message_size", config->security.max_ws_message_size == 0},
+      {"execution.max_write_bytes", config->execution.max_write_bytes == 0},
+      {"execution.max_parameters", config->execution.max_parameters == 0},
+      {"execution.max_parameter_size_bytes", config->execution.max_parameter_size_bytes == 0},
+      {"transaction_timeout_secs", config->transaction_timeout_secs == 0},
+      {"max_transaction_buffer_bytes", config->max_transaction_buffer_bytes == 0},
+      {"performance.max_connections", config->performance.max_connections == 0},
       {"performance.client_request_timeout", config->performance.client_request_timeout == 0}};
   for (const auto& [key, is_zero] : limits) {
     if (!is_zero) continue;

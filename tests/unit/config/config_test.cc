@@ -308,8 +308,8 @@ TEST(ConfigEnvironment, RefusesNumbersThatAreNone) {
 
 TEST(ConfigEnvironment, DescribesNoCluster) {
   EXPECT_EQ(Refusal(WithSections(""), {{"KALAMDB_CLUSTER_ID", "c"}}),
-            "Failed to apply environment overrides: KALAMDB_NODE_ID is required when overriding "
-            "cluster settings");
+            "Failed to apply environment overrides: KALAMDB_CLUSTER_ID has no effect: a cluster is "
+            "described in the section [cluster]; unset it");
   EXPECT_NE(Refusal(WithSections(""), {{"KALAMDB_NODE_ID", "1"}}).find("[cluster]"),
             std::string::npos);
 }
