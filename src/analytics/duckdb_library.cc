@@ -18,7 +18,8 @@ namespace kalamdb::analytics {
 namespace {
 
 constexpr const char* kFileName = "libduckdb.so";
-constexpr std::string_view kVersionLine = "v1.4.";
+// Exactly this one: replaced_functions.cc and duckdb_registration.cc rely on its private layout.
+constexpr std::string_view kVersion = "v1.4.4";
 
 std::vector<std::string> Candidates(const std::string& path) {
   if (!path.empty()) return {path};
@@ -139,9 +140,9 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
   KDB_DUCKDB_FUNCTIONS(KDB_RESOLVE)
 #undef KDB_RESOLVE
   const std::string_view version = loaded->api_.library_version();
-  if (!version.starts_with(kVersionLine)) {
+  if (version != kVersion) {
     return NotImplemented(fmt::format(
-        "The analytical engine is not available: DuckDB {} instead of {}x", version, kVersionLine));
+        "The analytical engine is not available: DuckDB {} instead of {}", version, kVersion));
   }
   static const bool installed = Install(library, loaded->api_);
   if (!installed) {

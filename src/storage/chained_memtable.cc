@@ -24,7 +24,9 @@ namespace {
 using rocksdb::MemTableRep;
 
 // RocksDB's interface passes two types that its installed headers only name.
-static_assert(ROCKSDB_MAJOR == 7, "check SoughtEntry and AllocatorOf against this version");
+static_assert(
+    ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8,
+    "check SoughtEntry, AllocatorOf and the functions that the linker wraps against this version");
 // A LookupKey begins with a pointer to its key in the form of an entry.
 const char* SoughtEntry(const rocksdb::LookupKey& key) {
   return *reinterpret_cast<const char* const*>(&key);
