@@ -199,10 +199,7 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
   std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
     // The index of a foreign key is not listed: the constraint creates it.
-    const auto is_its = [&](const catalog::ReferenceInfo& r) {
-      return r.name == index.name && !index.unique;
-    };
-    if (std::any_of(table.references.begin(), table.references.end(), is_its)) continue;
+    if (table.BelongsToReference(index)) continue;
     const std::string parts = PartsOf(table, index);
     if (index.method == IndexMethod::kVector) {
       later.push_back(fmt::format("ALTER TABLE {} CREATE VECTOR INDEX {} USING {}",

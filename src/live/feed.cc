@@ -95,9 +95,9 @@ std::string Encode(const SubscriptionQuery& query, const DecodedChange& row, Eve
         break;
       }
       // An event's _seq is its identity, and several may have one key.
-      const bool event = query.table->kind == TableKind::kStream;
+      const bool is_stream = query.table->kind == TableKind::kStream;
       AppendRow(out, serialization, query, *row.old_row,
-                event ? row.old_row->view().seq() : row.change.seq, true);
+                is_stream ? row.old_row->view().seq() : row.change.seq, true);
   }
   EndChangeBody(out, serialization);
   return body;
