@@ -131,6 +131,8 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
     file_replicas = std::make_unique<cluster::FileEntryWriter>(
         data.root(),
         [this](std::string entry) { return runtime_.node->AgreeOnFiles(std::move(entry)); });
+    // The other nodes wait for this one while it opens. The CopySource empties that directory.
+    storage_options.trash = data.Path(storage::part::kTemporary, cluster::kKeptCopiesDirectory);
   }
   storage_options.replicas = file_replicas.get();
   storage_options.shared_directories = runtime_.config.cluster.shared_directories;

@@ -196,7 +196,7 @@ Status SqlLayer::Open() {
   KDB_RETURN_IF_ERROR(OpenAnalytics());
   backup::RegisterBackupJobs(services_.jobs.get(),
                              {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data},
+                              &runtime_.clock, runtime_.data, &runtime_.stopping},
                              flush_jobs.get());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   data_.catalog->set_definition_share(MakeDefinitionShare());

@@ -55,13 +55,12 @@ class Backup {
     if (!copies.empty() && std::ranges::max(copies) > last + 1)
       return HoldsOtherFiles(NameOfCopy(std::ranges::max(copies)));
     copy_ = CopyAt(last + 1);
-    std::error_code error;
-    fs::remove_all(copy_, error);  // of a try that was cut off
+    KDB_RETURN_IF_ERROR(RemoveCopy(copy_));  // of a try that was cut off
     const Status copied = Copy();
     Result<uint64_t> bytes =
         copied.ok() ? PrepareMark(directory_, {copy_.filename(), server}, stop_) : copied;
     if (!bytes.ok()) {
-      fs::remove_all(copy_, error);
+      (void)RemoveCopy(copy_);  // else the next backup does it
       return bytes;
     }
     // After a failure here the mark may name either copy, so both stay.
@@ -69,10 +68,10 @@ class Backup {
     for (const uint64_t number : copies) {
       if (CopyAt(number) == copy_) continue;
       // It may hold the data of an erased account, so the operator has to know.
-      if (fs::remove_all(CopyAt(number), error); error) {
+      if (const Status removed = RemoveCopy(CopyAt(number)); !removed.ok()) {
         return InvalidOperation(
             fmt::format("the backup is complete, but its former copy '{}' cannot be deleted: {}",
-                        CopyAt(number).string(), error.message()));
+                        CopyAt(number).string(), removed.message()));
       }
     }
     return bytes;
@@ -80,6 +79,13 @@ class Backup {
 
  private:
   [[nodiscard]] fs::path CopyAt(uint64_t number) const { return directory_ / NameOfCopy(number); }
+
+  // It goes on after KILL JOB. A server that stops cannot wait for it: it may be changing its role.
+  Status RemoveCopy(const fs::path& copy) const {
+    StopToken stop;
+    stop.WatchServer(source_.stopping);
+    return RemoveTree(copy, &stop);
+  }
 
   Status CopyFile(const fs::path& from, const fs::path& to) const {
     return CopyTree(from, to, DatabaseFiles(nullptr));
@@ -133,8 +139,9 @@ class Backup {
     fs::permissions(copy_, fs::perms::owner_all, unsupported);
     // Files of tables that are dropped meanwhile stay for as long as somebody reads them.
     const storage::SnapshotPtr reader = source_.store->GetSnapshot();
-    KDB_RETURN_IF_ERROR(source_.store->Checkpoint(
-        copy_ / part::kStore.name, former_.empty() ? former_ : former_ / part::kStore.name));
+    KDB_RETURN_IF_ERROR(
+        source_.store->Checkpoint(copy_ / part::kStore.name,
+                                  former_.empty() ? former_ : former_ / part::kStore.name, &stop_));
     const storage::SnapshotPtr after = source_.store->GetSnapshot();
     // A damaged copy must not take the place of a good one.
     KDB_RETURN_IF_ERROR(storage::VerifyCheckpoint(copy_ / part::kStore.name, &stop_));

@@ -21,6 +21,7 @@ struct BackupSource {
   cold::Storages* storages = nullptr;
   const Clock* clock = nullptr;
   storage::DataDirectory data;
+  const std::atomic<bool>* stopping = nullptr;  // of the server; may be null
 };
 
 // Returns the size of the backup in bytes. No flush, compaction or file collection may run

@@ -143,7 +143,7 @@ Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
   }));
   file << kChecksums << '\n';  // a list of its own, at which earlier versions stop reading
   KDB_RETURN_IF_ERROR(ForEachFileBelow(copy, [&](const fs::path& path) -> Status {
-    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(path));
+    KDB_ASSIGN_OR_RETURN(const uint32_t checksum, Crc32OfFile(path, 0, &stop));
     return list(checksum, path);
   }));
   file.close();

@@ -214,12 +214,13 @@ Result<int64_t> DeleteOldExportsIn(const ExportSource& source, const fs::path& d
 }
 
 // The same for all accounts. One whose directory fails does not keep the archives of the others.
-Result<int64_t> DeleteOldExports(const ExportSource& source) {
+Result<int64_t> DeleteOldExports(const ExportSource& source, const StopToken& stop) {
   const fs::path all = source.data.Path(storage::part::kExports);
   int64_t next = jobs::kNever;
   Status first_failure;
   std::error_code error;
   for (fs::directory_iterator it(all, error), end; !error && it != end; it.increment(error)) {
+    KDB_RETURN_IF_ERROR(stop.Check());
     if (std::error_code unreadable; !it->is_directory(unreadable) || IsLostAndFound(it->path()))
       continue;
     const Result<int64_t> due = DeleteOldExportsIn(source, it->path());
@@ -246,9 +247,9 @@ void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source) {
   cleanup.name = kExport;
   cleanup.prefix = kPrefix;
   cleanup.parameters = "{\"cleanup\":true}";
-  cleanup.run = [=](jobs::JobContext&) -> Result<jobs::RecurringOutcome> {
+  cleanup.run = [=](jobs::JobContext& context) -> Result<jobs::RecurringOutcome> {
     jobs::RecurringOutcome outcome;
-    KDB_ASSIGN_OR_RETURN(outcome.next_due_millis, DeleteOldExports(source));
+    KDB_ASSIGN_OR_RETURN(outcome.next_due_millis, DeleteOldExports(source, context.stop));
     return outcome;
   };
   jobs::RecurringWork* const old_ones = jobs->Register(std::move(cleanup));

@@ -140,6 +140,21 @@ Status MakeDirectory(const std::filesystem::path& path) {
   return error ? FileError("create", path, error) : Status();
 }
 
+Status RemoveTree(const std::filesystem::path& path, const StopToken* stop) {
+  namespace fs = std::filesystem;
+  if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
+  std::error_code error;
+  if (fs::is_directory(fs::symlink_status(path, error))) {
+    for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error)) {
+      KDB_RETURN_IF_ERROR(RemoveTree(it->path(), stop));
+    }
+  }
+  if (!error) fs::remove(path, error);
+  const bool gone = !error || error == std::errc::no_such_file_or_directory ||
+                    error == std::errc::not_a_directory || error == std::errc::filename_too_long;
+  return gone ? Status() : FileError("delete", path, error);
+}
+
 Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative) {
   for (std::filesystem::path part = relative;; part = part.parent_path()) {
     KDB_RETURN_IF_ERROR(SyncPath(base / part));

@@ -41,6 +41,9 @@ Status ForEachFileBelow(const std::filesystem::path& path,
 Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path);
 // Also creates missing parent directories, even if another thread removes empty ones meanwhile.
 Status MakeDirectory(const std::filesystem::path& path);
+// Deletes a file, or a directory with all that is below it; a path that does not exist is no error.
+// Follows no symbolic link. `stop` is checked before each entry, and may be null.
+Status RemoveTree(const std::filesystem::path& path, const StopToken* stop);
 // Syncs a file, and its name in each directory from its own up to `base`.
 Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& relative);
 // Syncs the whole file system of `path`: new file names are durable afterwards as well, and one

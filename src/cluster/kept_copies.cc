@@ -8,24 +8,8 @@
 #include "base/whole_number.h"
 
 namespace kalamdb::cluster {
-namespace {
 
 namespace fs = std::filesystem;
-
-Status DeleteTree(const fs::path& path, const StopToken& stop) {
-  KDB_RETURN_IF_ERROR(stop.Check());
-  std::error_code error;
-  if (fs::is_directory(fs::symlink_status(path, error))) {
-    for (fs::directory_iterator entry(path, error); !error && entry != fs::directory_iterator();
-         entry.increment(error)) {
-      KDB_RETURN_IF_ERROR(DeleteTree(entry->path(), stop));
-    }
-  }
-  fs::remove(path, error);
-  return error ? FileError("delete", path, error) : Status();
-}
-
-}  // namespace
 
 Status KeptCopies::Add(const std::function<Status(const fs::path&)>& fill) {
   const std::lock_guard changing(changing_);
@@ -102,9 +86,9 @@ Result<bool> KeptCopies::DeleteForgotten() {
     const bool kept = number && read_millis_.contains(*number);
     lock.unlock();
     keeps |= kept;
-    if (!kept) KDB_RETURN_IF_ERROR(DeleteTree(entry, *stop_));
+    if (!kept) KDB_RETURN_IF_ERROR(RemoveTree(entry, stop_));
   }
-  if (!keeps) KDB_RETURN_IF_ERROR(DeleteTree(directory_, *stop_));
+  if (!keeps) KDB_RETURN_IF_ERROR(RemoveTree(directory_, stop_));
   return !keeps;
 }
 

@@ -37,7 +37,7 @@ class KeptCopies {
   // Notes that a copy is being read. False: it is not kept.
   bool Touch(uint64_t number);
   void Remove(uint64_t number);
-  // Deletes the abandoned copies, and those of earlier servers. True: the directory is gone.
+  // Deletes the abandoned copies, and whatever else the directory holds. True: the directory is gone.
   Result<bool> RemoveAbandoned();
   // Deletes every copy unless `is_read` says that one may be needed. True: the directory is gone.
   Result<bool> RemoveAllUnless(const std::function<bool()>& is_read);

@@ -367,7 +367,7 @@ Status CopySource::MakeCopy(const storage::DataDirectory& copy) {
   // No file that the checkpoint names is deleted while this snapshot is read.
   const storage::SnapshotPtr reader = deps_.store->GetSnapshot();
   KDB_RETURN_IF_ERROR(deps_.node->CheckpointLog(copy.Path(part::kLog)));
-  KDB_RETURN_IF_ERROR(deps_.store->Checkpoint(copy.Path(part::kStore)));
+  KDB_RETURN_IF_ERROR(deps_.store->Checkpoint(copy.Path(part::kStore), {}, &stop_));
   std::error_code error;
   CopyRules links = kLinks;
   links.stop = &stop_;

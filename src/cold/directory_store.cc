@@ -77,12 +77,10 @@ Status DirectoryStore::Remove(const std::string& path, const StopToken*) {
   return IsRemoved(error) ? Status() : FileError("delete", file, error);
 }
 
-Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken*) {
+Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken* stop) {
   const fs::path base = base_;
   const fs::path all = base / directory;
-  std::error_code error;
-  fs::remove_all(all, error);
-  if (!IsRemoved(error)) return FileError("delete", all, error);
+  KDB_RETURN_IF_ERROR(RemoveTree(all, stop));
   for (fs::path above = all.parent_path(); above != base && above.has_relative_path();
        above = above.parent_path()) {
     // Not fs::remove: it would delete a link to a directory that others use.
@@ -92,11 +90,13 @@ Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken*)
 }
 
 Result<std::vector<std::string>> DirectoryStore::List(const std::string& directory,
-                                                      const StopToken*) {
+                                                      const StopToken* stop) {
   std::vector<std::string> paths;
   const fs::path base = base_;
-  KDB_ASSIGN_OR_RETURN(const std::vector<fs::path> files, ListFilesBelow(base / directory));
-  for (const fs::path& file : files) paths.push_back(file.lexically_relative(base));
+  KDB_RETURN_IF_ERROR(ForEachFileBelow(base / directory, [&](const fs::path& file) {
+    paths.push_back(file.lexically_relative(base));
+    return stop == nullptr ? Status() : stop->Check();
+  }));
   return paths;
 }
 

@@ -20,10 +20,14 @@ constexpr const char* kReturnedOfEarlierVersions = "/RETURNED";
 
 }  // namespace
 
-RestoredFiles::RestoredFiles(std::string directory) : directory_(std::move(directory)) {
+RestoredFiles::RestoredFiles(std::string directory, const std::string& trash)
+    : directory_(std::move(directory)) {
   std::error_code error;
   if (fs::exists(directory_ + kReturned, error) ||
       fs::is_regular_file(directory_ + kReturnedOfEarlierVersions, error)) {
+    if (!trash.empty() && MakeDirectory(trash).ok()) {
+      fs::rename(directory_, fs::path(trash) / "restored", error);
+    }
     fs::remove_all(directory_, error);
   }
   present_ = fs::exists(directory_, error) || error;
@@ -63,6 +67,7 @@ Status RestoredFiles::ReturnTo(const OpenStorage& open, const std::string& stora
     return std::exchange(returning_, std::move(file));
   };
   for (const std::string& path : paths) {
+    if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
     const std::string file = base + "/" + path;
     replace_returning(file);
     const Status put = files->Put(path, file, stop);

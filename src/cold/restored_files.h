@@ -17,8 +17,9 @@ namespace kalamdb::cold {
 // Thread-safe. `path` is relative to the base directory of the storage.
 class RestoredFiles {
  public:
-  // Deletes the files if all of them were returned before.
-  explicit RestoredFiles(std::string directory);
+  // Deletes the files if all of them were returned before. With a `trash` it only moves them into
+  // that directory, and the caller deletes them later.
+  explicit RestoredFiles(std::string directory, const std::string& trash = {});
 
   // Whether some files are not in their storages yet.
   [[nodiscard]] bool pending() const;

@@ -46,7 +46,7 @@ Storages::Storages(catalog::Catalog* catalog, StorageOptions options)
     : catalog_(catalog),
       options_(std::move(options)),
       cache_(options_.data.Path(part::kCache), options_.cache_bytes),
-      restored_(options_.data.Path(part::kRestoredFiles)),
+      restored_(options_.data.Path(part::kRestoredFiles), options_.trash),
       ownership_(options_.data.Path(part::kOwner)) {}
 
 std::vector<std::string> Storages::Directories() const {

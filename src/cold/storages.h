@@ -43,7 +43,8 @@ struct StorageOptions {
   FileReplicas* replicas = nullptr;  // outlives the storages; null: this server is alone
   // In a cluster: directories other than that of `local` are the same on all nodes.
   bool shared_directories = false;
-  Logger* log = nullptr;  // may be null
+  Logger* log = nullptr;   // may be null
+  std::string trash = {};  // as for RestoredFiles
 };
 
 // Thread-safe. Calls block; a call to an object store lasts as long as that store takes to answer.

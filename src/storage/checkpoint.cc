@@ -25,9 +25,11 @@ class KeptFiles {
   rocksdb::DB* const db_;
 };
 
+bool HasStopped(const StopToken* stop) { return stop != nullptr && !stop->Check().ok(); }
+
 // Up to `bytes` of the file: a log is shorter when a write that failed was cut off meanwhile.
 rocksdb::Status CopyFront(rocksdb::Env* env, const std::string& from, const std::string& to,
-                          uint64_t bytes) {
+                          uint64_t bytes, const StopToken* stop) {
   std::unique_ptr<rocksdb::SequentialFile> in;
   std::unique_ptr<rocksdb::WritableFile> out;
   rocksdb::EnvOptions options;
@@ -36,6 +38,7 @@ rocksdb::Status CopyFront(rocksdb::Env* env, const std::string& from, const std:
   if (s.ok()) s = env->NewWritableFile(to, &out, options);
   std::string buffer(kCopiedAtOnce, '\0');
   while (s.ok() && bytes > 0) {
+    if (HasStopped(stop)) return rocksdb::Status::Aborted();
     rocksdb::Slice read;
     s = in->Read(std::min(bytes, kCopiedAtOnce), &read, buffer.data());
     if (!s.ok() || read.empty()) break;
@@ -46,20 +49,20 @@ rocksdb::Status CopyFront(rocksdb::Env* env, const std::string& from, const std:
   return s.ok() ? out->Close() : s;
 }
 
-// False also if one of them cannot be read.
-bool HaveSameBytes(const std::string& a, const std::string& b) {
+// False also if one of them cannot be read, and after a stop.
+bool HaveSameBytes(const std::string& a, const std::string& b, const StopToken* stop) {
   std::ifstream first(a, std::ios::binary), second(b, std::ios::binary);
   std::string one(kCopiedAtOnce, '\0'), other(kCopiedAtOnce, '\0');
   while (first && second) {
     first.read(one.data(), kCopiedAtOnce);
     second.read(other.data(), kCopiedAtOnce);
-    if (first.gcount() != second.gcount() || one != other) return false;
+    if (first.gcount() != second.gcount() || one != other || HasStopped(stop)) return false;
   }
   return first.eof() && second.eof();
 }
 
 rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string& to,
-                          const std::string& former) {
+                          const std::string& former, const StopToken* stop) {
   rocksdb::Env* const env = db->GetEnv();
   const std::string& from = db->GetName();
   const KeptFiles kept(db);
@@ -69,7 +72,7 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
   if (!s.ok()) return s;
   // The logs are listed after the tables, so they hold all that the tables lack.
   for (const auto& [name, bytes] : ledger->Logs()) {
-    s = CopyFront(env, from + name, to + name, bytes);
+    s = CopyFront(env, from + name, to + name, bytes, stop);
     // A missing log is no error: its deletion had begun earlier, so no table needs it.
     if (!s.ok() && !env->FileExists(from + name).IsNotFound()) return s;
   }
@@ -81,10 +84,10 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
     if (name.ends_with(".sst")) {
       if (env->LinkFile(from + name, to + name).ok()) continue;
       // The name is not enough: the former file may be damaged, or from before a restore.
-      const bool unchanged = !former.empty() && HaveSameBytes(from + name, former + name);
+      const bool unchanged = !former.empty() && HaveSameBytes(from + name, former + name, stop);
       if (unchanged && env->LinkFile(former + name, to + name).ok()) continue;
     }
-    s = CopyFront(env, from + name, to + name, is_manifest ? manifest_bytes : UINT64_MAX);
+    s = CopyFront(env, from + name, to + name, is_manifest ? manifest_bytes : UINT64_MAX, stop);
     if (!s.ok()) return s;
   }
   s = rocksdb::WriteStringToFile(env, manifest + "\n", to + "/CURRENT", /*should_sync=*/true);
@@ -96,14 +99,15 @@ rocksdb::Status CopyStore(rocksdb::DB* db, LogLedger* ledger, const std::string&
 }  // namespace
 
 Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory,
-                       const std::string& former) {
+                       const std::string& former, const StopToken* stop) {
   rocksdb::Status s = db->GetEnv()->CreateDir(directory);
   if (s.ok()) {
-    s = CopyStore(db, ledger, directory, former);
+    s = CopyStore(db, ledger, directory, former, stop);
     if (s.ok()) return {};
     std::error_code ignored;
     std::filesystem::remove_all(directory, ignored);
   }
+  if (HasStopped(stop)) return stop->Check();
   return StorageError(fmt::format("checkpoint: {}", s.ToString()));
 }
 

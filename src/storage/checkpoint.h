@@ -7,13 +7,14 @@
 #include <string>
 
 #include "base/status.h"
+#include "base/stop_token.h"
 #include "storage/log_ledger.h"
 
 namespace kalamdb::storage {
 
 // Creates `directory` and syncs its contents; removes it after an error. Writes continue meanwhile.
-// `former`: as in HotStore::Checkpoint.
+// `former`, `stop`: as in HotStore::Checkpoint.
 Status WriteCheckpoint(rocksdb::DB* db, LogLedger* ledger, const std::string& directory,
-                       const std::string& former);
+                       const std::string& former, const StopToken* stop);
 
 }  // namespace kalamdb::storage

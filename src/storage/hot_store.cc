@@ -366,17 +366,19 @@ Status HotStore::FlushMemtables() {
   return {};
 }
 
-Status HotStore::Checkpoint(const std::string& directory, const std::string& former) {
+Status HotStore::Checkpoint(const std::string& directory, const std::string& former,
+                            const StopToken* stop) {
   // Writes after the flush are in logs, which are copied.
   KDB_RETURN_IF_ERROR(impl_->flusher->Flush());
   const size_t families = impl_->families.size();
-  KDB_RETURN_IF_ERROR(WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory, former));
+  KDB_RETURN_IF_ERROR(
+      WriteCheckpoint(impl_->db.get(), impl_->ledger.get(), directory, former, stop));
   if (impl_->families.size() == families) return {};
   // The copied manifest may lack the new family. RocksDB would then skip its writes in the logs.
   std::error_code error;
   std::filesystem::remove_all(directory, error);
   if (error) return StorageError(fmt::format("remove '{}': {}", directory, error.message()));
-  return Checkpoint(directory, former);
+  return Checkpoint(directory, former, stop);
 }
 
 uint64_t HotStore::LastWrite() const { return impl_->db->GetLatestSequenceNumber(); }

@@ -11,6 +11,7 @@
 
 #include "base/logging.h"
 #include "base/status.h"
+#include "base/stop_token.h"
 #include "storage/cold_rows.h"
 #include "storage/dead_ranges.h"
 #include "storage/keys.h"
@@ -175,8 +176,9 @@ class HotStore {
   void ReleaseMemory();
   // A copy of all that is written by now, in a directory that is made for it. Files are shared with
   // the store where the file system can do that, or else with the `former` checkpoint, if there is
-  // one. Blocks.
-  Status Checkpoint(const std::string& directory, const std::string& former = {});
+  // one. Blocks; `stop` may be null.
+  Status Checkpoint(const std::string& directory, const std::string& former = {},
+                    const StopToken* stop = nullptr);
   // The number of the newest write. It rises with every write, over restarts too.
   [[nodiscard]] uint64_t LastWrite() const;
   // Whether somebody reads a snapshot from before that write.

@@ -95,5 +95,24 @@ TEST_F(CopyTreeTest, AMissingFileIsAnErrorUnlessTheSourceIsInUse) {
   EXPECT_TRUE(fs::exists(to_ / "a.log"));
 }
 
+TEST(RemoveTree, FollowsNoLinkAndCanBeStopped) {
+  const TempDir dir;
+  const fs::path tree = dir.path() + "/tree", other = dir.path() + "/other";
+  ASSERT_TRUE(MakeDirectory(tree / "a/b").ok() && MakeDirectory(other).ok());
+  ASSERT_TRUE(WriteSmallFile(tree / "a/b/file", "").ok() &&
+              WriteSmallFile(other / "file", "").ok());
+  fs::create_directory_symlink(other, tree / "link");
+  std::atomic<bool> stopping{true};
+  StopToken stop;
+  stop.WatchServer(&stopping);
+  EXPECT_EQ(RemoveTree(tree, &stop).code(), ErrorCode::kUnavailable);
+  EXPECT_TRUE(exists(tree / "a/b/file"));
+  stopping = false;
+  EXPECT_TRUE(RemoveTree(tree, &stop).ok());
+  EXPECT_FALSE(exists(tree));
+  EXPECT_TRUE(exists(other / "file"));
+  EXPECT_TRUE(RemoveTree(tree, nullptr).ok());
+}
+
 }  // namespace
 }  // namespace kalamdb

@@ -85,5 +85,12 @@ TEST_F(ReturnOfFiles, AnOperatorWhoDeletesTheCopiesDeletesNothingInTheStorage) {
   EXPECT_TRUE(Arrived());
 }
 
+TEST_F(ReturnOfFiles, TheNextServerOnlyMovesThemIfItHasATrash) {
+  ASSERT_TRUE(Return(RestoredFiles(restored_)).ok());
+  const RestoredFiles next(restored_, temp_.path() + "/trash");
+  EXPECT_FALSE(next.pending() || next.DirectoryWith("bucket", "t/a"));
+  EXPECT_EQ(ListFilesBelow(temp_.path() + "/trash")->size(), 2U);  // with the mark
+}
+
 }  // namespace
 }  // namespace kalamdb::cold

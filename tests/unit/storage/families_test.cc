@@ -136,5 +136,15 @@ TEST(Families, ACheckpointBeginsAgainWhenTheFamilyIsMadeMeanwhile) {
   EXPECT_TRUE(HasKey(*copy, Family::kRows, "a") && HasKey(*copy, Family::kPostings, "a"));
 }
 
+TEST(Families, ACheckpointThatIsStoppedLeavesNothing) {
+  const TempDir dir;
+  const std::unique_ptr<HotStore> store = HotStore::Open(dir.path() + "/store", {}).Take();
+  const std::atomic<bool> stopping{true};
+  StopToken stop;
+  stop.WatchServer(&stopping);
+  EXPECT_EQ(store->Checkpoint(dir.path() + "/copy", {}, &stop).code(), ErrorCode::kUnavailable);
+  EXPECT_FALSE(std::filesystem::exists(dir.path() + "/copy"));
+}
+
 }  // namespace
 }  // namespace kalamdb::storage
