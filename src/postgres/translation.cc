@@ -57,6 +57,15 @@ bool NeedsCast(TypeKind kind) {
                               K::kDecimal));
 }
 
+// Beside a DECIMAL, a DOUBLE parameter is rounded to ten places, which is too few for a factor.
+void KeepFloats(std::vector<ExprPtr>* factors, std::span<const DataType> declared) {
+  for (ExprPtr& e : *factors) {
+    const size_t i = e->kind == ExprKind::kParam ? static_cast<size_t>(e->number - 1) : SIZE_MAX;
+    if (i < declared.size() && declared[i].kind == TypeKind::kDouble)
+      e = CastTo(declared[i], std::move(e));
+  }
+}
+
 bool IsArrayCast(const Expr& e) { return e.kind == ExprKind::kCast && e.array_depth == 1; }
 bool IsVector(const Expr& e) {
   return e.kind == ExprKind::kColumn && IsCatalogVector(e.path.back());
@@ -359,8 +368,7 @@ class Translation final : public sql::TreeWalk {
     } else if (MarkOf(type) == TypeMark::kInterval) {
       *e = sql::BuildNode(ExprKind::kInterval, {}, std::move(*e));
       SpellInterval(e);
-    } else if (NeedsCast(type.kind) || IsFloating(type.kind)) {
-      // Without its cast, a DOUBLE would count as a number of JSON, which means its digits.
+    } else if (NeedsCast(type.kind) || type.kind == TypeKind::kFloat) {  // it comes as a DOUBLE
       *e = CastTo(type, std::move(*e));
     }
   }
@@ -415,6 +423,8 @@ class Translation final : public sql::TreeWalk {
   void TranslateOperator(ExprPtr* e) {
     Expr& node = **e;
     if (node.args.size() != 2) return;
+    if (!in_definition_ && IsAmong(node.name, "* /"))
+      return KeepFloats(&node.args, input_.declared);
     if (node.name != "any" && node.name != "all") {
       if (IsArrayCast(*node.args[0])) MakeArray(&node.args[1], node.args[0]->type);
       return;

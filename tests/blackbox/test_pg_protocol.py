@@ -10,6 +10,7 @@ import tempfile
 import threading
 import unittest
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 from clusters import until
 from kalamdb import GENEROUS, PASSWORD, Server
@@ -780,9 +781,10 @@ class TestValues(PgTest):
             with self.assertRaisesRegex(psycopg.Error, "contains NUL"), self.db.cursor().copy(sql) as copy:
                 list(copy)
 
-    def test_a_declared_float_stays_one_beside_a_decimal(self):
-        self.assertEqual(self.db.execute("SELECT round((1000000000.10::numeric(20, 2) * %s)::numeric, 2)::text, 1.01::numeric(20, 2) = %s",
-                                         [4e-11, 1.0099999999999]).fetchall(), [("0.04", False)])
+    def test_a_declared_float_stays_one_as_a_factor(self):
+        self.assertEqual(self.db.execute("SELECT round((1000000000.10::numeric(20, 2) * %s)::numeric, 2)::text, "
+                                         "(123456789012345678.91::numeric(20, 2) + %s)::numeric(20, 2)::text",
+                                         [4e-11, 0.5]).fetchall(), [("0.04", "123456789012345679.41")])
         self.assertEqual(self.db.execute("SELECT %s::text", [psycopg.types.numeric.Float4(0.1)]).fetchall(), [("0.1",)])
 
     def test_copy_drops_the_zone_too(self):
