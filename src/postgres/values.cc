@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <cmath>
 #include "base/bytes.h"
 #include "base/int128.h"
 #include "base/json_text.h"
@@ -292,24 +293,24 @@ Result<Datum> ReadBinaryDatum(MessageReader* in, int32_t oid) {
   return Datum::Text(in->Bytes(in->rest().size()));
 }
 
-// Widens a DECIMAL until it holds the number.
-void FitDecimal(std::string_view number, DataType* type) {
+// Widens a DECIMAL until it holds the number. False: it has too few places.
+bool FitDecimal(std::string_view number, DataType* type) {
   constexpr int64_t kLeastDigits = 18, kMost = kMaxDecimalPrecision;
   int64_t exponent = 0;
   if (const size_t e = number.find_first_of("eE"); e != std::string_view::npos) {
     exponent =
-        ParseInt64(number.substr(e + 1), &exponent) ? std::clamp(exponent, -kMost, kMost) : 0;
+        ParseInt64(number.substr(e + 1), &exponent) ? std::clamp(exponent, -2 * kMost, kMost) : 0;
     number = number.substr(0, e);
   }
   number.remove_prefix(std::min(number.find_first_not_of("+-0"), number.size()));
   const auto size = static_cast<int64_t>(number.size());
   const auto point = static_cast<int64_t>(std::min(number.find('.'), number.size()));
   const int64_t whole = std::clamp<int64_t>(point + exponent, type->precision - type->scale, kMost);
-  const int64_t scale =
-      std::min(std::max<int64_t>(std::max<int64_t>(size - point - 1, 0) - exponent, type->scale),
-               kMost - whole);
+  const int64_t places = std::max<int64_t>(size - point - 1, 0) - exponent;
+  const int64_t scale = std::min(std::max<int64_t>(places, type->scale), kMost - whole);
   *type = DataType::Decimal(static_cast<uint8_t>(std::max(whole + scale, kLeastDigits)),
                             static_cast<uint8_t>(scale));
+  return places <= scale;
 }
 
 constexpr auto kZonelessKinds = KindSet(TypeKind::kDate, TypeKind::kTime, TypeKind::kTimestamp);
@@ -400,7 +401,15 @@ Result<Parameter> ReadParameter(std::optional<std::string_view> bytes, bool bina
     bytes = converted;
   }
   if (!IsValidText(*bytes)) return BadParameter(kInvalidText);
-  if (type.kind == TypeKind::kDecimal) FitDecimal(*bytes, &type);
+  if (type.kind == TypeKind::kDecimal) {
+    // Below this, a DOUBLE holds more digits than 38 places do.
+    constexpr double kTiny = 1e-23;
+    double number = 0;
+    const bool holds_all = FitDecimal(*bytes, &type);
+    if (!holds_all && ParseDouble(*bytes, &number) && number != 0 && std::fabs(number) < kTiny) {
+      type = DataType::Of(TypeKind::kDouble);
+    }
+  }
   KDB_ASSIGN_OR_RETURN(Value value, ValueOfText(*bytes, type));
   return Parameter{std::move(value), type};
 }
@@ -423,9 +432,12 @@ bool HasOffset(const Value& untyped) {
   if (text.starts_with('{')) {
     // Its elements are not parsed here, because an I/O thread asks.
     constexpr size_t kLookedAt = 4096;
+    const bool cut = text.size() > kLookedAt;
     text = text.substr(0, kLookedAt);
+    // If it is cut, any date is enough: the offset may follow.
+    const size_t time = cut ? 0 : text.find_first_of(" :");
     return text.find_first_not_of("0123456789+-:. Tt{}\",NULBC") == text.npos &&
-           text.find_first_of("+-", text.find_first_of(" :")) != text.npos;
+           text.find_first_of("+-", time) != text.npos;
   }
   const size_t at = OffsetAt(text);
   int64_t micros = 0;

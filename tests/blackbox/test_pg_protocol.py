@@ -787,6 +787,14 @@ class TestValues(PgTest):
                                          [4e-11, 0.5]).fetchall(), [("0.04", "123456789012345679.41")])
         self.assertEqual(self.db.execute("SELECT %s::text", [psycopg.types.numeric.Float4(0.1)]).fetchall(), [("0.1",)])
 
+    def test_a_numeric_that_is_too_small_for_a_decimal_keeps_its_digits(self):
+        small = decimal.Decimal("6.62607015e-34")
+        self.assertEqual(self.db.execute("SELECT %s::float8, %s > 0", [small, decimal.Decimal("1e-50")]).fetchall(), [(float(small), True)])
+
+    def test_an_offset_counts_anywhere_in_a_long_array(self):
+        days = "{%s2024-06-01 12:00:00+05}" % ("2024-01-01," * 500)
+        self.assertTrue(self.value("SELECT '2024-06-01 12:00'::timestamp = ANY(%s)", [days]))
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
