@@ -61,6 +61,14 @@ bool ComparesOutputs(const sql::Select& s) {
   return !s.group_by.empty() || !s.distinct_on.empty() || (s.distinct && !s.order_by.empty());
 }
 
+// Whether the output is the item of that index, and no common table is defined on the way.
+bool HasPlainItem(const sql::Select& s, size_t output) {
+  const auto is_star = [](const sql::SelectItem& item) {
+    return item.expr->kind == sql::ExprKind::kStar;
+  };
+  return s.with.empty() && output < s.items.size() && std::ranges::none_of(s.items, is_star);
+}
+
 // Finds the literals that can become the value of a column, and casts them. The casts keep the
 // values, so a name that is followed to the wrong query does no harm.
 class AssignedLiterals {
@@ -99,6 +107,9 @@ class AssignedLiterals {
   }
 
   void Find(sql::Select* select, size_t output) {
+    constexpr size_t kItemsPerStep = 32;
+    if (!TakeSteps(1 + select->items.size() / kItemsPerStep)) return;
+    if (HasPlainItem(*select, output)) return Follow({{}, select, output});
     std::vector<Output> outputs;
     AddOutputs(select, &outputs);
     if (output < outputs.size()) Follow(outputs[output]);
@@ -174,8 +185,10 @@ class AssignedLiterals {
     if (depth_ == kMostSearchDepth || !followed_.emplace(select, output.index).second) return;
     ++depth_;
     if (select->set_op != sql::SetOp::kNone) {
-      Find(select->left.get(), output.index);
-      Find(select->right.get(), output.index);
+      sql::Select* rest = select;
+      for (; rest->set_op != sql::SetOp::kNone && TakeSteps(1); rest = rest->left.get())
+        Find(rest->right.get(), output.index);
+      Find(rest, output.index);
     } else if (select->values.empty()) {
       Find(select->items[output.index].expr.get(), select);
     }
@@ -185,15 +198,31 @@ class AssignedLiterals {
     --depth_;
   }
 
+  // False: the search is over.
+  bool TakeSteps(size_t steps) {
+    steps_ += steps;
+    mixed_ = mixed_ || steps_ > kMostSearchSteps;
+    return steps_ <= kMostSearchSteps;
+  }
+
+  void AddCommonTables(sql::Select* select) {
+    steps_ += select->with.size();
+    for (sql::CommonTable& table : select->with) common_tables_[table.name] = &table;
+  }
+
   // False: the outputs from here on are unknown, because a star stands for a table's columns.
   bool AddOutputs(sql::Select* select, std::vector<Output>* out) {
-    if (depth_ == kMostSearchDepth || ++steps_ > kMostSearchSteps) return false;
+    if (depth_ == kMostSearchDepth || !TakeSteps(1)) return false;
     ++depth_;
-    for (sql::CommonTable& table : select->with) common_tables_[table.name] = &table;
+    AddCommonTables(select);
     const size_t first = out->size();
     bool known = true;
     if (select->set_op != sql::SetOp::kNone) {
-      known = AddOutputs(select->left.get(), out);
+      // A chain of set operations leans to the left. A loop walks it without taking depth.
+      sql::Select* leftmost = select->left.get();
+      for (; leftmost->set_op != sql::SetOp::kNone && TakeSteps(1); leftmost = leftmost->left.get())
+        AddCommonTables(leftmost);
+      known = AddOutputs(leftmost, out);
       for (size_t i = first; i < out->size(); ++i) (*out)[i] = {(*out)[i].name, select, i - first};
     }
     for (size_t i = 0; !select->values.empty() && i < select->values[0].size(); ++i) {

@@ -795,6 +795,11 @@ class TestValues(PgTest):
         days = "{%s2024-06-01 12:00:00+05}" % ("2024-01-01," * 500)
         self.assertTrue(self.value("SELECT '2024-06-01 12:00'::timestamp = ANY(%s)", [days]))
 
+    def test_long_unions_keep_the_digits_of_their_literals(self):
+        self.db.execute("CREATE TABLE amounts (id INT PRIMARY KEY, v NUMERIC(20, 2))")
+        self.db.execute("INSERT INTO amounts " + " UNION ALL ".join("SELECT %d, 12345678901234.56" % i for i in range(150)))
+        self.assertEqual(self.rows("SELECT DISTINCT v::text FROM amounts"), [("12345678901234.56",)])
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
