@@ -40,7 +40,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     kChallenge,  // the client's first message of SCRAM
     kProof,      // its last
     kPassword,   // a password in plain text
-    kChecking,   // a worker compares
+    kChecking,   // a worker compares, or the login waits for its turn
     kOpen,
     kEnding  // what is queued leaves, and then the connection ends
   };
@@ -50,6 +50,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     std::optional<auth::ScramExchange> scram;
     auth::LoginAttempt attempt;
     auth::LoginResult result;
+    int waits = 0;                                  // so far; see WaitForTurn
+    void (PostgresConnection::*retry)() = nullptr;  // the step that waits
   };
 
   struct Throttled {
@@ -94,6 +96,9 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   // --- postgres_login.cc
   void OnGreeting(std::string_view body);
   void BeginLogin(postgres::StartUp start);
+  void AskForPassword();
+  // Calls `step` again a little later, or refuses a login that has waited for some seconds.
+  void WaitForTurn(void (PostgresConnection::*step)());
   void OnLoginMessage(std::string_view body);
   // Has a worker check the client's password or proof.
   void Compare();

@@ -75,9 +75,6 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
         fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),
         "Name all nodes in the connection string: clients try one after the other.");
   }
-  if (!context.AllowLogin(peer_)) {
-    return Refuse(postgres::kTooManyConnections, "too many logins; try again in a second");
-  }
   login_ = std::make_shared<Login>();
   Login& login = *login_;
   login.start = std::move(start);
@@ -85,7 +82,29 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
   login.attempt.network = peer_.Network().ToString();
   login.attempt.local = peer_.loopback();
   login.attempt.connects = true;
-  login.scram = context.deps.authenticator->BeginScram(login.start.user, private_line);
+  AskForPassword();
+}
+
+// A pool opens all its connections at once, and drivers do not try again.
+void PostgresConnection::WaitForTurn(void (PostgresConnection::*step)()) {
+  constexpr int kMostWaits = 100;
+  constexpr int64_t kWaitMillis = 50;
+  if (++login_->waits > kMostWaits) {
+    return Refuse(postgres::kTooManyConnections, "too many logins; try again");
+  }
+  login_->retry = step;
+  phase_ = Phase::kChecking;
+  DisarmRead();
+  loop_->PostAfter(kWaitMillis, [channel = Defer()] { channel->Complete({}); });
+}
+
+void PostgresConnection::AskForPassword() {
+  ServerContext& context = *loop_->context();
+  if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::AskForPassword);
+  Login& login = *login_;
+  if (login.waits != 0) ArmRead(DeadlineClass::kFirstByte);
+  login.scram =
+      context.deps.authenticator->BeginScram(login.start.user, encrypted() || peer_.loopback());
   MessageWriter ask(&loop_->answers(), 'R');
   if (login.scram) {
     ask.Int32(kAskMechanism).Text(kMechanism).Byte('\0');
@@ -140,10 +159,11 @@ void PostgresConnection::Compare() {
   };
   if (!RunOn(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
              {ahead.share, compare}))
-    Refuse(postgres::kTooManyConnections, "too many logins; try again");
+    WaitForTurn(&PostgresConnection::Compare);
 }
 
 void PostgresConnection::FinishLogin() {
+  if (const auto step = std::exchange(login_->retry, nullptr)) return (this->*step)();
   const std::shared_ptr<Login> login = std::exchange(login_, nullptr);
   const auth::LoginResult& result = login->result;
   switch (result.failure) {

@@ -800,6 +800,12 @@ class TestValues(PgTest):
         self.db.execute("INSERT INTO amounts " + " UNION ALL ".join("SELECT %d, 12345678901234.56" % i for i in range(150)))
         self.assertEqual(self.rows("SELECT DISTINCT v::text FROM amounts"), [("12345678901234.56",)])
 
+    def test_a_pool_that_opens_at_once_waits_for_the_rate_of_logins(self):
+        with PgServer("[rate_limit]\nmax_auth_requests_per_ip_per_sec = 20\n") as server, ThreadPoolExecutor(45) as pool:
+            for wire in list(pool.map(lambda _: Wire(server), range(45))):
+                self.assertEqual(wire.ask(message("Q", "SELECT 1")), "T D C Z")
+                wire.close()
+
     def test_copy_drops_the_zone_too(self):
         self.db.execute("CREATE TABLE copied (d DATE, t TIMESTAMP, z TIMESTAMPTZ)")
         self.server.psql("-c", "COPY copied FROM STDIN CSV", text=",".join(["2024-01-01 00:30:00+05"] * 3))
