@@ -190,6 +190,20 @@ class Fetch {
     KDB_ASSIGN_OR_RETURN(const std::string files,
                          Ask(http, "POST", PathFor(before_, begin_path), {}));
     std::string copy;
+    const Status fetched = FetchListed(http, files, &copy);
+    // The copy keeps files of the leader alive, and others wait for its place. If this request is
+    // lost, the copy expires.
+    client::HttpClient asker(http->endpoint(), QuestionTimeouts());
+    asker.SetInterrupt(interrupt_fd_);
+    if (!copy.empty()) (void)Ask(fetched.ok() ? http : &asker, "POST", kCopyPath, copy).ok();
+    KDB_RETURN_IF_ERROR(fetched);
+    const std::jthread holder(
+        [&](const std::stop_token& done) { HoldLogUntil(done, &asker, copy); });
+    return CheckAndRepair();
+  }
+
+  // `files`: as CopySource::Begin returns them. `copy` gets the number of the copy.
+  Status FetchListed(client::HttpClient* http, std::string_view files, std::string* copy) {
     for (std::string_view rest = files; !rest.empty();) {
       const size_t end = rest.find('\n');
       const std::string_view line = rest.substr(0, end);
@@ -201,16 +215,11 @@ class Fetch {
         return {ErrorCode::kUnavailable, "the leader's list of files is damaged"};
       }
       const std::string name(line.substr(blank + 1));
-      copy = name.substr(0, name.find('/'));
+      *copy = name.substr(0, name.find('/'));
       KDB_RETURN_IF_ERROR(
           FetchFile(http, name, size, fs::path(directory_) / name.substr(name.find('/') + 1)));
     }
-    // The copy keeps files of the leader alive. If this request is lost, it expires.
-    (void)Ask(http, "POST", kCopyPath, copy).ok();
-    client::HttpClient asker(http->endpoint(), QuestionTimeouts());
-    const std::jthread holder(
-        [&](const std::stop_token& done) { HoldLogUntil(done, &asker, copy); });
-    return CheckAndRepair();
+    return {};
   }
 
   // The other node keeps its log for this one only while it is asked for files of the copy, and
