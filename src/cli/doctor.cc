@@ -297,10 +297,14 @@ constexpr Sign kSigns[] = {
      "The log names them; system.live lists those that are connected.", false}};
 
 void LookAtStats(Server* server, Report* report) {
-  const auto answer = server->Ask("SELECT metric_name, metric_value FROM system.stats");
+  const auto answer = server->Ask("SELECT metric_name, metric_value FROM system.stats LIMIT 10000");
   if (!answer) {
     return report->Note("Only administrators are told more",
                         "Log in as one: kalam doctor --user root");
+  }
+  if (answer->truncated) {
+    return report->Note("The server's figures were not checked",
+                        "limits.max_query_limit cuts them.");
   }
   std::map<std::string, std::string> stats;
   const size_t rows = answer->rows() == nullptr ? 0 : answer->rows()->size();

@@ -202,6 +202,7 @@ ToolResult Recall(const ToolCall& call) {
   ResultRoom room(call.account.settings());
   if (answer->cut) result["truncated"] = true;
   for (const client::SqlResult& found : answer->reply.results) {
+    if (found.truncated) result["truncated"] = true;
     for (size_t i = 0; found.rows() != nullptr && i < found.rows()->size(); ++i) {
       const json::array* row = (*found.rows())[i].if_array();
       if (row == nullptr || row->size() != 5 || !(*row)[4].is_number()) continue;

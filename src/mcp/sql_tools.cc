@@ -180,6 +180,7 @@ ToolResult DescribeTable(const ToolCall& call) {
       whole = room.Take(definition);
       if (whole) definitions.push_back(definition);
     }
+    whole = whole && !result.truncated;
   }
   described["indexes"] = std::move(definitions);
   if (!whole) MarkTruncated(&described, "There are more indexes: see pg_catalog.pg_indexes.");
