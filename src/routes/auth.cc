@@ -89,7 +89,6 @@ Response LogoutNotStored() { return NotStored("logout"); }
 class LogoutRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
-    if (!WithinRate(*x)) return x->Answer(RateLimited());
     // Ends the refresh tokens as well, so that copies are useless. A browser may send two.
     const ServerDeps& deps = x->context->deps;
     std::string_view bearer;
@@ -102,7 +101,8 @@ class LogoutRoute final : public AuthRoute {
       if (*user != nullptr) users.push_back(*user);
     }
     const bool secure = SecureCookies(*x);
-    if (users.empty()) return x->Answer(LogoutAnswer(secure));
+    // A good token is never refused for the rate: its client forgets it, and it would stay valid.
+    if (users.empty()) return x->Answer(WithinRate(*x) ? LogoutAnswer(secure) : RateLimited());
     // The answer waits for the disk, so that a crash does not bring the token back.
     x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
       bool stored = true;

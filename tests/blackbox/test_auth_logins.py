@@ -141,6 +141,14 @@ class TestLogins(unittest.TestCase):
 
 
 class TestAddresses(unittest.TestCase):
+    def test_a_logout_is_not_refused_for_the_attempts_of_its_address(self):
+        with Server(extra="[rate_limit]\nmax_auth_requests_per_ip_per_sec = 1\n") as s:
+            def post(path, token):
+                return s.request("POST", "/v1/api/auth/" + path, None, {"Authorization": "Bearer " + token})[0]
+            token = json.loads(s.request("POST", "/v1/api/auth/login", {"user": "root", "password": PASSWORD})[2])["refresh_token"]
+            self.assertIn(429, (post("logout", "junk") for _ in range(5)))
+            self.assertEqual(post("logout", token), 200)
+
     def test_an_ipv6_network_is_limited_and_banned_as_one(self):
         with Server(extra="[rate_limit]\nmax_requests_per_ip_per_sec = 2\nmax_auth_requests_per_ip_per_sec = 1\n") as s:
             def ask(i, network="1", path="/nothing", method="GET"):
