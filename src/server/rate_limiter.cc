@@ -7,7 +7,7 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr uint32_t kViolationsBeforeBan = 10;
+constexpr uint32_t kLeastRefusalsOfFlood = 10;
 constexpr uint32_t kMaxBanFactor = 6;
 constexpr int64_t kFullAgainMillis = 1000;
 
@@ -91,7 +91,7 @@ void AddressGuard::EraseExpired(int64_t now_millis) {
   std::erase_if(entries_, [&](const auto& e) {
     return e.second.banned_until <= now_millis &&
            (now_millis - e.second.seen >= ttl ||
-            (e.second.violations == 0 && now_millis - e.second.seen >= kFullAgainMillis));
+            (e.second.bans == 0 && now_millis - e.second.seen >= kFullAgainMillis));
   });
 }
 
@@ -108,17 +108,19 @@ AddressGuard::Verdict AddressGuard::OnRequest(const IpAddress& address, int64_t 
   std::lock_guard lock(mutex_);
   Entry* e = Find(address, now_millis);
   if (e->banned_until > now_millis) return Verdict::kBanned;
-  // A client that has waited as it was told is not on its way to its first ban.
-  if (e->violations < kViolationsBeforeBan &&
-      now_millis - e->bucket.at_millis >= kFullAgainMillis) {
-    e->violations = 0;
+  const uint32_t rate = config_.max_requests_per_ip_per_sec;
+  if (e->bucket.Take(rate, now_millis)) return Verdict::kAllowed;
+  // Only a flood is banned. Clients that wait as they are told still get some refusals: for their
+  // requests in flight, and because they share the address.
+  if (now_millis - e->counted_since >= kFullAgainMillis) {
+    e->counted_since = now_millis;
+    e->refusals = 0;
   }
-  if (e->bucket.Take(config_.max_requests_per_ip_per_sec, now_millis)) return Verdict::kAllowed;
-  ++e->violations;
-  if (e->violations >= kViolationsBeforeBan) {
-    const uint32_t factor = std::min(e->violations / kViolationsBeforeBan, kMaxBanFactor);
+  if (++e->refusals >= std::max(kLeastRefusalsOfFlood, rate)) {
+    e->refusals = 0;
+    e->bans = std::min(e->bans + 1, kMaxBanFactor);
     e->banned_until =
-        now_millis + static_cast<int64_t>(config_.ban_duration_seconds) * 1000 * factor;
+        now_millis + static_cast<int64_t>(config_.ban_duration_seconds) * 1000 * e->bans;
   }
   return Verdict::kTooManyRequests;
 }

@@ -88,7 +88,9 @@ class AddressGuard {
  private:
   struct Entry {
     TokenBucket bucket;
-    uint32_t violations = 0;
+    uint32_t refusals = 0;  // within a second from counted_since
+    uint32_t bans = 0;
+    int64_t counted_since = 0;
     int64_t banned_until = 0;
     int64_t seen = 0;
   };

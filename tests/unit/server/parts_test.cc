@@ -53,14 +53,21 @@ TEST(AddressGuard, BansAfterTenViolationsForLongerAndLonger) {
   EXPECT_EQ(guard.BanSeconds(a, now + 9'999), 1);
   now += 10'001;
   EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kAllowed);
-  // Violation 11 .. 19 ban for the same time, the 20th for twice as long.
-  for (int i = 0; i < 9; ++i) {
-    EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests);
-    now += 10'001;
-    EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kAllowed);
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests) << i;
   }
-  EXPECT_EQ(guard.OnRequest(a, now), AddressGuard::Verdict::kTooManyRequests);
-  EXPECT_GT(guard.BanSeconds(a, now + 19'000), 0);
+  EXPECT_EQ(guard.BanSeconds(a, now), 20);
+}
+
+TEST(AddressGuard, BansAnAddressOnlyAtTwiceItsRate) {
+  RateLimitSection config;
+  config.max_requests_per_ip_per_sec = 200;
+  AddressGuard guard(config);
+  const IpAddress a = *IpAddress::Parse("203.0.113.5");
+  int64_t now = 1000;
+  for (; now < 60'000; now += 3) ASSERT_NE(guard.OnRequest(a, now), AddressGuard::Verdict::kBanned);
+  for (; now < 62'500; now += 2) guard.OnRequest(a, now);
+  EXPECT_GT(guard.BanSeconds(a, now), 0);
 }
 
 TEST(AddressGuard, NeverBansAClientThatWaitsAfterEachRefusal) {
