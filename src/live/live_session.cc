@@ -125,6 +125,16 @@ bool LiveSession::Admit(size_t bytes, std::string_view id) {
   return false;
 }
 
+bool LiveSession::EndsSubscription(Serialization serialization, std::string_view message) const {
+  constexpr size_t kMostBytes = 2048;  // the longest id, with every byte escaped
+  if (closing() || message.size() > kMostBytes || message.find("unsubscribe") == message.npos)
+    return false;
+  const Result<ClientMessage> parsed = ParseClientMessage(serialization, message);
+  const auto* const request = parsed.ok() ? std::get_if<UnsubscribeRequest>(&*parsed) : nullptr;
+  return request != nullptr && (subscriptions_.Find(request->id) != nullptr ||
+                                (consumers_ != nullptr && consumers_->Has(request->id)));
+}
+
 void LiveSession::OnTooLarge() {
   std::lock_guard lock(hub_->mutex);
   if (!Admit(0)) return;
@@ -144,7 +154,7 @@ void LiveSession::RefuseLargeMessage() {
 
 void LiveSession::OnText(std::string_view text) {
   std::lock_guard lock(hub_->mutex);
-  if (!Admit(text.size())) return;
+  if (!EndsSubscription(Serialization::kJson, text) && !Admit(text.size())) return;
   auto message = ParseClientMessage(Serialization::kJson, text);
   if (!message.ok()) {
     return End(1011, fmt::format("Invalid message: {}", message.status().message()));
@@ -164,11 +174,12 @@ void LiveSession::Unsubscribe(std::string id) {
 
 void LiveSession::OnBinary(std::string_view bytes) {
   std::lock_guard lock(hub_->mutex);
-  if (!Admit(bytes.size())) return;
+  const bool packs = frames_.serialization() == Serialization::kMsgpack;
+  if (!(packs && EndsSubscription(Serialization::kMsgpack, bytes)) && !Admit(bytes.size())) return;
   const auto refuse = [&](std::string why) {
     frames_.Error("protocol", {"UNSUPPORTED_DATA", std::move(why)});
   };
-  if (frames_.serialization() != Serialization::kMsgpack) return refuse("Binary not supported");
+  if (!packs) return refuse("Binary not supported");
   std::string plain;
   if (bytes.starts_with(kGzipMagic)) {
     const size_t most =

@@ -29,6 +29,7 @@ class TopicConsumers {
   // Takes the place of a consumer with the same id.
   void Begin(const std::string& id, topics::Fetch fetch);
   void Acknowledge(const std::string& id, topics::Acknowledgement ack, bool names_partition);
+  [[nodiscard]] bool Has(const std::string& id) const { return consumers_.contains(id); }
   bool End(const std::string& id);
   // The connection's queue is empty again.
   void OnDrained();

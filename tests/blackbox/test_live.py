@@ -6,6 +6,7 @@ import unittest
 import websocket
 
 from kalamdb import Live, Server, SqlError
+from test_jobs import wait_for
 
 
 class TestLive(unittest.TestCase):
@@ -268,6 +269,16 @@ class TestLive(unittest.TestCase):
                 with self.assertRaisesRegex(SqlError, "missing"):
                     live.subscribe("SELECT * FROM default.missing")
             server.login()
+
+    def test_the_rate_of_messages_skips_none_that_ends_a_subscription(self):
+        with Server(extra="[rate_limit]\nmax_messages_per_sec = 12\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY)")
+            live = Live(server, root.token)
+            self.addCleanup(live.close)
+            for subscription in [live.subscribe("SELECT * FROM default.t") for _ in range(10)]:
+                live.send({"type": "unsubscribe", "subscription_id": subscription.id})
+            wait_for(lambda: root.rows("SELECT live_id FROM system.live") == [], 10)
 
     def test_sessions_are_counted_and_killed(self):
         t = self.table()
