@@ -381,10 +381,12 @@ class Connection {
       if (!this.#skipped.size) setTimeout(() => this.#retrySome(), PAUSE);
       return this.#queries.forEach(query => this.#skipped.add(query));
     }
-    if (message.type === 'subscription_ack') this.#tell('online');
+    if (message.type === 'subscription_ack') {
+      this.#pause = MIN_PAUSE;
+      this.#tell('online');
+    }
     if (message.type !== 'auth_success') return this.#queries.get(id?.split('.')[0])?.take(message);
     this.ready = true;
-    this.#pause = MIN_PAUSE;
     this.#refusals = 0;
     this.#queries.forEach(query => query.begin());
   }
@@ -500,6 +502,7 @@ class LiveQuery {
   #missed;  // what came while the window is being read
   #shown = new Map();  // the entries of #rows that #show got last
   #planned = false;
+  #tries;  // that are left against a limit; none before the query was live
 
   constructor(db, id, text, show, options, namespace) {
     this.#db = db;
@@ -567,9 +570,11 @@ class LiveQuery {
       this.end();
       return this.begin();
     }
-    if (type === 'error') return code === 'BATCH_FETCH_FAILED' ? this.#again() : this.fail(new KalamError(message.message, code));
+    // After a break, the server may still count the subscriptions of the former connection.
+    if (type === 'error') return code === 'BATCH_FETCH_FAILED' || /_LIMIT_/.test(code) && this.#tries-- ? this.#again() : this.fail(new KalamError(message.message, code));
     if (type === 'subscription_ack') {
       this.#acked = true;
+      this.#tries = 30;
       if (this.#whole = message.replaces) {
         this.#rows = new Map();
         this.#complete = false;

@@ -156,6 +156,9 @@ Status LiveQuery::OnError(const LiveEvent& event) {
     if (attempt_->phase == Phase::kUnsure) attempt_->ping_again = In(kPingAgainAfter);
     return {};
   }
+  // The server may still count the subscriptions of the connection that broke.
+  if (event.code == "SUBSCRIPTION_LIMIT_EXCEEDED" && (was_live_ || attempt_->resumes))
+    return {ErrorCode::kUnavailable, event.message};
   server_code_ = event.code;
   if (event.code != "RESUME_TOO_OLD") return ExecutionError(event.message);
   // The same request would get the same answer, so it is repeated only after a pause.

@@ -1,6 +1,8 @@
 // The auth routes and POST /v1/api/sql.
 #include "client/session.h"
 
+#include <poll.h>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -72,6 +74,19 @@ ErrorCode CodeOfFailedLogin(int http_status) {
   return http_status >= 500 ? ErrorCode::kUnavailable : ErrorCode::kUnauthorized;
 }
 
+// All programs of one address share the rate of logins, so a refusal for a second is waited out.
+Result<HttpResponse> SendWithinLoginRate(HttpClient* http, const HttpRequest& request) {
+  constexpr int kMostPauses = 3;
+  for (int pauses = 0;; ++pauses) {
+    Result<HttpResponse> response = http->Send(request);
+    const std::string* const wait =
+        response.ok() && response->status == 429 ? response->Header("retry-after") : nullptr;
+    if (wait == nullptr || *wait != "1" || pauses == kMostPauses) return response;
+    pollfd interrupt = {http->interrupt(), POLLIN, 0};
+    if (poll(&interrupt, 1, /*timeout=*/1000) != 0) return response;
+  }
+}
+
 }  // namespace
 
 bool IsReadOnlyText(std::string_view sql) {
@@ -120,7 +135,7 @@ Result<HttpResponse> Session::PostJson(std::string_view path, std::string body) 
   request.method = "POST";
   request.path = path;
   request.body = std::move(body);
-  return http_.Send(request);
+  return SendWithinLoginRate(&http_, request);
 }
 
 Status Session::ReadTokens(const HttpResponse& response) {
@@ -166,7 +181,7 @@ Status Session::Refresh() {
   request.method = "POST";
   request.path = "/v1/api/auth/refresh";
   request.bearer = tokens_.refresh_token;
-  KDB_ASSIGN_OR_RETURN(const HttpResponse response, http_.Send(request));
+  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinLoginRate(&http_, request));
   if (response.status != 200) {
     return {CodeOfFailedLogin(response.status),
             fmt::format("Refresh failed: {}", ErrorText(response.body))};
@@ -249,6 +264,7 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   // Never send a token from a TLS connection on to a server without TLS.
   if (!endpoint.ok() || (http_.endpoint().tls && !endpoint->tls)) return reply;
   HttpClient elsewhere(endpoint.Take(), http_.timeouts());
+  elsewhere.SetInterrupt(http_.interrupt());
   request.method = "POST";
   request.path = "/v1/api/sql";
   request.bearer = tokens_.access_token;
@@ -271,7 +287,10 @@ Result<HttpResponse> Session::Post(std::string_view path, std::string body,
   request.extra_wait = wait;
   request.bearer = tokens_.access_token;
   Result<HttpResponse> response = http_.Send(request);
-  if (!response.ok() || response->status != 401 || !Renew().ok()) return response;
+  if (!response.ok() || response->status != 401) return response;
+  const Status renewed = Renew();
+  if (renewed.code() == ErrorCode::kUnauthorized) return response;
+  KDB_RETURN_IF_ERROR(renewed);  // it may pass, and 401 would be final
   request.bearer = tokens_.access_token;
   return http_.Send(request);
 }

@@ -87,7 +87,7 @@ class Session {
   bool setup_required_ = false;
 };
 
-// Whether a text has COMMIT or END, or ROLLBACK (not to a savepoint), as a statement.
+// Whether a text has COMMIT, or ROLLBACK (not to a savepoint), as a statement.
 enum class TransactionEnd { kNone, kCommit, kRollback };
 TransactionEnd TransactionEndIn(std::string_view sql);
 // The first word outside comments, in lower case; empty if there is none.

@@ -92,6 +92,12 @@ class Javascript(unittest.TestCase):
         self.assertEqual(self.run_script("edges.mjs", flags=["--experimental-websocket"]),
                          {"shown": [["three", "edited"], ["edited", "three"]], "afterLogout": "Not logged in", "status": ["online"]})
 
+    def test_a_query_resumes_although_the_server_still_counts_its_broken_connection(self):
+        self.server.stop()
+        self.server.extra = "[rate_limit]\nmax_subscriptions_per_user = 1\n"
+        self.server.start().login().sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
+        self.assertEqual(self.run_script("half_open.mjs", flags=["--experimental-websocket"]), [{"id": 1}])
+
     def test_the_hook_renders_no_rows_of_another_user_or_query(self):
         self.root.sql("CREATE USER TABLE js.diary (id INT PRIMARY KEY, room TEXT, body TEXT); INSERT INTO js.diary VALUES (1, 'den', 'of root');"
                       "EXECUTE AS USER 'reader' (INSERT INTO js.diary VALUES (1, 'den', 'of the reader'))")
