@@ -14,7 +14,7 @@ namespace kalamdb::auth {
 namespace {
 
 constexpr std::string_view kOfTheFuture =
-    "it is of the future: look at the clock here, and at its issuer's";
+    "it is not valid yet: check the clocks of this server and of its issuer";
 // The refresh token outlives the access token by this factor.
 constexpr int64_t kRefreshFactor = 7;
 // The wrong passwords per minute that an address may send, for each allowed login per second.
@@ -396,13 +396,14 @@ LoginResult Authenticator::Refresh(std::string_view token) {
   return result;
 }
 
-Result<UserPtr> Authenticator::EndLogin(std::string_view refresh_token) {
+Result<UserPtr> Authenticator::EndLogin(std::string_view refresh_token,
+                                        const std::function<bool(const User&)>& may_end) {
   UserPtr user;
   TokenFamily family;
   const AuthFailure failure = impl_->VerifyRefresh(refresh_token, &user, &family);
   if (failure == AuthFailure::kBackend)
     return Status(ErrorCode::kUnavailable, "cannot read the account");
-  if (failure != AuthFailure::kNone) return UserPtr();
+  if (failure != AuthFailure::kNone || (may_end && !may_end(*user))) return UserPtr();
   if (!family.id.empty()) impl_->logins.EndFamily(*user, std::move(family));
   return user;
 }

@@ -135,8 +135,9 @@ class Authenticator {
   // Trades a refresh token for new ones. I/O threads.
   LoginResult Refresh(std::string_view token);
   // Revokes all refresh tokens of this token's login. Returns its account, or null if the token is
-  // invalid. kUnavailable: the account cannot be read. I/O threads.
-  Result<UserPtr> EndLogin(std::string_view refresh_token);
+  // invalid or `may_end` refuses the account. kUnavailable: the account cannot be read. I/O threads.
+  Result<UserPtr> EndLogin(std::string_view refresh_token,
+                           const std::function<bool(const User&)>& may_end = {});
   // Waits until the state of the account's logins is on the disk.
   Status SaveLogins(const User& user);
   // For an account that has proved itself without a login, at sign-up or with a ticket: its network

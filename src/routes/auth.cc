@@ -86,6 +86,13 @@ class RefreshRoute final : public AuthRoute {
 // The cookies stay, so that a browser can try again.
 Response LogoutNotStored() { return NotStored("logout"); }
 
+// Either of two rates is enough, so that neither others at the address nor a thief of a token can
+// prevent a logout. No address begins with "@".
+bool AllowLogout(const Exchange& x, const std::string& user) {
+  return x.context->auth_limiter.Allow("@" + user, IoLoop::NowMillis()) ||
+         x.context->AllowLogin(x.client);
+}
+
 class LogoutRoute final : public AuthRoute {
  public:
   void Handle(Exchange* x) const override {
@@ -95,14 +102,19 @@ class LogoutRoute final : public AuthRoute {
     (void)TokenOfHeader(x->head, &bearer);
     const auto cookie = FindCookie(x->head.value(net::Header::kCookie), kRefreshCookie);
     std::vector<auth::UserPtr> users;
+    bool limited = false;
+    const auto may_end = [&](const auth::User& user) {
+      limited = limited || !AllowLogout(*x, user.id);
+      return !limited;
+    };
     for (const std::string_view token : {cookie.value_or(""), bearer}) {
-      const Result<auth::UserPtr> user = deps.authenticator->EndLogin(token);
+      const Result<auth::UserPtr> user = deps.authenticator->EndLogin(token, may_end);
       if (!user.ok()) return x->Answer(LogoutNotStored());
       if (*user != nullptr) users.push_back(*user);
     }
     const bool secure = SecureCookies(*x);
-    // A good token is never refused for the rate: its client forgets it, and it would stay valid.
-    if (users.empty()) return x->Answer(WithinRate(*x) ? LogoutAnswer(secure) : RateLimited());
+    if (limited || (users.empty() && !WithinRate(*x))) return x->Answer(RateLimited());
+    if (users.empty()) return x->Answer(LogoutAnswer(secure));
     // The answer waits for the disk, so that a crash does not bring the token back.
     x->AnswerFrom(&deps.workers->admin, x->network_queue(), [&deps, users, secure] {
       bool stored = true;
@@ -137,7 +149,7 @@ class LogoutEverywhereRoute final : public AuthRoute {
   LogoutEverywhereRoute() : AuthRoute("logout") {}
   std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
   void Handle(Exchange* x) const override {
-    if (!WithinRate(*x)) return x->Answer(RateLimited());
+    if (!AllowLogout(*x, x->identity.user)) return x->Answer(RateLimited());
     // A body may name somebody else, and its sender would believe that account to be logged out.
     if (x->body.find(':') != std::string::npos)
       return x->Answer(

@@ -148,6 +148,7 @@ class TestAddresses(unittest.TestCase):
             token = json.loads(s.request("POST", "/v1/api/auth/login", {"user": "root", "password": PASSWORD})[2])["refresh_token"]
             self.assertIn(429, (post("logout", "junk") for _ in range(5)))
             self.assertEqual(post("logout", token), 200)
+            self.assertIn(429, (post("logout", token) for _ in range(5)))
 
     def test_an_ipv6_network_is_limited_and_banned_as_one(self):
         with Server(extra="[rate_limit]\nmax_requests_per_ip_per_sec = 2\nmax_auth_requests_per_ip_per_sec = 1\n") as s:
