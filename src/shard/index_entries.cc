@@ -55,7 +55,8 @@ Status IndexEntries::Change(const catalog::TableInfo& table, const IndexedRow& r
     if (!row.before.empty()) {
       auto entry = IndexEntryOf(table, index, prefix, before, row.key);
       // A row whose entry cannot be computed stops the index build, and may be repaired meanwhile.
-      if (!entry.ok() && !index.building) return entry.status();
+      // Nor does it stop an erasure.
+      if (!entry.ok() && !index.building && !row.owner_is_erased) return entry.status();
       if (entry.ok()) old_entry = entry.Take();
     }
     if (!row.after.empty()) {

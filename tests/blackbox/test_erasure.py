@@ -3,7 +3,7 @@ import base64
 import os
 import unittest
 
-from kalamdb import Server
+from kalamdb import PASSWORD, Server
 from test_jobs import ended, job_of, wait_for
 
 
@@ -111,6 +111,20 @@ class TestErasure(unittest.TestCase):
             server.stop()
             server.start()  # writes the deletion from the log to a file
             wait_for(lambda: is_gone(server, marker))
+
+
+class UncomputableEntries(unittest.TestCase):
+    def test_an_erasure_does_not_need_the_expressions_of_indexes(self):
+        with Server() as server:
+            root, pattern = server.login(), "|".join("word%d" % i for i in range(40))
+            root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE USER TABLE t (id INT PRIMARY KEY, p TEXT, pad TEXT);"
+                     "CREATE INDEX matches ON t (('z' ~ p))" % PASSWORD)
+            ann = server.login("ann")
+            # The long row pays for compiling the pattern, and the last one makes the index forget it.
+            for row in ([1, pattern, "x" * 50000], [2, pattern, ""]):
+                ann.sql("INSERT INTO t VALUES ($1, $2, $3)", row)
+            ann.sql("DELETE FROM t WHERE id = 1; INSERT INTO t VALUES (3, 'other', '')")
+            self.assertEqual(ended(root, job_of(root.sql("DROP USER ann CASCADE")))["status"], "completed")
 
 
 if __name__ == "__main__":
