@@ -8,13 +8,13 @@
 #include <vector>
 
 #include "backup/user_export.h"
-#include "base/whole_number.h"
 #include "cold/flush_job.h"
 #include "cold/segment_remover.h"
 #include "cold/uploads.h"
 #include "ddl/existing_rows.h"
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
+#include "jobs/reclaim_progress.h"
 #include "shard/owner_eraser.h"
 #include "vectors/index_files.h"
 
@@ -22,7 +22,6 @@ namespace kalamdb::admin {
 namespace {
 
 constexpr std::string_view kErasure = "user_cleanup";
-constexpr std::string_view kFilesLeft = "files ";
 // How long the job waits before it asks again whether the files of vector indexes are gone.
 constexpr int64_t kSweepPauseMillis = 20;
 
@@ -108,11 +107,9 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   const auto new_eraser = [&] {
     return shard::OwnerEraser(&store, deps.sources.catalog, deps.executor, user);
   };
-  // The progress holds the store's last write after the erasure, and the number of rows. While the
-  // job waits to erase the last files, kFilesLeft stands in the place of the write.
-  std::string& progress = context->progress;
-  const bool files_left = progress.starts_with(kFilesLeft);
-  if (progress.empty() || files_left) {
+  // It counts the erased rows.
+  auto progress = jobs::ReclaimProgress::Parse(context->progress);
+  if (!progress.deleted_by) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
     // A table that is half erased has index entries without rows.
@@ -120,14 +117,13 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     // Rows that were written during a wait go too, because the files that follow may hold them.
     shard::OwnerEraser eraser = new_eraser();
     KDB_ASSIGN_OR_RETURN(const size_t erased_rows, EraseRows(deps, &eraser, *context));
-    size_t rows = erased_rows;
-    if (files_left) rows += ParseWhole<size_t>(progress.substr(kFilesLeft.size())).value_or(0);
+    progress.count = progress.count.value_or(0) + erased_rows;
     // Its failure is reported at the end, so that the other data is erased anyway.
     const Status export_removed =
         backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user);
     KDB_RETURN_IF_ERROR(deps.users->EraseDetails(user));
     // This comes last, because a storage may be unreachable. A failure keeps the count.
-    progress = fmt::format("{}{}", kFilesLeft, rows);
+    context->progress = progress.Text();
     const Result<bool> done = EraseFiles(deps, user, eraser, *context);
     if (!done.ok()) {
       // A storage may be away for long, and the rows need not stay on this disk meanwhile. If this
@@ -141,22 +137,20 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
     }
     if (!*done) return jobs::JobOutcome::AwaitFiles();
     KDB_RETURN_IF_ERROR(export_removed);
-    progress = fmt::format("{} {}", store.LastWrite(), rows);
+    progress.deleted_by = store.LastWrite();
+    context->progress = progress.Text();
     context->files->Release();
   }
-  const auto erased_by =
-      ParseWhole<uint64_t>(progress.substr(0, progress.find(' '))).value_or(UINT64_MAX);
   const Result<bool> swept =
-      deps.sources.vectors == nullptr ? true : deps.sources.vectors->HasSwept(erased_by);
+      deps.sources.vectors == nullptr ? true : deps.sources.vectors->HasSwept(*progress.deleted_by);
   if (swept.ok() && !*swept) return jobs::JobOutcome::Again(kSweepPauseMillis);
   KDB_ASSIGN_OR_RETURN(storage::ReclaimRequest request, WipeOf(new_eraser()));
   KDB_ASSIGN_OR_RETURN(const auto bytes,
                        jobs::ReclaimWhenUnread(&store, std::move(request), context));
   if (!bytes) return jobs::AwaitReaders();
   KDB_RETURN_IF_ERROR(swept.status());  // after the rows are wiped, which it must not prevent
-  const std::string_view rows =
-      std::string_view(context->progress).substr(context->progress.find(' ') + 1);
-  return jobs::JobOutcome::Completed(fmt::format("Erased what '{}' owned: {} rows", user, rows));
+  return jobs::JobOutcome::Completed(
+      fmt::format("Erased what '{}' owned: {} rows", user, progress.count.value_or(0)));
 }
 
 }  // namespace

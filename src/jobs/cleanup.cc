@@ -8,6 +8,7 @@
 
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
+#include "jobs/reclaim_progress.h"
 
 namespace kalamdb::jobs {
 
@@ -91,11 +92,12 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   }
   request.closed = true;
   // Once the store is done, the progress also holds the bytes that were freed there.
-  std::string& progress = context->progress;
-  if (progress.find(' ') == std::string::npos) {
+  ReclaimProgress progress = ReclaimProgress::Parse(context->progress);
+  if (!progress.count) {
     KDB_ASSIGN_OR_RETURN(const auto bytes, ReclaimWhenUnread(store, std::move(request), context));
     if (!bytes) return AwaitReaders();
-    progress += fmt::format(" {}", *bytes);
+    progress = {ReclaimProgress::Parse(context->progress).deleted_by, bytes};
+    context->progress = progress.Text();
   }
   if (!context->files->TryTake()) return JobOutcome::AwaitFiles();
   for (const TableRange& range : tables) {
@@ -108,7 +110,7 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   return JobOutcome::Completed(fmt::format(
       "Cleaned up {} successfully - {} bytes freed",
       target != nullptr && target->is_string() ? std::string_view(target->get_string()) : "tables",
-      progress.substr(progress.find(' ') + 1)));
+      *progress.count));
 }
 
 }  // namespace

@@ -1,9 +1,10 @@
 #include "jobs/reclaim.h"
 
-#include <charconv>
+#include <algorithm>
 #include <string>
 #include <utility>
 
+#include "jobs/reclaim_progress.h"
 #include "storage/keys.h"
 
 namespace kalamdb::jobs {
@@ -44,15 +45,11 @@ Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint6
 Result<std::optional<uint64_t>> ReclaimWhenUnread(storage::HotStore* store,
                                                   storage::ReclaimRequest request,
                                                   JobContext* context) {
-  std::string& progress = context->progress;
-  if (progress.empty()) progress = std::to_string(store->LastWrite());
-  const char* const end =
-      std::from_chars(progress.data(), progress.data() + progress.size(), request.deleted_by).ptr;
+  ReclaimProgress progress = ReclaimProgress::Parse(context->progress);
   // Each store of a cluster numbers its own writes, and another leader may have begun this job.
-  if (const uint64_t last = store->LastWrite(); request.deleted_by > last) {
-    request.deleted_by = last;
-    progress = std::to_string(last) + end;
-  }
+  request.deleted_by = std::min(progress.deleted_by.value_or(UINT64_MAX), store->LastWrite());
+  progress.deleted_by = request.deleted_by;
+  context->progress = progress.Text();
   KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed,
                        Reclaim(store, std::move(request), *context));
   return reclaimed.waits ? std::nullopt : std::optional(reclaimed.bytes);

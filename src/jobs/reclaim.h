@@ -21,10 +21,9 @@ Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimReq
 Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
                          const JobContext& context);
 
-// Frees data that must not be found again, as soon as no snapshot needs it. `context->progress`
-// begins with the number of the write after which the data was gone; if it is empty, the newest
-// write is used. Returns nothing while there are still readers; the job then returns
-// AwaitReaders().
+// Frees data that must not be found again, as soon as no snapshot needs it. `context->progress` is
+// a ReclaimProgress; if it names no write, the newest one is used. Returns nothing while there are
+// still readers; the job then returns AwaitReaders().
 Result<std::optional<uint64_t>> ReclaimWhenUnread(storage::HotStore* store,
                                                   storage::ReclaimRequest request,
                                                   JobContext* context);
