@@ -176,6 +176,8 @@ void IndexFiles::Work() {
     status = sweeps ? Sweep() : Run(build);
   } catch (const std::bad_alloc&) {
     status = OutOfMemory();
+  } catch (const std::exception& e) {
+    status = InternalError(e.what());
   }
   if (!status.ok() && deps_.stop->Check().ok()) {
     deps_.log->Warn("vectors", "{}; searches read the store meanwhile", status.message());
