@@ -185,7 +185,7 @@ Result<fs::path> CheckedCopy(const fs::path& directory, const StopToken& stop) {
     KDB_RETURN_IF_ERROR(stop.Check());
     if (fs::file_size(copy / name, error) != listed.bytes) return damaged(copy / name);
     if (!listed.checksum) continue;
-    KDB_ASSIGN_OR_RETURN(const uint32_t found, Crc32OfFile(copy / name));
+    KDB_ASSIGN_OR_RETURN(const uint32_t found, Crc32OfFile(copy / name, 0, &stop));
     if (found != *listed.checksum) return damaged(copy / name);
   }
   return copy;
