@@ -116,7 +116,7 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS cold shard auth client LINK raft SELDOM copy_repair file_entry formation kept_copies members "reclaim.*" store_copy)
+kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry formation kept_copies members "reclaim.*" store_copy)
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql

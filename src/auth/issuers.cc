@@ -182,7 +182,8 @@ Result<VerifiedClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
   if (!published->keys.Has(jwt.key_id)) return refuse("its issuer has no such key");
   if (!published->keys.Verify(jwt)) return refuse("its signature is wrong");
   std::optional<ForeignClaims> claims = ReadForeignClaims(jwt);
-  if (!claims || claims->subject.empty()) return refuse("it is for no login");
+  if (!claims || claims->subject.empty())
+    return refuse("it names no subject, or is no token for logging in");
   const std::string& client = issuer->trusted.client_id;
   if (!client.empty() && std::ranges::find(claims->audiences, client) == claims->audiences.end()) {
     return refuse(fmt::format("it is not for '{}' (aud)", client));

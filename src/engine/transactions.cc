@@ -208,8 +208,7 @@ jobs::RecurringType TransactionTimeouts(TransactionBook* book) {
     jobs::RecurringOutcome outcome;
     outcome.next_due_millis = expired.next_millis;
     if (expired.transactions != 0) {
-      outcome.message =
-          fmt::format("Rolled back {} transactions that nobody went on with", expired.transactions);
+      outcome.message = fmt::format("Rolled back {} abandoned transactions", expired.transactions);
     }
     return outcome;
   };
