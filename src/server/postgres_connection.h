@@ -105,6 +105,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void FinishLogin();
   void OpenSession(Login* login);
 
+  // Whether a password may travel in plain text.
+  [[nodiscard]] bool has_private_line() const { return encrypted() || peer_.loopback(); }
   [[nodiscard]] bool AccountChanged() const;
   // The reason why the account may not continue; empty: it may.
   [[nodiscard]] std::string_view ReasonToDisconnect() const;

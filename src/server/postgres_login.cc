@@ -65,8 +65,7 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
     message.Int32(kMajor << 16).Int32(static_cast<int64_t>(start.unknown_options.size()));
     for (const std::string& option : start.unknown_options) message.Text(option);
   }
-  const bool private_line = encrypted() || peer_.loopback();
-  if (context.tls != nullptr && !private_line) {
+  if (context.tls != nullptr && !has_private_line()) {
     return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
   }
   if (context.deps.follows) {
@@ -103,8 +102,7 @@ void PostgresConnection::AskForPassword() {
   if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::AskForPassword);
   Login& login = *login_;
   if (login.waits != 0) ArmRead(DeadlineClass::kFirstByte);
-  login.scram =
-      context.deps.authenticator->BeginScram(login.start.user, encrypted() || peer_.loopback());
+  login.scram = context.deps.authenticator->BeginScram(login.start.user, has_private_line());
   MessageWriter ask(&loop_->answers(), 'R');
   if (login.scram) {
     ask.Int32(kAskMechanism).Text(kMechanism).Byte('\0');
@@ -181,7 +179,7 @@ void PostgresConnection::FinishLogin() {
       return Refuse(
           postgres::kInvalidPassword,
           fmt::format("password authentication failed for user \"{}\"", login->start.user),
-          encrypted() || peer_.loopback()
+          has_private_line()
               ? std::string_view()
               : "A password that was set before this server had [postgres] is good over "
                 "TLS only, until it is set again.");
