@@ -13,15 +13,6 @@ namespace kalamdb::cold {
 
 namespace fs = std::filesystem;
 
-namespace {
-
-// A file whose name is too long cannot exist.
-bool IsRemoved(const std::error_code& error) {
-  return !error || error == std::errc::filename_too_long;
-}
-
-}  // namespace
-
 Status DirectoryStore::Put(const std::string& path, const std::string& local_file,
                            const StopToken*) {
   const fs::path to = fs::path(base_) / path;
@@ -74,7 +65,9 @@ Status DirectoryStore::Remove(const std::string& path, const StopToken*) {
   const fs::path file = fs::path(base_) / path;
   std::error_code error;
   fs::remove(file, error);
-  return IsRemoved(error) ? Status() : FileError("delete", file, error);
+  // A file whose name is too long cannot exist.
+  const bool removed = !error || error == std::errc::filename_too_long;
+  return removed ? Status() : FileError("delete", file, error);
 }
 
 Status DirectoryStore::RemoveAll(const std::string& directory, const StopToken* stop) {
