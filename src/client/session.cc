@@ -1,9 +1,8 @@
 // The auth routes and POST /v1/api/sql.
 #include "client/session.h"
 
-#include <poll.h>
-
 #include <fmt/format.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <array>

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <cmath>
+
 #include "base/bytes.h"
 #include "base/int128.h"
 #include "base/json_text.h"

@@ -230,7 +230,8 @@ Status CheckShape(const sql::Select& s, bool in) {
       !s.from[0]->column_aliases.empty()) {
     return Refuse("from one table");
   }
-  // A look-up does not compute the select list of EXISTS, so that list must not change the number of rows.
+  // A look-up does not compute the select list of EXISTS, so that list must not change the number
+  // of rows.
   for (const sql::SelectItem& item : s.items) {
     if (ContainsAggregate(*item.expr)) return Refuse("without aggregates");
     if (sql::AnyNode(*item.expr, ReturnsRows)) return Refuse("without functions that return rows");
