@@ -102,7 +102,7 @@ void PrintGroupActions(const Table& table) {
 Status RunAction(Context* context, std::string_view sql) {
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, sql));
   const Table table(reply);
-  if (!reply.ok() || context->output.format() != client::OutputFormat::kTable) {
+  if (!reply.ok() || context->output.format() != console::OutputFormat::kTable) {
     KDB_RETURN_IF_ERROR(context->output.Print(reply));
   } else if (table.Has("success") && table.Has("group_id")) {
     PrintGroupActions(table);
@@ -208,7 +208,7 @@ void PrintGroupSummary(const Table& groups) {
 }
 
 Status List(Context* context, bool groups_only) {
-  if (context->output.format() != client::OutputFormat::kTable) {
+  if (context->output.format() != console::OutputFormat::kTable) {
     return RunSql(context, groups_only ? kGroupsQuery : kNodesQuery);
   }
   KDB_ASSIGN_OR_RETURN(const client::SqlReply reply, Execute(context, kNodesQuery));

@@ -12,14 +12,14 @@
 #include "base/whole_number.h"
 #include "cli/connect.h"
 #include "cli/terminal.h"
-#include "client/display_width.h"
 #include "client/json.h"
 #include "client/topic_consumer.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
 
-using client::OutputFormat;
+using console::OutputFormat;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
@@ -200,7 +200,7 @@ class Consumer {
     std::string line;
     switch (context_->output.format()) {
       case OutputFormat::kTable:
-        line = client::Printable(fmt::format(
+        line = console::Printable(fmt::format(
             "[{}offset={}] {}: {}", several ? fmt::format("partition={} ", partition->number) : "",
             message.offset, operation, payload));
         break;

@@ -12,11 +12,11 @@
 #include "cli/table_description.h"
 #include "cli/terminal.h"
 #include "cli/upload.h"
-#include "client/error_place.h"
 #include "client/json.h"
 #include "client/statement_split.h"
 #include "client/system_columns.h"
 #include "client/text.h"
+#include "console/error_place.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -84,8 +84,8 @@ namespace {
 void AddExcerpt(std::string_view sent, Result<client::SqlReply>* reply) {
   if (!reply->ok() || (*reply)->ok()) return;
   client::SqlError& error = *(*reply)->error;
-  if (const std::optional<client::ErrorPlace> place = client::ErrorPlaceIn(error.details)) {
-    error.excerpt = client::ShowErrorPlace(sent, *place, TerminalWidth());
+  if (const std::optional<console::ErrorPlace> place = console::ErrorPlaceIn(error.details)) {
+    error.excerpt = console::ShowErrorPlace(sent, *place, TerminalWidth());
   }
 }
 
@@ -213,7 +213,7 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
       if (!result.namespace_id.empty()) context->namespace_id = result.namespace_id;
     }
     // The other formats are read by programs.
-    if (context->output.format() == client::OutputFormat::kTable)
+    if (context->output.format() == console::OutputFormat::kTable)
       client::HideSystemColumns(sql, &*reply);
   }
   return reply;
@@ -234,7 +234,7 @@ Status RunSql(Context* context, std::string_view sql) {
   }
   Result<client::SqlReply> reply = ExecuteGiven(context, sql);
   KDB_RETURN_IF_ERROR(reply.status());
-  if (context->output.format() == client::OutputFormat::kTable) ShortenTableList(sql, &*reply);
+  if (context->output.format() == console::OutputFormat::kTable) ShortenTableList(sql, &*reply);
   return PrintReply(context, *reply);
 }
 

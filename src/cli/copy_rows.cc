@@ -21,11 +21,11 @@
 #include "cli/progress_line.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
-#include "client/csv_reader.h"
 #include "client/json.h"
-#include "client/render.h"
 #include "client/system_columns.h"
 #include "client/text.h"
+#include "console/csv_reader.h"
+#include "console/render.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -136,7 +136,7 @@ class CsvSource : public RowSource {
 
   Result<bool> Next(TextRow* row) override {
     if (columns_.empty()) {
-      client::CsvRow header;
+      console::CsvRow header;
       KDB_ASSIGN_OR_RETURN(const bool any, reader_.Next(&header));
       if (!any) return false;
       for (const std::optional<std::string>& name : header) {
@@ -163,7 +163,7 @@ class CsvSource : public RowSource {
   [[nodiscard]] uint64_t position() const override { return reader_.position(); }
 
  private:
-  client::CsvReader reader_;
+  console::CsvReader reader_;
   std::vector<std::string> columns_;
 };
 
@@ -218,7 +218,7 @@ class JsonLinesSource : public RowSource {
     char c = 0;
     while (in_->get(c) && c != '\n') {
       *line += c;
-      if (line->size() > client::CsvReader::kMaxRowBytes) {
+      if (line->size() > console::CsvReader::kMaxRowBytes) {
         return Wrong(fmt::format("line {}: the row is longer than 1 MiB", line_ + 1));
       }
     }
@@ -405,8 +405,8 @@ Status CopyIntoTable(Context* context, const CopyRequest& request) {
 
 std::string FileText(const client::SqlResult& result, FileFormat format) {
   constexpr auto kInstants = client::TimestampFormat::kIso8601;
-  if (format == FileFormat::kCsv) return client::RenderCsv(result, kInstants);
-  std::string lines = client::RenderJsonLines(result, kInstants);
+  if (format == FileFormat::kCsv) return console::RenderCsv(result, kInstants);
+  std::string lines = console::RenderJsonLines(result, kInstants);
   if (format == FileFormat::kJsonLines) return lines;
   if (lines.empty()) return "[]\n";
   std::string array = "[\n";

@@ -5,7 +5,7 @@
 
 #include <algorithm>
 
-#include "client/display_width.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -23,7 +23,7 @@ struct Shown {
 };
 
 Shown ShowFirst(std::string_view text, size_t column) {
-  const client::Character c = client::FirstCharacter(text);
+  const console::Character c = console::FirstCharacter(text);
   if (text[0] == '\t') return {"", kTabStop - column % kTabStop, 1};
   if (c.valid) return {text.substr(0, c.bytes), c.width, c.bytes};
   return {"\xef\xbf\xbd", 1, c.bytes};  // U+FFFD
@@ -39,11 +39,11 @@ class Layout {
   Layout(const EditText& edit, size_t width) : edit_(edit), width_(std::max(width, kLeastWidth)) {
     const Prompt& prompt = *edit.prompt;
     prompt_ =
-        client::DisplayWidth(prompt.text) + kLeastRoom <= width_ ? prompt.text : prompt.short_text;
+        console::DisplayWidth(prompt.text) + kLeastRoom <= width_ ? prompt.text : prompt.short_text;
     continuation_ = prompt.continuation;
     // A terminal of a few columns has room for the statement only.
-    if (client::DisplayWidth(prompt_) >= width_) prompt_ = {};
-    if (client::DisplayWidth(continuation_) + kLeastWidth >= width_) continuation_ = {};
+    if (console::DisplayWidth(prompt_) >= width_) prompt_ = {};
+    if (console::DisplayWidth(continuation_) + kLeastWidth >= width_) continuation_ = {};
     FindRows();
   }
 
@@ -65,7 +65,7 @@ class Layout {
     if (row.new_line) {
       const std::string_view head = index == 0 ? prompt_ : continuation_;
       if (index == 0 && prompt_ == edit_.prompt->text && !head.empty()) {
-        const size_t mark = client::FirstCharacter(head).bytes;
+        const size_t mark = console::FirstCharacter(head).bytes;
         style(edit_.prompt->mark);
         out += head.substr(0, mark);
         style(TextStyle::kPlain);
@@ -73,7 +73,7 @@ class Layout {
       } else {
         out += head;
       }
-      column = client::DisplayWidth(head);
+      column = console::DisplayWidth(head);
     }
     const size_t end = index + 1 < rows_.size() ? rows_[index + 1].begin : edit_.text.size();
     for (size_t at = row.begin; at < end && edit_.text[at] != '\n';) {
@@ -91,7 +91,7 @@ class Layout {
       // On the row of the cursor only, and never in its last column.
       style(TextStyle::kHint);
       for (std::string_view hint = edit_.hint; !hint.empty();) {
-        const client::Character c = client::FirstCharacter(hint);
+        const console::Character c = console::FirstCharacter(hint);
         if (!c.valid || column + c.width >= width_) break;
         out += hint.substr(0, c.bytes);
         column += c.width;
@@ -105,12 +105,12 @@ class Layout {
  private:
   void FindRows() {
     rows_.push_back({0, true});
-    size_t column = client::DisplayWidth(prompt_);
+    size_t column = console::DisplayWidth(prompt_);
     for (size_t at = 0; at < edit_.text.size();) {
       if (edit_.text[at] == '\n') {
         if (at == edit_.cursor) MarkCursor(column, at);
         rows_.push_back({++at, true});
-        column = client::DisplayWidth(continuation_);
+        column = console::DisplayWidth(continuation_);
         continue;
       }
       Shown shown = ShowFirst(edit_.text.substr(at), column);
@@ -169,7 +169,7 @@ std::vector<std::string> ListRows(const std::vector<std::string>& names, size_t 
   if (names.empty() || height == 0) return {};
   width = std::max(width, kLeastWidth) - 1;
   size_t widest = 1;
-  for (const std::string& name : names) widest = std::max(widest, client::DisplayWidth(name));
+  for (const std::string& name : names) widest = std::max(widest, console::DisplayWidth(name));
   const size_t cell = std::min(widest + 2, width);
   const size_t columns = std::max<size_t>(1, width / cell);
   size_t lines = (names.size() + columns - 1) / columns;
@@ -185,14 +185,14 @@ std::vector<std::string> ListRows(const std::vector<std::string>& names, size_t 
       // Down the columns when all are shown, else along the rows: the best are first.
       const size_t i = more == 0 ? column * lines + line : line * columns + column;
       if (i >= names.size()) continue;
-      const std::string name = client::FitToWidth(names[i], cell);
+      const std::string name = console::FitToWidth(names[i], cell);
       row += name;
-      if (column + 1 < columns) row.append(cell - client::DisplayWidth(name), ' ');
+      if (column + 1 < columns) row.append(cell - console::DisplayWidth(name), ' ');
     }
     rows.push_back(std::move(row));
   }
   if (more > 0 && height > 1) {
-    rows.push_back(client::FitToWidth(fmt::format("... {} more", more), width));
+    rows.push_back(console::FitToWidth(fmt::format("... {} more", more), width));
   }
   return rows;
 }

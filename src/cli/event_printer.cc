@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "cli/output.h"
-#include "client/display_width.h"
 #include "client/json.h"
 #include "client/system_columns.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -131,7 +131,7 @@ void EventPrinter::AddForProgram(const LiveEvent& event) {
 }
 
 void EventPrinter::AddLine(std::string_view line) {
-  text_ += reader_ == Reader::kProgram ? std::string(line) : client::Printable(line);
+  text_ += reader_ == Reader::kProgram ? std::string(line) : console::Printable(line);
   text_ += '\n';
 }
 

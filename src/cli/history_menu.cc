@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
-#include "client/display_width.h"
 #include "client/text.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -20,7 +20,7 @@ std::string OneLine(std::string_view entry, size_t width) {
   for (char& c : text) {
     if (c == '\n' || c == '\t' || c == '\r') c = ' ';
   }
-  return client::FitToWidth(client::EscapeControls(text), width);
+  return console::FitToWidth(console::EscapeControls(text), width);
 }
 
 }  // namespace
@@ -108,15 +108,15 @@ ScreenRows HistoryMenu::Render(size_t width, size_t height, bool color) {
     out.rows.push_back(std::move(row));
   }
   const std::string count = fmt::format("history {}/{}: ", matches_.size(), entries_.size());
-  std::string line = client::DisplayWidth(count) + 8 <= width ? count : ": ";
+  std::string line = console::DisplayWidth(count) + 8 <= width ? count : ": ";
   // The end of a long filter is what is being typed.
   std::string_view filter = filter_;
-  while (!filter.empty() && client::DisplayWidth(line) + client::DisplayWidth(filter) > width) {
-    filter.remove_prefix(client::FirstCharacter(filter).bytes);
+  while (!filter.empty() && console::DisplayWidth(line) + console::DisplayWidth(filter) > width) {
+    filter.remove_prefix(console::FirstCharacter(filter).bytes);
   }
-  line += client::EscapeControls(filter);
+  line += console::EscapeControls(filter);
   out.cursor_row = out.rows.size();
-  out.cursor_column = std::min(client::DisplayWidth(line), width);
+  out.cursor_column = std::min(console::DisplayWidth(line), width);
   out.rows.push_back(std::move(line));
   return out;
 }

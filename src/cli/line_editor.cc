@@ -26,8 +26,8 @@
 #include "cli/history_menu.h"
 #include "cli/meta_commands.h"
 #include "cli/user_files.h"
-#include "client/display_width.h"
 #include "client/statement_split.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -293,7 +293,7 @@ void LineEditor::Editing::Draw(bool last) {
     for (const char* c = rl_display_prompt; *c != '\0'; ++c) {
       if (*c != RL_PROMPT_START_IGNORE && *c != RL_PROMPT_END_IGNORE) prompt.text += *c;
     }
-    prompt.text = client::EscapeControls(prompt.text);
+    prompt.text = console::EscapeControls(prompt.text);
     prompt.short_text = prompt.text;
     prompt.mark = TextStyle::kPlain;
   }
@@ -406,11 +406,11 @@ int LineEditor::Editing::KillToBegin() {
 
 void LineEditor::Editing::MoveToLine(size_t line) {
   const size_t begin = LineBeginAt(Cursor());
-  const size_t column = client::DisplayWidth(Text().substr(begin, Cursor() - begin));
+  const size_t column = console::DisplayWidth(Text().substr(begin, Cursor() - begin));
   const size_t end = LineEndAt(line);
   size_t at = line;
   for (size_t width = 0; at < end;) {
-    const client::Character c = client::FirstCharacter(Text().substr(at));
+    const console::Character c = console::FirstCharacter(Text().substr(at));
     if (width + c.width > column) break;
     width += c.width;
     at += c.bytes;

@@ -20,7 +20,7 @@
 #include "cli/subscribe.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
-#include "client/script_reader.h"
+#include "console/script_reader.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -30,9 +30,9 @@ constexpr std::string_view kAboutSubscriptions =
     "SELECT * FROM system.live shows those of the server; KILL LIVE QUERY '<live_id>' ends one.";
 
 Output MakeOutput(const Options& options, const ShellConfig& config) {
-  const client::OutputFormat format =
-      client::OutputFormatByName(options.format.value_or(config.format))
-          .value_or(client::OutputFormat::kTable);
+  const console::OutputFormat format =
+      console::OutputFormatByName(options.format.value_or(config.format))
+          .value_or(console::OutputFormat::kTable);
   const bool color = !options.no_color && config.color && OutputIsTerminal() &&
                      TerminalHasCursor() && std::getenv("NO_COLOR") == nullptr;
   return {format, color, config.timestamps};
@@ -61,10 +61,10 @@ Status Run(Context* context) {
   if (options.doctor) return RunDoctor(context, options.doctor_config);
   if (options.mcp.wanted) return RunMcp(context);
   if (options.consume) return RunConsume(context, options.consumer);
-  std::optional<client::ScriptReader> script;
+  std::optional<console::ScriptReader> script;
   if (options.file) {
     // Open the script first, so that an unreadable file fails without contacting the server.
-    KDB_ASSIGN_OR_RETURN(script, client::ScriptReader::Open(*options.file));
+    KDB_ASSIGN_OR_RETURN(script, console::ScriptReader::Open(*options.file));
   }
   KDB_RETURN_IF_ERROR(Authenticate(context));
   if (options.subscribe) {

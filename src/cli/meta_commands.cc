@@ -81,7 +81,7 @@ Status Info(Context* context, std::string_view) {
   PrintClusterRows(context);
   PrintLine("\nCLI Config");
   PrintRow("File", context->config.path);
-  PrintRow("Format", client::OutputFormatName(context->output.format()));
+  PrintRow("Format", console::OutputFormatName(context->output.format()));
   PrintRow("Color", context->output.color() ? "on" : "off");
   PrintRow("Timeout", TimeoutText(context->options.timeouts.request));
   PrintRow("Retries",
@@ -169,8 +169,8 @@ Status Expanded(Context* context, std::string_view rest) {
 
 Status Include(Context* context, std::string_view rest) {
   const std::string path = ExpandHome(std::string(WithoutQuotes(WithoutSemicolon(rest))));
-  Result<client::ScriptReader> script = ParseError("\\i requires a file");
-  if (!path.empty()) script = client::ScriptReader::Open(path);
+  Result<console::ScriptReader> script = ParseError("\\i requires a file");
+  if (!path.empty()) script = console::ScriptReader::Open(path);
   const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
   if (!status.ok()) context->FailTransaction();
   return status;
@@ -204,7 +204,7 @@ Status As(Context* context, std::string_view rest) {
 Status Format(Context* context, std::string_view rest) {
   const std::string_view name = WithoutSemicolon(rest);
   if (name.empty()) return ParseError("\\format requires: table, json, jsonl, or csv");
-  const std::optional<client::OutputFormat> format = client::OutputFormatByName(name);
+  const std::optional<console::OutputFormat> format = console::OutputFormatByName(name);
   if (!format) {
     std::fputs(fmt::format("Unknown format: {}. Use: table, json, jsonl, or csv\n", name).c_str(),
                stderr);

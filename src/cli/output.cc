@@ -10,8 +10,8 @@
 #include "base/characters.h"
 #include "cli/external_program.h"
 #include "cli/terminal.h"
-#include "client/display_width.h"
 #include "client/json.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -53,32 +53,32 @@ Status WriteStandardOutput(std::string_view text) {
 
 Status Output::Print(const client::SqlReply& reply, const std::string& user) const {
   if (reply.ok()) {
-    client::RenderOptions options{format_, timestamps_};
+    console::RenderOptions options{format_, timestamps_};
     options.width = expanded_ ? 1 : file_ != nullptr ? kUnlimitedWidth : TerminalWidth();
     options.timing = timing_;
     options.user = user;
-    KDB_RETURN_IF_ERROR(WriteAnswer(client::RenderReply(reply, options)));
+    KDB_RETURN_IF_ERROR(WriteAnswer(console::RenderReply(reply, options)));
     for (const client::SqlResult& result : reply.results) {
       // A table says so itself.
-      if (!result.truncated || format_ == client::OutputFormat::kTable) continue;
+      if (!result.truncated || format_ == console::OutputFormat::kTable) continue;
       PrintDiagnostic(fmt::format("Warning: a limit of the server has cut the answer after {} rows",
                                   result.row_count));
     }
     return Status::Ok();
   }
   if (reply.http_status >= 400 && reply.http_status < 500) return reply.ToStatus();
-  if (format_ == client::OutputFormat::kJsonLines) return reply.ToStatus();
-  if (format_ == client::OutputFormat::kJson) {
+  if (format_ == console::OutputFormat::kJsonLines) return reply.ToStatus();
+  if (format_ == console::OutputFormat::kJson) {
     Write(stdout, client::PrettyJson(reply.Document()) + "\n");
     return Reported();
   }
   std::string text = fmt::format("{}: {}\n", Red("ERROR " + reply.error->code),
-                                 client::Printable(reply.error->message));
+                                 console::Printable(reply.error->message));
   if (!reply.error->details.empty()) {
     // They end with the statement, which may be a load of megabytes.
     constexpr size_t kMostShown = 1000;
     const std::string_view details = reply.error->details;
-    text += fmt::format("Details: {}{}\n", client::Printable(CutAtCharacter(details, kMostShown)),
+    text += fmt::format("Details: {}{}\n", console::Printable(CutAtCharacter(details, kMostShown)),
                         details.size() > kMostShown ? " ..." : "");
   }
   if (!reply.error->excerpt.empty()) text += reply.error->excerpt + "\n";
@@ -97,16 +97,17 @@ void Output::PrintTypedError(const Status& status) const {
 }
 
 void Output::PrintNote(std::string_view line) const {
-  Write(format_ == client::OutputFormat::kTable ? stdout : stderr, client::Printable(line) + "\n");
+  Write(format_ == console::OutputFormat::kTable ? stdout : stderr,
+        console::Printable(line) + "\n");
 }
 
 std::string Output::Red(std::string_view text) const {
-  const std::string shown = client::Printable(text);
+  const std::string shown = console::Printable(text);
   return color_ ? fmt::format("\x1b[31m{}\x1b[0m", shown) : shown;
 }
 
-void PrintLine(std::string_view line) { Write(stdout, client::Printable(line) + "\n"); }
+void PrintLine(std::string_view line) { Write(stdout, console::Printable(line) + "\n"); }
 
-void PrintDiagnostic(std::string_view line) { Write(stderr, client::Printable(line) + "\n"); }
+void PrintDiagnostic(std::string_view line) { Write(stderr, console::Printable(line) + "\n"); }
 
 }  // namespace kalamdb::cli

@@ -9,18 +9,18 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "client/render.h"
 #include "client/sql_reply.h"
+#include "console/render.h"
 
 namespace kalamdb::cli {
 
 class Output {
  public:
-  Output(client::OutputFormat format, bool color, client::TimestampFormat timestamps)
+  Output(console::OutputFormat format, bool color, client::TimestampFormat timestamps)
       : format_(format), color_(color), timestamps_(timestamps) {}
 
-  [[nodiscard]] client::OutputFormat format() const { return format_; }
-  void set_format(client::OutputFormat format) { format_ = format; }
+  [[nodiscard]] console::OutputFormat format() const { return format_; }
+  void set_format(console::OutputFormat format) { format_ = format; }
   [[nodiscard]] bool color() const { return color_; }
   // Rows as lists of their columns, also where a table would fit.
   void set_expanded(bool expanded) { expanded_ = expanded; }
@@ -54,7 +54,7 @@ class Output {
   [[nodiscard]] Status WriteAnswer(std::string_view text) const;
 
  private:
-  client::OutputFormat format_;
+  console::OutputFormat format_;
   bool color_;
   bool expanded_ = false;
   bool timing_ = true;

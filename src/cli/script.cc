@@ -8,7 +8,7 @@
 namespace kalamdb::cli {
 namespace {
 
-std::string Progress(const client::ScriptReader& reader, uint64_t statements,
+std::string Progress(const console::ScriptReader& reader, uint64_t statements,
                      client::Clock::time_point begun) {
   const double seconds = std::chrono::duration<double>(client::Clock::now() - begun).count();
   std::string text = fmt::format("{} statements", statements);
@@ -20,11 +20,11 @@ std::string Progress(const client::ScriptReader& reader, uint64_t statements,
 
 }  // namespace
 
-Status RunScript(Context* context, client::ScriptReader* reader, const std::string& path) {
+Status RunScript(Context* context, console::ScriptReader* reader, const std::string& path) {
   const client::Clock::time_point begun = client::Clock::now();
   ProgressLine line(!context->options.no_spinner);
   for (;;) {
-    KDB_ASSIGN_OR_RETURN(const std::optional<client::ScriptStatement> statement, reader->Next());
+    KDB_ASSIGN_OR_RETURN(const std::optional<console::ScriptStatement> statement, reader->Next());
     if (!statement) return Status::Ok();
     Result<client::SqlReply> reply = ExecuteGiven(context, statement->text);
     line.Clear();

@@ -20,9 +20,9 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "cli/version.h"
-#include "client/display_width.h"
 #include "client/statement_split.h"
 #include "client/text.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -112,9 +112,9 @@ class Lines {
 std::string Place(const Context& context, std::string_view name) {
   const std::string space = context.namespace_id.empty() ? "" : " " + context.namespace_id;
   // The server has chosen some of these names.
-  return client::EscapeControls(fmt::format("KalamDB[{}] {}@{}{}{}", name, context.login->name(),
-                                            context.endpoint.Authority(), space,
-                                            context.transaction.empty() ? "" : " (transaction)"));
+  return console::EscapeControls(fmt::format("KalamDB[{}] {}@{}{}{}", name, context.login->name(),
+                                             context.endpoint.Authority(), space,
+                                             context.transaction.empty() ? "" : " (transaction)"));
 }
 
 void PrintCancelled(bool pending) {

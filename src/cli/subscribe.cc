@@ -191,7 +191,7 @@ Status RunSubscription(Context* context, std::string_view sql,
     if (interruption.Take()) return Unsubscribe(&query);
   }
   if (banner) PrintDiagnostic(fmt::format("Subscription established (ID: {})", wanted.id));
-  EventPrinter printer(context->output.format() == client::OutputFormat::kJsonLines
+  EventPrinter printer(context->output.format() == console::OutputFormat::kJsonLines
                            ? EventPrinter::Reader::kProgram
                            : EventPrinter::Reader::kPerson,
                        context->output.color(), context->config.timestamps);

@@ -136,7 +136,7 @@ Status DescribeTable(Context* context, std::string_view table, Detail detail) {
                        Execute(context, fmt::format("DESCRIBE TABLE {}", table)));
   if (reply.ok() && reply.results.size() == 1) {
     KeepColumns(&reply.results[0], detail);
-    if (context->output.format() == client::OutputFormat::kTable) PrintTableKind(context, table);
+    if (context->output.format() == console::OutputFormat::kTable) PrintTableKind(context, table);
   }
   KDB_RETURN_IF_ERROR(PrintReply(context, reply));
   if (detail == Detail::kColumns) return Status::Ok();

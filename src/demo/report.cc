@@ -5,7 +5,7 @@
 
 #include <cstdio>
 
-#include "client/render.h"
+#include "console/render.h"
 
 namespace kalamdb::demo {
 namespace {
@@ -29,7 +29,7 @@ void Report::Answer(std::string_view question, std::string_view sql, const clien
                     double millis) const {
   Print(fmt::format("{}\n\n{}\n\n", question, sql));
   for (const client::SqlResult& result : reply.results) {
-    Print(client::RenderTable(result, kWidth, client::TimestampFormat::kIso8601));
+    Print(console::RenderTable(result, kWidth, client::TimestampFormat::kIso8601));
   }
   Print(fmt::format("   {:.1f} ms in the server, {:.1f} ms with the way there and back\n\n",
                     reply.took_ms, millis));

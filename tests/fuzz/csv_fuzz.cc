@@ -4,11 +4,11 @@
 #include <sstream>
 #include <string>
 
-#include "client/csv_reader.h"
+#include "console/csv_reader.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
-  using kalamdb::client::CsvReader;
-  using kalamdb::client::CsvRow;
+  using kalamdb::console::CsvReader;
+  using kalamdb::console::CsvRow;
   std::istringstream in(std::string(reinterpret_cast<const char*>(data), size));
   CsvReader reader(&in);
   CsvRow row;

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "client/display_width.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -47,7 +47,7 @@ TEST(EditLayout, NeverCutsAWideCharacter) {
   EXPECT_EQ(out.cursor_column, 4u);
   for (size_t width = 1; width < 12; ++width) {
     for (const std::string& row : Plain("日本\t日e\xcc\x81本日", 3, width).rows) {
-      EXPECT_LE(client::DisplayWidth(row), std::max<size_t>(width, 4)) << row;
+      EXPECT_LE(console::DisplayWidth(row), std::max<size_t>(width, 4)) << row;
     }
   }
 }
@@ -95,7 +95,7 @@ TEST(ListRows, FillsColumnsAndTellsWhatIsMissing) {
   EXPECT_TRUE(ListRows({}, 80, 5).empty());
   EXPECT_TRUE(ListRows({"a"}, 80, 0).empty());
   for (const std::string& row : ListRows({std::string(200, 'x'), "日本"}, 20, 5)) {
-    EXPECT_LT(client::DisplayWidth(row), 20u);
+    EXPECT_LT(console::DisplayWidth(row), 20u);
   }
 }
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "client/display_width.h"
+#include "console/display_width.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -84,7 +84,7 @@ TEST_F(HistoryMenuKeys, FitsEveryTerminal) {
       const ScreenRows out = menu.Render(width, height, false);
       EXPECT_LE(out.rows.size(), std::max<size_t>(height, 2));
       for (const std::string& row : out.rows) {
-        EXPECT_LT(client::DisplayWidth(row), std::max<size_t>(width, 4)) << row;
+        EXPECT_LT(console::DisplayWidth(row), std::max<size_t>(width, 4)) << row;
         EXPECT_EQ(row.find('\x1b'), std::string::npos);
       }
     }

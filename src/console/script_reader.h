@@ -8,7 +8,7 @@
 
 #include "base/status.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 
 struct ScriptStatement {
   std::string text;     // trimmed, without its semicolon
@@ -56,4 +56,4 @@ class ScriptReader {
   bool ended_ = false;
 };
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -1,5 +1,5 @@
 // Scripts in pieces: the same statements wherever the blocks end.
-#include "client/script_reader.h"
+#include "console/script_reader.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -8,8 +8,10 @@
 
 #include "client/statement_split.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
+
+using client::SplitStatements;
 
 class ScriptFile : public ::testing::Test {
  protected:
@@ -100,4 +102,4 @@ TEST_F(ScriptFile, WhatCannotBeReadIsNamed) {
 }
 
 }  // namespace
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -8,7 +8,7 @@
 #include "client/cell_text.h"
 #include "client/sql_reply.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 
 enum class OutputFormat { kTable, kJson, kJsonLines, kCsv };
 std::optional<OutputFormat> OutputFormatByName(std::string_view name);
@@ -16,7 +16,7 @@ std::string_view OutputFormatName(OutputFormat format);
 
 struct RenderOptions {
   OutputFormat format = OutputFormat::kTable;
-  TimestampFormat timestamps = TimestampFormat::kIso8601;
+  client::TimestampFormat timestamps = client::TimestampFormat::kIso8601;
   size_t width = 80;   // of the terminal, for tables
   bool timing = true;  // a table ends with "Took:"
   std::string user;    // "As:" is printed only for other users
@@ -26,13 +26,14 @@ struct RenderOptions {
 // running text shrink until the box fits into `width` columns of a terminal; numbers, instants,
 // keys and other short words are never cut. Where that is not enough, each row is a list of its
 // columns instead.
-std::string RenderTable(const SqlResult& result, size_t width, TimestampFormat timestamps);
+std::string RenderTable(const client::SqlResult& result, size_t width,
+                        client::TimestampFormat timestamps);
 // Header and rows after RFC 4180; NULL is an empty field, an empty text is "". Nothing for a
 // statement that returns no rows.
-std::string RenderCsv(const SqlResult& result, TimestampFormat timestamps);
+std::string RenderCsv(const client::SqlResult& result, client::TimestampFormat timestamps);
 // An object for each row, a line each. Nothing for a statement that returns no rows.
-std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps);
+std::string RenderJsonLines(const client::SqlResult& result, client::TimestampFormat timestamps);
 // A whole successful reply, ending in a line end: all results in order.
-std::string RenderReply(const SqlReply& reply, const RenderOptions& options);
+std::string RenderReply(const client::SqlReply& reply, const RenderOptions& options);
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

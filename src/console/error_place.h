@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 
 struct ErrorPlace {
   size_t line;    // from 1
@@ -23,4 +23,4 @@ std::optional<ErrorPlace> ErrorPlaceIn(std::string_view details);
 // when `sql` has no such line.
 std::string ShowErrorPlace(std::string_view sql, ErrorPlace place, size_t width);
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

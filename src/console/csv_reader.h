@@ -9,7 +9,7 @@
 
 #include "base/status.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 
 // An empty field is NULL, a quoted empty one an empty text: what RenderCsv() writes comes back the
 // same.
@@ -45,4 +45,4 @@ class CsvReader {
   size_t row_bytes_ = 0;
 };
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

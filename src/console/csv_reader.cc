@@ -1,5 +1,5 @@
 // A field at a time, each known by its first character.
-#include "client/csv_reader.h"
+#include "console/csv_reader.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 
 #include "client/text.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 constexpr int kEnd = std::char_traits<char>::eof();
@@ -19,9 +19,9 @@ bool EndsField(int c) { return c == ',' || c == '\n' || c == kEnd; }
 
 CsvReader::CsvReader(std::istream* source) : source_(source) {
   // Some programs mark UTF-8 at the beginning of the file.
-  if (Fill() && std::string_view(buffer_).starts_with(kByteOrderMark)) {
-    at_ = kByteOrderMark.size();
-    position_ = kByteOrderMark.size();
+  if (Fill() && std::string_view(buffer_).starts_with(client::kByteOrderMark)) {
+    at_ = client::kByteOrderMark.size();
+    position_ = client::kByteOrderMark.size();
   }
 }
 
@@ -91,4 +91,4 @@ Result<bool> CsvReader::Next(CsvRow* row) {
   }
 }
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -1,6 +1,6 @@
 // The line is rebuilt character by character, because columns of the server count characters and
 // columns of the terminal do not.
-#include "client/error_place.h"
+#include "console/error_place.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <charconv>
 #include <vector>
 
-#include "client/display_width.h"
+#include "console/display_width.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 constexpr size_t kLeastRoom = 16;
@@ -117,4 +117,4 @@ std::string ShowErrorPlace(std::string_view sql, ErrorPlace place, size_t width)
   return fmt::format("{}{}\n{}^", head, shown, std::string(head.size() + caret, ' '));
 }
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -1,6 +1,6 @@
 // Ranges after Unicode's EastAsianWidth (W and F) and the general categories Mn, Me and Cf,
 // coarsened to blocks.
-#include "client/display_width.h"
+#include "console/display_width.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include <array>
 #include <cstdint>
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 struct Range {
@@ -152,4 +152,4 @@ std::string Printable(std::string_view text) {
   return out + EscapeControls(text);
 }
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

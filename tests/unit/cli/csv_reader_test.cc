@@ -1,11 +1,11 @@
 // What is a row and what is a field.
-#include "client/csv_reader.h"
+#include "console/csv_reader.h"
 
 #include <gtest/gtest.h>
 
 #include <sstream>
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 // Rows as text: fields in brackets, NULL as -.
@@ -52,4 +52,4 @@ TEST(CsvReader, NamesTheLineOfWhatItCannotRead) {
 }
 
 }  // namespace
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

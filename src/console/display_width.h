@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 
 // Columns of UTF-8 text: 2 for East Asian wide characters and emoji, 0 for combining marks. A byte
 // that is no UTF-8 counts 1.
@@ -29,4 +29,4 @@ std::string EscapeControls(std::string_view text);
 // The same for a text that may have several lines: its line ends stay.
 std::string Printable(std::string_view text);
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

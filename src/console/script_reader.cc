@@ -1,6 +1,6 @@
 // A statement is scanned from its beginning whenever more of it has been read: where it ends
 // depends on nothing behind its semicolon, so a block that ends anywhere does no harm.
-#include "client/script_reader.h"
+#include "console/script_reader.h"
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -14,7 +14,7 @@
 #include "base/sql_scanner.h"
 #include "client/text.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 constexpr size_t kBlockBytes = 64u << 10;
@@ -73,8 +73,8 @@ Status ScriptReader::Fill() {
   buffer_.resize(before + static_cast<size_t>(std::max<ssize_t>(n, 0)));
   if (n < 0) return Unreadable(path_, errno);
   ended_ = n == 0;
-  if (dropped_ == 0 && before == 0 && buffer_.starts_with(kByteOrderMark)) {
-    at_ = kByteOrderMark.size();
+  if (dropped_ == 0 && before == 0 && buffer_.starts_with(client::kByteOrderMark)) {
+    at_ = client::kByteOrderMark.size();
   }
   return Status::Ok();
 }
@@ -132,4 +132,4 @@ Result<std::optional<ScriptStatement>> ScriptReader::Next() {
   }
 }
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -1,5 +1,5 @@
 // Boxes, records, commas and JSON.
-#include "client/render.h"
+#include "console/render.h"
 
 #include <fmt/format.h>
 
@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "client/display_width.h"
 #include "client/json.h"
+#include "console/display_width.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace json = boost::json;
 namespace {
 
@@ -22,7 +22,7 @@ constexpr size_t kLongestWord = 40;
 
 using Cells = std::vector<std::vector<std::string>>;
 
-Cells TextOfRows(const SqlResult& result, TimestampFormat timestamps) {
+Cells TextOfRows(const client::SqlResult& result, client::TimestampFormat timestamps) {
   Cells table;
   const json::array* rows = result.rows();
   if (rows == nullptr) return table;
@@ -32,7 +32,7 @@ Cells TextOfRows(const SqlResult& result, TimestampFormat timestamps) {
     const json::array* cells = row.if_array();
     if (cells == nullptr) continue;
     for (size_t i = 0; i < line.size() && i < cells->size(); ++i) {
-      line[i] = CellText((*cells)[i], result.columns[i].data_type, timestamps);
+      line[i] = client::CellText((*cells)[i], result.columns[i].data_type, timestamps);
     }
   }
   return table;
@@ -73,7 +73,7 @@ struct Grid {
   bool has_lines = false;          // some cell has several
 };
 
-bool IsTextType(const ReplyColumn& column) {
+bool IsTextType(const client::ReplyColumn& column) {
   for (const std::string_view type : {"Text", "Json", "Bytes", "Embedding", "File"}) {
     if (column.data_type == type) return !column.key;
   }
@@ -84,10 +84,10 @@ bool IsRunningText(std::string_view text) {
   return text.size() > kLongestWord || text.find_first_of(" \n") != std::string_view::npos;
 }
 
-Grid GridOf(const SqlResult& result, TimestampFormat timestamps) {
+Grid GridOf(const client::SqlResult& result, client::TimestampFormat timestamps) {
   Grid grid;
   grid.rows = TextOfRows(result, timestamps);
-  for (const ReplyColumn& column : result.columns) {
+  for (const client::ReplyColumn& column : result.columns) {
     grid.names.push_back(EscapeControls(column.name));
     grid.widths.push_back(std::max<size_t>(1, DisplayWidth(grid.names.back())));
     grid.running_text.push_back(false);
@@ -200,7 +200,8 @@ std::string RenderRecords(const Grid& grid) {
   return out;
 }
 
-std::string RenderRows(const SqlResult& result, size_t width, TimestampFormat timestamps) {
+std::string RenderRows(const client::SqlResult& result, size_t width,
+                       client::TimestampFormat timestamps) {
   const Grid grid = GridOf(result, timestamps);
   std::vector<size_t> widths = grid.widths;
   std::string out =
@@ -248,7 +249,8 @@ std::string_view OutputFormatName(OutputFormat format) {
   return "table";
 }
 
-std::string RenderTable(const SqlResult& result, size_t width, TimestampFormat timestamps) {
+std::string RenderTable(const client::SqlResult& result, size_t width,
+                        client::TimestampFormat timestamps) {
   if (!result.message.empty()) {
     return fmt::format("{}\nQuery OK, {} rows affected\n", Printable(result.message),
                        result.row_count);
@@ -257,7 +259,7 @@ std::string RenderTable(const SqlResult& result, size_t width, TimestampFormat t
   return RenderRows(result, width, timestamps);
 }
 
-std::string RenderCsv(const SqlResult& result, TimestampFormat timestamps) {
+std::string RenderCsv(const client::SqlResult& result, client::TimestampFormat timestamps) {
   if (result.columns.empty()) return {};
   std::string out;
   for (size_t i = 0; i < result.columns.size(); ++i) {
@@ -272,7 +274,7 @@ std::string RenderCsv(const SqlResult& result, TimestampFormat timestamps) {
     for (size_t i = 0; i < result.columns.size(); ++i) {
       if (i > 0) out += ',';
       if (cells == nullptr || i >= cells->size() || (*cells)[i].is_null()) continue;
-      AppendCsvText(&out, CellText((*cells)[i], result.columns[i].data_type, timestamps));
+      AppendCsvText(&out, client::CellText((*cells)[i], result.columns[i].data_type, timestamps));
     }
     out += '\n';
   }
@@ -280,11 +282,11 @@ std::string RenderCsv(const SqlResult& result, TimestampFormat timestamps) {
 }
 
 // The names of the columns. A name that repeats gets a number that no other column has.
-static std::vector<std::string> DistinctNames(const SqlResult& result) {
+static std::vector<std::string> DistinctNames(const client::SqlResult& result) {
   std::set<std::string> taken, seen;
-  for (const ReplyColumn& column : result.columns) taken.insert(column.name);
+  for (const client::ReplyColumn& column : result.columns) taken.insert(column.name);
   std::vector<std::string> names;
-  for (const ReplyColumn& column : result.columns) {
+  for (const client::ReplyColumn& column : result.columns) {
     std::string& name = names.emplace_back(column.name);
     if (seen.insert(name).second) continue;
     for (int n = 2; !taken.insert(name).second; ++n) name = fmt::format("{}_{}", column.name, n);
@@ -292,7 +294,7 @@ static std::vector<std::string> DistinctNames(const SqlResult& result) {
   return names;
 }
 
-std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps) {
+std::string RenderJsonLines(const client::SqlResult& result, client::TimestampFormat timestamps) {
   std::string out;
   const json::array* rows = result.rows();
   if (rows == nullptr) return out;
@@ -302,28 +304,28 @@ std::string RenderJsonLines(const SqlResult& result, TimestampFormat timestamps)
     if (cells == nullptr) continue;
     json::object line;
     for (size_t i = 0; i < result.columns.size() && i < cells->size(); ++i) {
-      line[names[i]] = ReadableCell((*cells)[i], result.columns[i].data_type, timestamps);
+      line[names[i]] = client::ReadableCell((*cells)[i], result.columns[i].data_type, timestamps);
     }
-    AppendCompactJson(&out, line);
+    client::AppendCompactJson(&out, line);
     out += '\n';
   }
   return out;
 }
 
-std::string RenderReply(const SqlReply& reply, const RenderOptions& options) {
+std::string RenderReply(const client::SqlReply& reply, const RenderOptions& options) {
   std::string out;
   switch (options.format) {
     case OutputFormat::kJson:
-      return PrettyJson(reply.Document()) + "\n";
+      return client::PrettyJson(reply.Document()) + "\n";
     case OutputFormat::kCsv:
-      for (const SqlResult& result : reply.results) {
+      for (const client::SqlResult& result : reply.results) {
         const std::string text = RenderCsv(result, options.timestamps);
         if (!out.empty() && !text.empty()) out += '\n';
         out += text;
       }
       return out;
     case OutputFormat::kJsonLines:
-      for (const SqlResult& result : reply.results) {
+      for (const client::SqlResult& result : reply.results) {
         out += RenderJsonLines(result, options.timestamps);
       }
       return out;
@@ -331,7 +333,7 @@ std::string RenderReply(const SqlReply& reply, const RenderOptions& options) {
       break;
   }
   if (reply.results.empty()) out = "Query OK, 0 rows affected\n";
-  for (const SqlResult& result : reply.results) {
+  for (const client::SqlResult& result : reply.results) {
     out += RenderTable(result, options.width, options.timestamps);
     out += '\n';
     if (!result.as_user.empty() && result.as_user != options.user) {
@@ -343,4 +345,4 @@ std::string RenderReply(const SqlReply& reply, const RenderOptions& options) {
   return out;
 }
 
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

@@ -1,13 +1,20 @@
 // How results look.
-#include "client/render.h"
+#include "console/render.h"
 
 #include <gtest/gtest.h>
 
-#include "client/display_width.h"
 #include "client/json.h"
+#include "console/display_width.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
+
+using client::CellText;
+using client::ParseJson;
+using client::ParseSqlReply;
+using client::SqlError;
+using client::SqlReply;
+using client::TimestampFormat;
 
 SqlReply Reply(std::string_view body, int status = 200) {
   Result<SqlReply> reply = ParseSqlReply(status, body);
@@ -297,4 +304,4 @@ TEST(DisplayWidth, CountsColumnsAndNotBytes) {
 }
 
 }  // namespace
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console

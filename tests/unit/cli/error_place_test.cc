@@ -1,11 +1,11 @@
 // The line of a statement with a caret under the error.
-#include "client/error_place.h"
+#include "console/error_place.h"
 
 #include <gtest/gtest.h>
 
-#include "client/display_width.h"
+#include "console/display_width.h"
 
-namespace kalamdb::client {
+namespace kalamdb::console {
 namespace {
 
 TEST(ErrorPlace, IsReadFromTheBeginningOfDetails) {
@@ -77,4 +77,4 @@ TEST(ErrorPlace, IsSilentAboutLinesThatAreNotThere) {
 }
 
 }  // namespace
-}  // namespace kalamdb::client
+}  // namespace kalamdb::console
