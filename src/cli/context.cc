@@ -13,6 +13,7 @@
 #include "cli/terminal.h"
 #include "cli/upload.h"
 #include "client/json.h"
+#include "client/retry.h"
 #include "client/statement_split.h"
 #include "client/system_columns.h"
 #include "client/text.h"
@@ -126,27 +127,6 @@ void NoteNotRun(Context* context, std::string_view sql) {
   context->FailTransaction();
 }
 
-bool WasRateLimited(const Result<client::SqlReply>& reply) {
-  const auto names_limit = [](std::string_view message) {
-    return message.find(error_words::kRateLimit) != std::string_view::npos;
-  };
-  // The refusal for an address is not an SQL reply.
-  if (!reply.ok()) return names_limit(reply.status().message());
-  return reply->http_status == 429 && !reply->ok() && names_limit(reply->error->message);
-}
-
-// A script or a copy is faster than the server's rate limits allow. Those are per second, so the
-// request is sent again after one.
-template <typename Request>
-Result<client::SqlReply> WithinRate(const Request& request) {
-  constexpr int kMostPauses = 5;
-  for (int pauses = 0;; ++pauses) {
-    Result<client::SqlReply> reply = request();
-    if (!WasRateLimited(reply) || pauses == kMostPauses) return reply;
-    std::this_thread::sleep_for(std::chrono::milliseconds(1050));
-  }
-}
-
 Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   if (context->transaction.empty()) context->transaction_failed = false;
   if (context->transaction_failed && client::FirstWord(sql) != "rollback") {
@@ -171,8 +151,7 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
       return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
     }
     if (!files->calls.empty()) {
-      Result<client::SqlReply> reply =
-          WithinRate([&] { return ExecuteWithFiles(context, *files); });
+      Result<client::SqlReply> reply = ExecuteWithFiles(context, *files);
       AddExcerpt(files->sql, &reply);
       if (!reply.ok()) return WithDiagnostics(*context, reply.status());
       return reply;
@@ -182,13 +161,11 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   const bool opens = context->transaction.empty() && client::OpensTransaction(sql);
   const std::string transaction = opens ? "begin" : context->transaction;
   for (int64_t attempt = 0;; ++attempt) {
-    Result<client::SqlReply> reply = WithinRate(
-        [&] { return context->session->Execute(sql, {}, context->namespace_id, transaction); });
+    Result<client::SqlReply> reply =
+        context->session->Execute(sql, {}, context->namespace_id, transaction);
     NoteTransaction(context, sql, reply);
     AddExcerpt(sql, &reply);
-    const bool network =
-        reply.code() == ErrorCode::kUnavailable || reply.code() == ErrorCode::kTimeout;
-    if (!network) return reply;
+    if (!client::IsNetworkError(reply.code())) return reply;
     if (attempt >= context->config.max_retries || !client::IsReadOnlyText(sql)) {
       return WithDiagnostics(*context, reply.status());
     }
@@ -255,8 +232,7 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
 }
 
 Status WithDiagnostics(const Context& context, const Status& status) {
-  if (status.code() != ErrorCode::kUnavailable && status.code() != ErrorCode::kTimeout)
-    return status;
+  if (!client::IsNetworkError(status.code())) return status;
   const std::string url = context.endpoint.Url();
   if (status.message().find(error_words::kForwardFailed) != std::string_view::npos) {
     return {status.code(),

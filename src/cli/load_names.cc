@@ -1,5 +1,6 @@
 // System tables for those who may read them; SHOW tells everybody else what they can see.
 #include "cli/load_names.h"
+#include "client/retry.h"
 
 #include <fmt/format.h>
 
@@ -18,8 +19,8 @@ class Loader {
     if (broken_) return false;
     const Result<client::SqlReply> reply = context_->session->Query(sql);
     if (!reply.ok()) {
-      broken_ = reply.code() == ErrorCode::kUnavailable || reply.code() == ErrorCode::kTimeout ||
-                reply.code() == ErrorCode::kInvalidOperation;
+      broken_ =
+          client::IsNetworkError(reply.code()) || reply.code() == ErrorCode::kInvalidOperation;
       context_->Verbose(fmt::format("Completion: {}", reply.status().message()));
       return false;
     }

@@ -10,6 +10,7 @@
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "cli/version.h"
+#include "client/retry.h"
 #include "mcp/transports.h"
 
 namespace kalamdb::cli {
@@ -46,7 +47,7 @@ Result<mcp::Settings> McpSettings(const Context& context) {
 Status ServeOneUser(Context* context, mcp::Service* service) {
   const Status status = Authenticate(context, Credentials::kGivenOnly);
   // An assistant starts this program once, perhaps before the server runs.
-  if (status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kTimeout) {
+  if (client::IsNetworkError(status.code())) {
     Report(
         fmt::format("{} does not answer; the first request tries again", context->endpoint.Url()));
   } else {

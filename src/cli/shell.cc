@@ -20,6 +20,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "cli/version.h"
+#include "client/retry.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 #include "console/display_width.h"
@@ -121,10 +122,6 @@ void PrintCancelled(bool pending) {
   PrintLine(pending ? "Command cancelled" : "Use \\quit or \\q to exit");
 }
 
-bool IsNetworkError(const Status& status) {
-  return status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kTimeout;
-}
-
 // The shell at a terminal with a cursor.
 class TypedShell {
  public:
@@ -195,9 +192,9 @@ class TypedShell {
     const bool go_on = Run(context_, text, &status);
     // The Ctrl+C that ended the statement, or came too late for it, is not meant for the prompt.
     interrupt_.Take();
-    if (IsNetworkError(status)) connected_ = false;
+    if (client::IsNetworkError(status.code())) connected_ = false;
     // A refusal is an answer too. Shell commands may have asked nobody.
-    if (!IsNetworkError(status) && command.empty()) connected_ = true;
+    if (!client::IsNetworkError(status.code()) && command.empty()) connected_ = true;
     const bool refresh = command == "\\refresh-tables" || command == "\\refresh";
     if (go_on && (refresh || (status.ok() && ChangesNames(text)))) Refresh();
     names_.SetCurrent(Current());

@@ -2,11 +2,10 @@
 // for resuming are those of docs/websocket.md.
 #include "client/live_query.h"
 
-#include <poll.h>
-
 #include <algorithm>
-#include <climits>
 #include <utility>
+
+#include "client/retry.h"
 
 namespace kalamdb::client {
 namespace {
@@ -15,22 +14,6 @@ namespace {
 constexpr std::chrono::milliseconds kPingAgainAfter{200};
 
 Status Stopped() { return InvalidOperation("Cancelled."); }
-
-// False when `stop` is readable before the deadline.
-bool SleepUntil(Deadline deadline, int stop) {
-  pollfd entry{stop, POLLIN, 0};
-  do {
-    const int64_t left =
-        std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
-    if (poll(&entry, 1, static_cast<int>(std::clamp<int64_t>(left, 0, INT_MAX))) > 0) return false;
-  } while (Clock::now() < deadline);
-  return true;
-}
-
-bool IsTemporary(ErrorCode code) {
-  return code == ErrorCode::kUnavailable || code == ErrorCode::kTimeout ||
-         code == ErrorCode::kTooMany;
-}
 
 }  // namespace
 

@@ -2,7 +2,6 @@
 #include "client/session.h"
 
 #include <fmt/format.h>
-#include <poll.h>
 
 #include <algorithm>
 #include <array>
@@ -10,6 +9,7 @@
 #include "base/json_text.h"
 #include "base/sql_scanner.h"
 #include "client/json.h"
+#include "client/retry.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 
@@ -73,19 +73,6 @@ ErrorCode CodeOfFailedLogin(int http_status) {
   return http_status >= 500 ? ErrorCode::kUnavailable : ErrorCode::kUnauthorized;
 }
 
-// All programs of one address share the rate of logins, so a refusal for a second is waited out.
-Result<HttpResponse> SendWithinLoginRate(HttpClient* http, const HttpRequest& request) {
-  constexpr int kMostPauses = 3;
-  for (int pauses = 0;; ++pauses) {
-    Result<HttpResponse> response = http->Send(request);
-    const std::string* const wait =
-        response.ok() && response->status == 429 ? response->Header("retry-after") : nullptr;
-    if (wait == nullptr || *wait != "1" || pauses == kMostPauses) return response;
-    pollfd interrupt = {http->interrupt(), POLLIN, 0};
-    if (poll(&interrupt, 1, /*timeout=*/1000) != 0) return response;
-  }
-}
-
 }  // namespace
 
 bool IsReadOnlyText(std::string_view sql) {
@@ -134,7 +121,7 @@ Result<HttpResponse> Session::PostJson(std::string_view path, std::string body) 
   request.method = "POST";
   request.path = path;
   request.body = std::move(body);
-  return SendWithinLoginRate(&http_, request);
+  return SendWithinRate(&http_, request);
 }
 
 Status Session::ReadTokens(const HttpResponse& response) {
@@ -180,7 +167,7 @@ Status Session::Refresh() {
   request.method = "POST";
   request.path = "/v1/api/auth/refresh";
   request.bearer = tokens_.refresh_token;
-  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinLoginRate(&http_, request));
+  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, request));
   if (response.status != 200) {
     return {CodeOfFailedLogin(response.status),
             fmt::format("Refresh failed: {}", ErrorText(response.body))};
@@ -239,12 +226,16 @@ Result<SqlReply> Session::PostSql(HttpRequest request) {
   request.path = "/v1/api/sql";
   for (int attempt = 0;; ++attempt) {
     request.bearer = tokens_.access_token;
-    KDB_ASSIGN_OR_RETURN(const HttpResponse response, http_.Send(request));
+    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, request));
     Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
-    if (!reply.ok() || reply->ok() || reply->error->code != "TOKEN_EXPIRED" || attempt > 0 ||
-        !Renew().ok()) {
+    if (!reply.ok() || reply->ok() || reply->error->code != "TOKEN_EXPIRED" || attempt > 0)
       return reply;
-    }
+    const Status renewed = Renew();
+    if (renewed.ok()) continue;
+    // The refusal stays the answer: a network error would leave open whether the statement has run.
+    if (IsTemporary(renewed.code()))
+      reply->error->message += fmt::format(" (no new token: {})", renewed.message());
+    return reply;
   }
 }
 
@@ -267,7 +258,7 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   request.method = "POST";
   request.path = "/v1/api/sql";
   request.bearer = tokens_.access_token;
-  KDB_ASSIGN_OR_RETURN(const HttpResponse response, elsewhere.Send(request));
+  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&elsewhere, request));
   return ParseSqlReply(response.status, response.body);
 }
 
@@ -285,13 +276,13 @@ Result<HttpResponse> Session::Post(std::string_view path, std::string body,
   request.body = std::move(body);
   request.extra_wait = wait;
   request.bearer = tokens_.access_token;
-  Result<HttpResponse> response = http_.Send(request);
+  Result<HttpResponse> response = SendWithinRate(&http_, request);
   if (!response.ok() || response->status != 401) return response;
   const Status renewed = Renew();
   if (renewed.code() == ErrorCode::kUnauthorized) return response;
   KDB_RETURN_IF_ERROR(renewed);  // it may pass, and 401 would be final
   request.bearer = tokens_.access_token;
-  return http_.Send(request);
+  return SendWithinRate(&http_, request);
 }
 
 Result<std::unique_ptr<LiveConnection>> Session::OpenLive() {
@@ -311,7 +302,7 @@ Result<HttpResponse> Session::Get(std::string_view path) {
   HttpRequest request;
   request.path = path;
   request.idempotent = true;
-  return http_.Send(request);
+  return SendWithinRate(&http_, request);
 }
 
 }  // namespace kalamdb::client

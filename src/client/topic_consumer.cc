@@ -104,6 +104,8 @@ Status TopicConsumer::Failure(const HttpResponse& response) const {
     case 404:
       return {ErrorCode::kNotFound,
               fmt::format("Topic '{}' not found ({})", topic_, ErrorText(response.body))};
+    case 429:
+      return {ErrorCode::kTooMany, text};
     case 501:
       return {ErrorCode::kNotImplemented, text};
     default:

@@ -56,7 +56,7 @@ class TopicConsumer {
   // At most `limit` messages of a partition; the server may hold the request for `wait` when there
   // is nothing. Errors: kNotFound (no such topic), kPermissionDenied, kUnauthorized,
   // kNotImplemented and kInvalidInput, which another attempt does not change; kExecution,
-  // kUnavailable, kTimeout.
+  // kTooMany, kUnavailable, kTimeout.
   Result<TopicBatch> Poll(const TopicStart& start, uint32_t limit, std::chrono::seconds wait,
                           int64_t partition = 0);
   // Everything up to and including `offset` has been processed.

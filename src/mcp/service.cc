@@ -1,6 +1,7 @@
 // A connection carries no identity, because every request has its own token. So all users share
 // them.
 #include "mcp/service.h"
+#include "client/retry.h"
 
 #include <fmt/format.h>
 
@@ -17,7 +18,7 @@ Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, i
   }
   http.SetInterrupt(stop);
   Result<client::HttpResponse> response = http.Send(request);
-  if (response.code() == ErrorCode::kUnavailable || response.code() == ErrorCode::kTimeout) {
+  if (client::IsNetworkError(response.code())) {
     return Status(
         ErrorCode::kUnavailable,
         fmt::format("No answer from the database at {}: {}.{}", settings_.endpoint.Url(),

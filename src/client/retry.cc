@@ -1,0 +1,52 @@
+// See retry.h.
+#include "client/retry.h"
+
+#include <poll.h>
+
+#include <algorithm>
+#include <climits>
+
+#include "base/error_words.h"
+#include "client/json.h"
+#include "client/sql_reply.h"
+
+namespace kalamdb::client {
+namespace {
+
+// Other answers with the status 429 may come after some statements of the request have run.
+bool IsOverRatePerSecond(const HttpResponse& response) {
+  if (response.status != 429) return false;
+  const std::string* const wait = response.Header("retry-after");
+  if (wait == nullptr || *wait != "1") return false;
+  if (ErrorText(response.body).find(error_words::kRateLimit) != std::string::npos) return true;
+  // The routes for logins have a code in place of the limit's name.
+  const Result<boost::json::value> body = ParseJson(response.body);
+  return body.ok() && body->is_object() &&
+         StringMember(body->get_object(), "error") == "rate_limited";
+}
+
+}  // namespace
+
+bool SleepUntil(Deadline deadline, int stop) {
+  pollfd entry{stop, POLLIN, 0};
+  do {
+    const int64_t left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now()).count();
+    if (poll(&entry, 1, static_cast<int>(std::clamp<int64_t>(left, 0, INT_MAX))) > 0) return false;
+  } while (Clock::now() < deadline);
+  return true;
+}
+
+Result<HttpResponse> SendWithinRate(HttpClient* http, const HttpRequest& request) {
+  constexpr int kMostPauses = 5;
+  constexpr std::chrono::milliseconds kPause(1050);  // safely into the server's next second
+  for (int pauses = 0;; ++pauses) {
+    Result<HttpResponse> response = http->Send(request);
+    if (!response.ok() || !IsOverRatePerSecond(*response) || pauses == kMostPauses ||
+        !SleepUntil(In(kPause), http->interrupt())) {
+      return response;
+    }
+  }
+}
+
+}  // namespace kalamdb::client
