@@ -45,6 +45,13 @@ Status ShareOutMemory(RawConfig* raw) {
     if (!raw->notes.given.contains(std::string(key))) *value = std::min(*value, bytes);
   };
   share("datafusion.memory_limit", rest / 4, &c.datafusion.memory_limit);
+  // Each of DuckDB's threads keeps blocks of its own, even for two groups. With less than this for
+  // each, queries fail that one thread answers.
+  constexpr uint64_t kBytesPerQueryThread = 16 * kMiB;
+  if (!raw->notes.given.contains("datafusion.query_parallelism")) {
+    c.datafusion.query_parallelism = static_cast<unsigned>(std::clamp<uint64_t>(
+        c.datafusion.memory_limit / kBytesPerQueryThread, 1, c.datafusion.query_parallelism));
+  }
   share("execution.memory_limit", rest / 8, &c.execution.memory_limit);
   share("execution.max_write_bytes", rest / 8, &c.execution.max_write_bytes);
   share("max_transaction_buffer_bytes", rest / 8, &c.max_transaction_buffer_bytes);

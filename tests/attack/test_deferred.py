@@ -100,18 +100,9 @@ class TestDeferred(AttackTest):
             for first in range(0, 100_000, 2000):
                 root.sql("DELETE FROM default.t WHERE id > $1 AND id < $2", [first, first + 2000])
             scans = " UNION ALL ".join("SELECT n FROM default.t WHERE n <> %d" % (i + 5) for i in range(40))
-            # The query comes near its limit, which counts the growth of the whole process. So a single try may be refused.
-            rows = None
-            for _ in range(6):
-                with Bystanders(server) as others:
-                    try:
-                        rows = root.rows("SELECT n, count(*) FROM (%s) x GROUP BY n" % scans)
-                    except SqlError as refusal:
-                        self.assertIn("memory limit exceeded", refusal.message)
-                self.assertLess(others.peak_mib(), 32)
-                if rows is not None:
-                    break
-            self.assertEqual(rows, [[0, "2000"]])
+            with Bystanders(server) as others:
+                self.assertEqual(root.rows("SELECT n, count(*) FROM (%s) x GROUP BY n" % scans), [[0, "2000"]])
+            self.assertLess(others.peak_mib(), 32)
 
     def peak_of(self, sql, prepare):
         """Anonymous MiB under a budget of 32, whether the statement succeeds or is refused."""
