@@ -20,6 +20,7 @@
 #include "shard/table_stats.h"
 #include "sql/names.h"
 #include "storage/keys.h"
+#include "types/masking.h"
 
 namespace kalamdb::admin {
 
@@ -161,7 +162,7 @@ Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& row
     std::vector<Datum> shown(cells.begin(), cells.end());
     // A configuration may hold secrets under any name, and a directory is a path on the server.
     for (const size_t hidden : {config, directory}) {
-      if (!IsAdmin(scope.role) && !shown[hidden].null) shown[hidden] = Datum::Text(kMaskedText);
+      if (!IsAdmin(scope.role)) shown[hidden] = MaskOf(shown[hidden]);
     }
     return rows.Row(shown);
   });

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/characters.h"
 #include "sql/expr_children.h"
+#include "types/masking.h"
 
 namespace kalamdb::analytics {
 namespace {

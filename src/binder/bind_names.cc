@@ -5,6 +5,7 @@
 #include "expr/functions.h"
 #include "sql/names.h"
 #include "types/convert.h"
+#include "types/masking.h"
 
 namespace kalamdb::query {
 namespace {

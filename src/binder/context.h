@@ -16,6 +16,7 @@
 #include "binder/virtual_table.h"
 #include "catalog/catalog.h"
 #include "storage/read_view.h"
+#include "types/masking.h"
 
 namespace kalamdb::cold {
 class Storages;
@@ -129,7 +130,7 @@ struct ResultColumn {
   bool masked = false;
   std::string wire_type;  // JSON of data_type; empty: what AppendWireType writes for the type
 
-  // Whether only administrators see its values. Others get kMaskedText, and a column of type TEXT.
+  // Whether only administrators see its values. See types/masking.h.
   [[nodiscard]] bool secret() const { return masked || IsSecretColumn(name); }
 };
 

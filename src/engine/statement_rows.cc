@@ -1,4 +1,5 @@
 #include "engine/statement_rows.h"
+#include "types/masking.h"
 
 #include <fmt/format.h>
 
@@ -74,9 +75,7 @@ Status StatementRows::Row(std::span<const Datum> cells) {
 Status StatementRows::Show(std::span<const Datum> cells) {
   if (masked_.empty()) return answer_->Row(cells);
   shown_.assign(cells.begin(), cells.end());
-  for (const size_t i : masked_) {
-    if (!shown_[i].null) shown_[i] = Datum::Text(kMaskedText);
-  }
+  for (const size_t i : masked_) shown_[i] = MaskOf(shown_[i]);
   return answer_->Row(shown_);
 }
 

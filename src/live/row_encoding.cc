@@ -1,4 +1,5 @@
 #include "live/row_encoding.h"
+#include "types/masking.h"
 
 namespace kalamdb::live {
 
@@ -17,7 +18,7 @@ class RowMap {
     ++cells_;
     writer_->Key(name);
     if (query_.Masks(name) && !value.null) {
-      writer_->Text(kMaskedText);
+      writer_->Text(MaskOf(value).text());
     } else {
       writer_->Cell(value);
     }

@@ -14,6 +14,7 @@
 #include "sql/names.h"
 #include "sql/parser.h"
 #include "types/convert.h"
+#include "types/masking.h"
 
 namespace kalamdb::live {
 

@@ -16,6 +16,7 @@
 #include "query/view.h"
 #include "scan/look_up.h"
 #include "scan/scan.h"
+#include "types/masking.h"
 
 namespace kalamdb::live {
 

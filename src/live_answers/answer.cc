@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "query/aggregate.h"
+#include "types/masking.h"
 
 namespace kalamdb::live {
 namespace {
@@ -165,7 +166,7 @@ Status AnswerBuilder::Row(std::span<const Datum> cells) {
   if (answer_->rows.size() == kMaxAnswerRows) return AnswerTooLarge();
   AnswerRow& row = answer_->rows.emplace_back();
   for (size_t i = 0; i < cells.size(); ++i) {
-    Datum cell = masked_[i] && !cells[i].null ? Datum::Text(kMaskedText) : cells[i];
+    Datum cell = masked_[i] ? MaskOf(cells[i]) : cells[i];
     if (answer_->columns[i].key) cell = query::ShownKey(cell);
     if (bytes_ + row.cells.size() + (cell.has_bytes() ? cell.text().size() : 0) > kMaxAnswerBytes) {
       return AnswerTooLarge();

@@ -4,6 +4,7 @@
 #include "query/kept_groups.h"
 #include "query/table_select.h"
 #include "scan/row_rules.h"
+#include "types/masking.h"
 
 namespace kalamdb::query {
 namespace {

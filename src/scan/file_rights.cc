@@ -5,6 +5,7 @@
 #include "scan/row_rules.h"
 #include "scan/visibility.h"
 #include "shard/file_references.h"
+#include "types/masking.h"
 
 namespace kalamdb::query {
 

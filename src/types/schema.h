@@ -18,14 +18,6 @@ inline constexpr std::string_view kDeletedColumn = "_deleted";
 // The storage key of a table that declares no primary key, or one of several columns.
 inline constexpr std::string_view kRowIdColumn = "_row_id";
 
-inline constexpr std::string_view kMaskedText = "***";
-// The type that a masked column announces. Clients could not read the mask as a number or as JSON.
-inline constexpr DataType kMaskType = {.kind = TypeKind::kText};
-// Whether only administrators see the values of columns with this name; others get kMaskedText.
-inline bool IsSecretColumn(std::string_view lower_name) {
-  return lower_name == "credentials" || lower_name == "password_hash";
-}
-
 // What happens to the rows that refer to a deleted row. kNothing: the delete is refused.
 enum class OnDelete : uint8_t { kNothing = 0, kCascade = 1, kSetNull = 2 };
 
