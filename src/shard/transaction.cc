@@ -328,7 +328,14 @@ void Transaction::SealSavepoints() {
   staged_.ForgetHistory();
 }
 
+storage::ReadView Transaction::NewestView() {
+  // Their tombstones would hide rows that others have inserted under the same keys since.
+  staged_.ForgetUndoneInserts();
+  return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
+}
+
 Command Transaction::TakeWrites() {
+  staged_.ForgetUndoneInserts();
   Command all;
   all.topics = std::move(topic_writes_);
   std::vector<RowCommand>& commands = all.rows;
@@ -337,7 +344,6 @@ Command Transaction::TakeWrites() {
   // In the order of writing, the rows of one owner's part of a table together.
   for (const auto& [seq_key, staged] : staged_.by_seq()) {
     const bool deleted = IsTombstone(staged->row);
-    if (deleted && staged->replaces == 0) continue;
     if (commands.empty() || staged->scope() != scope) {
       const Part& part = parts_.find(staged->scope())->second;
       if (part.table == nullptr) continue;

@@ -39,10 +39,9 @@ class Transaction {
   // Like view(), but without the transaction's writes.
   [[nodiscard]] storage::ReadView FirstView() const { return storage::ReadView(store_, snapshot_); }
 
-  // The transaction's writes on top of the store as it is now.
-  [[nodiscard]] storage::ReadView NewestView() const {
-    return storage::ReadView(store_, store_->GetSnapshot(), &staged_);
-  }
+  // The store as it is now, plus exactly the writes that TakeWrites will return. For COMMIT: no
+  // statement may follow.
+  [[nodiscard]] storage::ReadView NewestView();
 
   // For the look-ups of policies.
   StagedReferences* references() { return &references_; }

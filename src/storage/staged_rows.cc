@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "types/row_codec.h"
+
 namespace kalamdb::storage {
 
 const StagedRow* StagedRows::Find(std::string_view key) const {
@@ -71,6 +73,20 @@ void StagedRows::ForgetHistory() {
     if (change.before != nullptr) bytes_ -= change.before->bytes();
   }
   changes_.clear();
+}
+
+void StagedRows::ForgetUndoneInserts() {
+  ForgetHistory();
+  for (auto at = by_key_.begin(); at != by_key_.end();) {
+    const StagedRow& row = *at->second;
+    if (row.replaces != 0 || !IsTombstone(row.row)) {
+      ++at;
+      continue;
+    }
+    bytes_ -= row.bytes();
+    by_seq_.erase(row.seq_key);
+    at = by_key_.erase(at);
+  }
 }
 
 }  // namespace kalamdb::storage

@@ -65,6 +65,8 @@ class StagedRows {
   void Rollback(size_t mark);
   // Gives up the ability to roll back: earlier marks become invalid, and the next mark is 0.
   void ForgetHistory();
+  // Forgets the rows that were inserted and deleted again, and the history with them.
+  void ForgetUndoneInserts();
 
  private:
   struct Change {

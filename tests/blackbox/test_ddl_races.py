@@ -1,9 +1,10 @@
 """A change of a definition beside another session gives the outcome of some serial order, or a conflict."""
 import concurrent.futures
+import contextlib
 import unittest
 
 from clusters import until
-from kalamdb import Server
+from kalamdb import Server, SqlError
 from test_staged_rights import Transaction
 
 SWAP_TABLE = "CREATE TABLE w2 (id INT PRIMARY KEY, a INT); INSERT INTO w2 SELECT id, a FROM w; DROP TABLE w; ALTER TABLE w2 RENAME TO w"
@@ -13,7 +14,8 @@ RELOAD = "TRUNCATE w; INSERT INTO w VALUES (1, 10)"
 
 class DdlRaces(unittest.TestCase):
     def setUp(self):
-        self.root = self.enterContext(Server()).login()
+        self.server = self.enterContext(Server())
+        self.root = self.server.login()
 
     def test_a_transaction_does_not_take_replaced_data_for_missing(self):
         self.root.sql("CREATE TABLE w (id INT PRIMARY KEY, a INT); CREATE TABLE child (id INT PRIMARY KEY, a INT);"
@@ -72,6 +74,39 @@ class DdlRaces(unittest.TestCase):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             for refusal in pool.map(lambda client: client.error(create), [self.root.clone() for _ in range(2)]):
                 self.assertIn("unique", refusal.message.lower())
+
+    def test_a_row_that_came_and_went_hides_no_row_of_another_session(self):
+        self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p VALUES (1)")
+
+        def commit_beside(value, change):
+            self.root.sql("DROP TABLE IF EXISTS t; CREATE TABLE t (id INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 1)")
+            migration = Transaction(self.root)
+            self.assertIsInstance(migration.run("INSERT INTO t VALUES (7, 1)", "DELETE FROM t WHERE id = 7"), list)
+            self.root.sql("INSERT INTO t VALUES (7, %s)" % value)
+            self.assertIsInstance(migration.run(change), list)
+            return migration.run("COMMIT")
+
+        for value, change in (("1", "CREATE UNIQUE INDEX ON t (v)"), ("-1", "ALTER TABLE t ADD CHECK (v > 0)"),
+                              ("NULL", "ALTER TABLE t ALTER v SET NOT NULL"), ("9", "ALTER TABLE t ADD FOREIGN KEY (v) REFERENCES p")):
+            with self.subTest(change):
+                self.assertIsInstance(commit_beside(value, change), str)
+        self.assertIsInstance(commit_beside("5", "CREATE INDEX ON t (v)"), list)
+        self.assertEqual(self.root.rows("SELECT id FROM t WHERE v = 5"), [[7]])
+
+    def beside_a_scan(self, first, second):
+        """Runs `second` once `first` has made the column NOT NULL. Returns the refusal of each, or None."""
+        def refusal(client, sql):
+            try:
+                client.sql(sql, retry=False)
+            except SqlError as error:
+                return error.message
+
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            running = pool.submit(refusal, self.root.clone(), first)
+            while not running.done() and "a INT NOT NULL" not in self.root.rows("SHOW CREATE TABLE t")[0][1]:
+                pass
+            of_second = refusal(self.root, second)
+            return running.result(), of_second
 
     def test_a_foreign_key_that_fails_late_leaves_no_index(self):
         self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT);"
