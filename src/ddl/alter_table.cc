@@ -49,7 +49,13 @@ class Alteration {
   Result<Report> ChangeColumn(const sql::AlterTable& s, const std::vector<sql::CheckSpec>& checks,
                               ColumnChange* change, PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
-    if (!change->changes) return Unchanged(change->what);
+    if (!change->changes) {
+      if (const auto at = table_->schema->Find(s.column.name); at && s.op == Op::kSetNotNull) {
+        KDB_RETURN_IF_ERROR(
+            CheckNotNullIsValidated(deps_, table_->id, table_->schema->column(*at)));
+      }
+      return Unchanged(change->what);
+    }
     // Conditions of named types go with the column or its type.
     if (s.op == Op::kDropColumn || s.op == Op::kModifyColumn) {
       std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });

@@ -135,6 +135,19 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
   return scanned;
 }
 
+Status CheckNotNullIsValidated(const Deps& deps, TableId table, const Column& column) {
+  const auto validates_it = [&](const jobs::JobRecord& job) {
+    if (job.type != kValidationJob) return false;
+    const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
+    const Result<Constraint> constraint = ConstraintOfJob(job.parameters);
+    return of_table.ok() && *of_table == table && constraint.ok() &&
+           constraint->kind == Kind::kNotNull && constraint->column == column.id;
+  };
+  if (!column.nullable && deps.jobs->FindOpen(validates_it).empty()) return {};
+  return {ErrorCode::kConflict,
+          fmt::format("another statement is changing NOT NULL of column {}; retry", column.name)};
+}
+
 jobs::JobType ValidationType(const Deps& deps) {
   jobs::JobType type;
   type.name = kValidationJob;

@@ -43,6 +43,10 @@ class PendingValidation {
   std::optional<jobs::JobTicket> job_;
 };
 
+// For a statement that relies on a column's NOT NULL. kConflict: another statement has set it and
+// still scans, so it may drop it again. The caller holds the catalog's lock.
+Status CheckNotNullIsValidated(const Deps& deps, TableId table, const Column& column);
+
 jobs::JobType ValidationType(const Deps& deps);
 
 }  // namespace kalamdb::ddl

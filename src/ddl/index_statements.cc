@@ -9,10 +9,12 @@
 
 #include "base/characters.h"
 #include "base/withheld_errors.h"
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "catalog/table_rules.h"
 #include "catalog/write_cost.h"
+#include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/free_name.h"
 #include "ddl/reference_statements.h"
@@ -324,6 +326,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
                          const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
   std::string name, job, created;
+  TableId table_id = 0;
+  uint32_t number = 0;  // of the new index
   const auto failure = std::make_shared<Status>();
   {
     catalog::Catalog& catalog = *deps.sources.catalog;
@@ -367,6 +371,10 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     }
     KDB_ASSIGN_OR_RETURN(index.columns, vector ? VectorColumnId(*table, s.index.columns[0])
                                                : ColumnIds(*table, s.index.columns));
+    for (size_t i = 0; index.primary && i < index.columns.size(); ++i) {
+      const Column& column = table->schema->column(*table->schema->FindById(index.columns[i]));
+      KDB_RETURN_IF_ERROR(CheckNotNullIsValidated(deps, table->id, column));
+    }
     KDB_ASSIGN_OR_RETURN(const IndexNames taken,
                          TakenNames(deps, ns, s.index.of_reference ? table->name : ""));
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, taken));
@@ -389,6 +397,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, table.get(), *changed));
     const catalog::IndexInfo& made = changed->indexes.back();
     name = made.name;
+    table_id = changed->id;
+    number = made.number;
     created = CreatedMessage(*changed, s.index, name);
 
     KDB_RETURN_IF_ERROR(SignChange(deps, scope, &change, "CREATE_INDEX", ns + "." + name,
@@ -413,7 +423,11 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     return InvalidOperation(MessageFor(*failure, scope.role), failure->reason());
   }
   if (done->status == jobs::JobStatus::kCancelled) {
-    return InvalidOperation(fmt::format("Job {} was killed; DROP INDEX {}.{}", job, ns, name));
+    // Half of a unique index would look like a constraint, and let duplicates in.
+    const Status removed = EndBuilding(ForUndoing(deps), table_id, number, /*built=*/false);
+    if (removed.code() != ErrorCode::kNotFound) KDB_RETURN_IF_ERROR(removed);
+    return InvalidOperation(
+        fmt::format("Job {} was killed, so index {}.{} was not made", job, ns, name));
   }
   return Report{created};
 }
@@ -432,7 +446,12 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
   // Others may rename the table or its columns during the build. TRUNCATE gives it another id.
   const auto alter = [&](const Deps& with, sql::AlterTable::Op op) -> Status {
     KDB_ASSIGN_OR_RETURN(catalog::TablePtr now, with.sources.catalog->FindTableOrNull(table->id));
-    if (now == nullptr) now = table;
+    if (now == nullptr) {
+      const auto named = with.sources.catalog->FindTable(table->ns, table->name);
+      if (!named.ok() || (*named)->emptied_id != table->id)
+        return catalog::ChangedByOthers("table " + table->qualified());
+      now = *named;
+    }
     sql::AlterTable change;
     change.name = {now->ns, now->name};
     change.op = op;

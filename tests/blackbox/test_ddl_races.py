@@ -108,6 +108,33 @@ class DdlRaces(unittest.TestCase):
             of_second = refusal(self.root, second)
             return running.result(), of_second
 
+    def test_nothing_relies_on_a_not_null_that_may_yet_go(self):
+        self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT * FROM generate_series(1, 150000)")
+        not_null, nullable, key = ("ALTER TABLE t " + change for change in ("ALTER a SET NOT NULL", "ALTER a DROP NOT NULL", "ADD PRIMARY KEY (a)"))
+        for first, second in ((not_null, not_null), (not_null, key), (key, nullable)):
+            with self.subTest(first=first, second=second):
+                for _ in range(30):  # a lost race is run again
+                    self.root.sql("ALTER TABLE t DROP CONSTRAINT IF EXISTS t_pkey; " + nullable)
+                    if "is changing NOT NULL" in str(self.beside_a_scan(first, second)):
+                        break
+                else:
+                    self.fail("neither statement was refused")
+                self.assertNotIn("PRIMARY KEY", self.root.rows("SHOW CREATE TABLE t")[0][1])
+
+    def test_a_killed_build_leaves_no_key(self):
+        self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT least(i, 149999) FROM generate_series(1, 150000) g(i)")
+        for _ in range(30):  # a build that ends first fails at the duplicate
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                refusal = pool.submit(self.root.clone().error, "ALTER TABLE t ADD PRIMARY KEY (a)")
+                while not refusal.done():
+                    for [job] in self.root.rows("SELECT job_id FROM system.jobs WHERE job_type = 'index' AND status = 'running'"):
+                        with contextlib.suppress(SqlError):
+                            self.root.sql("KILL JOB '%s'" % job)
+            self.assertNotIn("PRIMARY KEY", self.root.rows("SHOW CREATE TABLE t")[0][1])
+            if "was killed" in refusal.result().message:
+                return
+        self.fail("no build was killed")
+
     def test_a_foreign_key_that_fails_late_leaves_no_index(self):
         self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT);"
                       "INSERT INTO c (id) SELECT i FROM generate_series(1, 200000) g(i)")
