@@ -178,13 +178,19 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
   const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
                      (s.cascade || RulesOf(scope.dialect).drop_column_cascades);
   const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
-  const bool tests_rows = modifies && MayBreakRule(deps, scope, s);
-  const bool retypes = tests_rows || (modifies && IdentityOf(deps, scope, s));
-  if (!drops && !retypes) return AlterDefinition(deps, scope, s, stop);
+  if (!drops) {
+    // Decided under the lock: others may add a CHECK or an identity until then.
+    bool has_steps = false;
+    Result<Report> report = AlterDefinition(deps, scope, s, stop, [&] {
+      has_steps = modifies && (MayBreakRule(deps, scope, s) || IdentityOf(deps, scope, s));
+      return has_steps ? Status(ErrorCode::kRetry, "") : Status();
+    });
+    if (!has_steps) return report;
+  }
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
     KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s)
                               : RetypeIdentity(staged, scope, s));
-    if (tests_rows) return RetypeAndTestRows(staged, scope, s, stop);
+    if (modifies) return RetypeAndTestRows(staged, scope, s, stop);
     return AlterDefinition(staged, scope, s, stop);
   });
 }

@@ -233,7 +233,7 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
 }  // namespace
 
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& given,
-                               const StopToken& stop) {
+                               const StopToken& stop, const std::function<Status()>& under_lock) {
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(FindToAlter(deps, scope, s.name).status());  // before any other complaint
   std::vector<sql::CheckSpec> checks;
@@ -245,6 +245,7 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
   PendingValidation validation(deps);
   {
     const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+    if (under_lock) KDB_RETURN_IF_ERROR(under_lock());
     // Its type may have changed since.
     s.column = given.column;
     checks.clear();

@@ -3,6 +3,7 @@
 // administrators. Worker threads only. Each returns the message of its result.
 #pragma once
 
+#include <functional>
 #include <string>
 
 #include "ddl/deps.h"
@@ -27,8 +28,10 @@ Result<Report> ChangeOwner(const Deps& deps, const Scope& scope, const sql::Chan
                            const StopToken& stop);
 
 // Applies only the operation itself. AlterTable also handles what depends on the column.
+// `under_lock` may refuse the change, once nobody else can alter the table.
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                               const StopToken& stop);
+                               const StopToken& stop,
+                               const std::function<Status()>& under_lock = {});
 
 // DROP COLUMN or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's lock held.
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

@@ -135,6 +135,15 @@ class DdlRaces(unittest.TestCase):
                 return
         self.fail("no build was killed")
 
+    def test_a_new_type_and_a_check_that_it_breaks_do_not_both_succeed(self):
+        changes = ("ALTER TABLE t ADD CHECK (length(d::text) <= 3)", "ALTER TABLE t ALTER d TYPE DECIMAL(9,4)")
+        clients = [self.root.clone() for _ in changes]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for _ in range(60):
+                self.root.sql("DROP TABLE IF EXISTS t; CREATE TABLE t (id INT PRIMARY KEY, d DECIMAL(5,1)); INSERT INTO t VALUES (1, 1.5)")
+                statements = [pool.submit(client.sql, change) for client, change in zip(clients, changes)]
+                self.assertTrue(any([statement.exception() for statement in statements]))
+
     def test_a_foreign_key_that_fails_late_leaves_no_index(self):
         self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT);"
                       "INSERT INTO c (id) SELECT i FROM generate_series(1, 200000) g(i)")
