@@ -73,9 +73,12 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
                     ns),
         Reason::kUndefinedNamespace);
   }
-  if (!IsTrusted(scope.role) && !MayHoldTablesOfUsers(*deps.config, *found_ns)) {
-    return PermissionDenied(
-        fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
+  if (!IsTrusted(scope.role)) {
+    if (!MayHoldTablesOfUsers(*deps.config, *found_ns)) {
+      return PermissionDenied(
+          fmt::format("Only service, dba and system accounts create tables in '{}'", ns));
+    }
+    KDB_RETURN_IF_ERROR(deps.committer->RelyOn(catalog::NamespaceKey(ns)));
   }
   if (auto existing = catalog.FindTable(ns, name); existing.ok()) {
     // The answer must not reveal the kind of a table that the caller may not read.

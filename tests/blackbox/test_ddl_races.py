@@ -144,6 +144,13 @@ class DdlRaces(unittest.TestCase):
                 statements = [pool.submit(client.sql, change) for client, change in zip(clients, changes)]
                 self.assertTrue(any([statement.exception() for statement in statements]))
 
+    def test_a_namespace_that_was_closed_meanwhile_takes_no_table_of_a_user(self):
+        self.root.sql("CREATE NAMESPACE n; CREATE USER ann WITH PASSWORD 'pw-of-ann' ROLE user")
+        creation = Transaction(self.server.login("ann", "pw-of-ann"))
+        self.assertIsInstance(creation.run("CREATE USER TABLE n.t (id INT PRIMARY KEY)"), list)
+        self.root.sql("ALTER NAMESPACE n SET OPTIONS (users_create_tables = false)")
+        self.assertIn("changed by somebody else", creation.run("COMMIT"))
+
     def test_a_foreign_key_that_fails_late_leaves_no_index(self):
         self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT);"
                       "INSERT INTO c (id) SELECT i FROM generate_series(1, 200000) g(i)")
