@@ -15,6 +15,7 @@
 #include "config/storage_template.h"
 #include "storage/data_directory.h"
 #include "storage/keys.h"
+#include "types/json_tree.h"
 
 namespace kalamdb::admin {
 namespace {
@@ -39,7 +40,7 @@ Status TakeJson(const std::optional<std::string>& given, std::string_view what,
   if (!given->empty() && !value.is_object()) {
     return InvalidSql(fmt::format("{} must be a JSON object", what));
   }
-  *stored = given->empty() ? "" : boost::json::serialize(value);
+  KDB_ASSIGN_OR_RETURN(*stored, given->empty() ? Result<std::string>(*given) : StorableJson(value));
   return {};
 }
 
@@ -64,8 +65,9 @@ Status TakeSettings(const Deps& deps, const sql::StorageSettings& s, StorageInfo
 }
 
 boost::json::object ConfigOf(const StorageInfo& storage) {
-  return storage.config_json.empty() ? boost::json::object()
-                                     : boost::json::parse(storage.config_json).as_object();
+  boost::system::error_code bad;
+  boost::json::value settings = boost::json::parse(storage.config_json, bad);
+  return !bad && settings.is_object() ? std::move(settings.get_object()) : boost::json::object();
 }
 
 void SetRegion(const boost::json::value& region, StorageInfo* storage) {

@@ -8,6 +8,7 @@
 #include "ddl/table_statements.h"
 #include "jobs/cleanup.h"
 #include "sql/names.h"
+#include "types/json_tree.h"
 
 #include <algorithm>
 
@@ -107,7 +108,7 @@ Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::A
     }
     options.as_object()[key] = std::move(v);
   }
-  found->options_json = boost::json::serialize(options);
+  KDB_ASSIGN_OR_RETURN(found->options_json, StorableJson(options));
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareAlterNamespace(*found));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,

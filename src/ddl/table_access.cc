@@ -114,9 +114,8 @@ std::optional<bool> FlagOf(const boost::json::value& option) {
 bool MayHoldTablesOfUsers(const ServerConfig& config, const catalog::NamespaceInfo& ns) {
   boost::system::error_code error;
   const boost::json::value options = boost::json::parse(ns.options_json, error);
-  const boost::json::value* const option =
-      !error && options.is_object() ? options.get_object().if_contains(kUsersCreateTables)
-                                    : nullptr;
+  if (error || !options.is_object()) return false;
+  const boost::json::value* const option = options.get_object().if_contains(kUsersCreateTables);
   if (option == nullptr || option->is_null()) return config.auth.signup != "open";
   return FlagOf(*option).value_or(false);
 }

@@ -1,6 +1,8 @@
 #include "types/json_tree.h"
 
 #include <boost/json/basic_parser_impl.hpp>
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
 #include <boost/json/value_stack.hpp>
 
 namespace kalamdb {
@@ -53,6 +55,14 @@ Result<boost::json::value> ParseJsonTree(std::string_view text, size_t max_depth
   if (!error && used < text.size()) error = boost::json::error::extra_data;
   if (error) return Status(ErrorCode::kInvalidInput, error.message());
   return parser.handler().Take();
+}
+
+Result<std::string> StorableJson(const boost::json::value& tree) {
+  std::string text = boost::json::serialize(tree);
+  boost::json::error_code error;
+  boost::json::parse(text, error);
+  if (!error) return text;
+  return Status(ErrorCode::kInvalidInput, "the JSON has too large a number, or too many levels");
 }
 
 }  // namespace kalamdb

@@ -4,6 +4,7 @@
 
 #include <boost/json/value.hpp>
 #include <charconv>
+#include <string>
 #include <string_view>
 
 #include "base/status.h"
@@ -12,6 +13,10 @@ namespace kalamdb {
 
 // kInvalidInput, with Boost's message.
 Result<boost::json::value> ParseJsonTree(std::string_view text, size_t max_depth);
+
+// The text of a tree, to be stored. kInvalidInput: it could not be parsed again, because a number
+// was too large for a double.
+Result<std::string> StorableJson(const boost::json::value& tree);
 
 // For other users of Boost's parser. `rough` is its value for the number `text`.
 inline double ExactDouble(std::string_view text, double rough) {

@@ -58,6 +58,8 @@ class Signup(unittest.TestCase):
         ann.sql("CREATE TABLE default.a (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
         root.sql("ALTER NAMESPACE default SET OPTIONS (users_create_tables = 'false')")
         self.assertEqual(root.error("ALTER NAMESPACE default SET OPTIONS (users_create_tables = 'no')").status, 400)
+        for unreadable in ("ALTER NAMESPACE default SET OPTIONS (quota = 1e999)", """ALTER STORAGE local SET CONFIG '{"a": 1e999}'"""):
+            self.assertIn("too large a number", root.error(unreadable).message)
         self.assertEqual(ann.error("CREATE TABLE default.b (id INT PRIMARY KEY) WITH (TYPE = 'USER')").status, 403)
         root.sql("CREATE TABLE default.b (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
         ann.sql("INSERT INTO default.b VALUES (1)")
