@@ -8,6 +8,7 @@
 #include "base/msgpack.h"
 #include "base/whole_number.h"
 #include "topics/wire.h"
+#include "types/json_member.h"
 #include "types/json_tree.h"
 
 namespace kalamdb::live {
@@ -138,9 +139,8 @@ Status ParseFields(const json::object& o, ConsumeRequest* out) {
 }
 
 Status ParseFields(const json::object& o, TopicAckRequest* out) {
-  const json::value* const partition = o.if_contains("partition_id");
-  out->names_partition = partition != nullptr && !partition->is_null();
-  return topics::ParseAcknowledgedOffset(o, &out->ack);
+  out->names_partition = GivenMember(o, "partition_id") != nullptr;
+  return topics::ParseAcknowledgedOffset(o, out->names_partition, &out->ack);
 }
 
 // A message that names a subscription or a consumer.

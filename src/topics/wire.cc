@@ -116,8 +116,11 @@ Result<Fetch> ParseFetch(std::string_view body) {
   return ParseFetch(request);
 }
 
-Status ParseAcknowledgedOffset(const json::object& request, Acknowledgement* ack) {
-  KDB_ASSIGN_OR_RETURN(ack->partition, Partition(request));
+Status ParseAcknowledgedOffset(const json::object& request, bool with_partition,
+                               Acknowledgement* ack) {
+  if (with_partition) {
+    KDB_ASSIGN_OR_RETURN(ack->partition, Partition(request));
+  }
   const json::value* upto = request.if_contains("upto_offset");
   if (upto == nullptr) return BadRequest("upto_offset is missing");
   KDB_ASSIGN_OR_RETURN(ack->upto, Unsigned(*upto, "upto_offset"));
@@ -130,7 +133,7 @@ Result<Acknowledgement> ParseAcknowledgement(std::string_view body) {
   KDB_ASSIGN_OR_RETURN(ack.topic, RequiredName(request, "topic_id"));
   KDB_ASSIGN_OR_RETURN(ack.group, RequiredName(request, "group_id"));
   KDB_ASSIGN_OR_RETURN(ack.consumer, Consumer(request));
-  KDB_RETURN_IF_ERROR(ParseAcknowledgedOffset(request, &ack));
+  KDB_RETURN_IF_ERROR(ParseAcknowledgedOffset(request, /*with_partition=*/true, &ack));
   return ack;
 }
 

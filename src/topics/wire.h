@@ -20,8 +20,9 @@ inline constexpr int64_t kMaxWaitSeconds = 25;
 Result<Fetch> ParseFetch(const boost::json::object& request);
 Result<Fetch> ParseFetch(std::string_view body);
 Result<Acknowledgement> ParseAcknowledgement(std::string_view body);
-// Only `partition_id` and `upto_offset`.
-Status ParseAcknowledgedOffset(const boost::json::object& request, Acknowledgement* ack);
+// Only `upto_offset`, and `partition_id` if that is asked for.
+Status ParseAcknowledgedOffset(const boost::json::object& request, bool with_partition,
+                               Acknowledgement* ack);
 
 // Appends the members of a batch's object, without its braces.
 Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json);

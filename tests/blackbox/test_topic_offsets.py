@@ -29,7 +29,7 @@ class Offsets(unittest.TestCase):
 
         first, after_expiry = (next_of("topic_batch")["messages"][-1] for _ in range(2))
         self.assertNotEqual(first["partition_id"], after_expiry["partition_id"])
-        live.send({"type": "topic_ack", "subscription_id": "w", "upto_offset": first["offset"]})
+        live.send({"type": "topic_ack", "subscription_id": "w", "partition_id": None, "upto_offset": first["offset"]})
         self.assertEqual(next_of("topic_acked")["partition_id"], first["partition_id"])
         live.send({"type": "topic_ack", "subscription_id": "w", "upto_offset": 30})
         self.assertIn("send partition_id", str(next_of("topic_acked", "error")))
