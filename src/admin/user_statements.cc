@@ -8,6 +8,7 @@
 #include "admin/user_erasure.h"
 #include "auth/login_reporter.h"
 #include "auth/password.h"
+#include "types/json_member.h"
 
 namespace kalamdb::admin {
 
@@ -36,16 +37,11 @@ Result<std::string> OauthData(std::string_view payload) {
   boost::system::error_code error;
   boost::json::value v = boost::json::parse(payload, error);
   if (error || !v.is_object()) return InvalidSql("Invalid OAuth JSON: expected an object");
-  const auto text = [&](std::string_view key) -> std::optional<std::string> {
-    const boost::json::value* member = v.as_object().if_contains(key);
-    if (member == nullptr || !member->is_string()) return std::nullopt;
-    return std::string(member->as_string());
-  };
-  const auto provider = text("provider");
-  if (!provider) return InvalidSql("OAuth user requires 'provider' field");
-  const auto subject = text("subject");
-  if (!subject) return InvalidSql("OAuth user requires 'subject' field");
-  return auth::ExternalLink{*provider, *subject}.ToJson();
+  const std::string provider(TextMember(v.get_object(), "provider"));
+  if (provider.empty()) return InvalidSql("OAuth user requires 'provider' field");
+  const std::string subject(TextMember(v.get_object(), "subject"));
+  if (subject.empty()) return InvalidSql("OAuth user requires 'subject' field");
+  return auth::ExternalLink{provider, subject}.ToJson();
 }
 
 // The audit entry, as a part of the statement's commit.

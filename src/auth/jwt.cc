@@ -7,6 +7,7 @@
 #include "base/bytes.h"
 #include "base/json_text.h"
 #include "base/sha256.h"
+#include "types/json_member.h"
 
 namespace kalamdb::auth {
 
@@ -23,7 +24,7 @@ class Document {
   explicit Document(std::string_view text)
       : resource_(buffer_, sizeof(buffer_)), value_(json::storage_ptr(&resource_)) {
     json::parse_options options;
-    options.max_depth = 8;
+    options.max_depth = 32;
     json::error_code error;
     value_ = json::parse(json::string_view(text.data(), text.size()), error,
                          json::storage_ptr(&resource_), options);
@@ -153,7 +154,8 @@ std::optional<ForeignClaims> ReadForeignClaims(const Jwt& jwt) {
   }
   if (object->contains("events")) return std::nullopt;  // a message to servers, such as a logout
   claims.subject = std::move(*subject);
-  if (object->contains("nbf") && !Seconds(*object, "nbf", &claims.not_before)) return std::nullopt;
+  if (GivenMember(*object, "nbf") != nullptr && !Seconds(*object, "nbf", &claims.not_before))
+    return std::nullopt;
   const auto add_audience = [&](const json::value& one) {
     if (one.is_string()) {
       claims.audiences.emplace_back(one.get_string().data(), one.get_string().size());

@@ -6,6 +6,7 @@
 #include <openssl/param_build.h>
 #include <openssl/rsa.h>
 
+#include <algorithm>
 #include <boost/json.hpp>
 #include <string>
 #include <vector>
@@ -87,6 +88,7 @@ PublicKey ReadRsa(const json::object& object) {
   const ParamBuilder builder(OSSL_PARAM_BLD_new());
   if (modulus == nullptr || exponent == nullptr || builder == nullptr ||
       BN_num_bits(modulus.get()) < kLeastRsaBits ||
+      BN_num_bits(exponent.get()) < 2 ||  // with 1, everybody could sign
       OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_N, modulus.get()) != 1 ||
       OSSL_PARAM_BLD_push_BN(builder.get(), OSSL_PKEY_PARAM_RSA_E, exponent.get()) != 1) {
     return nullptr;
@@ -115,12 +117,23 @@ PublicKey ReadEc(const json::object& object, Kind kind) {
   return FromParams("EC", builder.get());
 }
 
+// Without `use` and `key_ops`, a key is for everything.
+bool IsForSignatures(const json::object& object) {
+  if (const json::value* use = GivenMember(object, "use"); use && *use != "sig" && *use != "")
+    return false;
+  const json::value* const operations = GivenMember(object, "key_ops");
+  const auto is_of_signatures = [](const json::value& one) {
+    return one == "verify" || one == "sign";
+  };
+  return operations == nullptr ||
+         (operations->is_array() && std::ranges::any_of(operations->get_array(), is_of_signatures));
+}
+
 Key ReadKey(const json::object& object) {
   Key key;
   key.id = TextMember(object, "kid");
   key.algorithm = TextMember(object, "alg");
-  const std::string_view use = TextMember(object, "use");
-  if (key.id.empty() || (!use.empty() && use != "sig")) return key;
+  if (key.id.empty() || !IsForSignatures(object)) return key;
   const std::string_view type = TextMember(object, "kty");
   const std::string_view curve = TextMember(object, "crv");
   if (type == "RSA") {

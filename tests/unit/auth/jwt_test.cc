@@ -57,6 +57,19 @@ TEST(Jwt, ReadsTheExampleThatEverybodyKnows) {  // of jwt.io
   EXPECT_FALSE(jwt->unverified_claims.has_value()) << "it has neither exp nor iss";
 }
 
+TEST(KeySet, TakesOnlyKeysThatProveASigner) {
+  const auto takes = [](const std::string& members) {
+    const std::string modulus(344, 'z');
+    return KeySet::Parse(R"({"keys":[{"kid":"a","kty":"RSA","n":")" + modulus + "\"," + members +
+                         "}]}")
+        ->Has("a");
+  };
+  EXPECT_TRUE(takes(R"("e":"AQAB","use":"sig","key_ops":["verify"])"));
+  EXPECT_FALSE(takes(R"("e":"AQ")"));
+  EXPECT_FALSE(takes(R"("e":"AQAB","use":["enc"])"));
+  EXPECT_FALSE(takes(R"("e":"AQAB","key_ops":["encrypt"])"));
+}
+
 TEST(KeySet, VerifiesThePublishedSignature) {  // RFC 7515, A.3
   const auto keys = KeySet::Parse(R"({"keys":[{"kid":"a","kty":"EC","crv":"P-256",
       "x":"f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU",
