@@ -1,4 +1,5 @@
 #include "cold/object_answer.h"
+#include "base/ascii.h"
 
 #include <expat.h>
 
@@ -75,7 +76,7 @@ Result<ObjectAnswer> ParseObjectAnswer(std::string_view xml) {
   if (XML_Parse(parser.get(), xml.data(), static_cast<int>(xml.size()), 1) != XML_STATUS_OK) {
     return Corruption("an object store answered what is no XML");
   }
-  reader.answer.truncated = reader.truncated == "true";
+  reader.answer.truncated = !reader.truncated.empty() && Trim(reader.truncated) != "false";
   return std::move(reader.answer);
 }
 
