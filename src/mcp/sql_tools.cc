@@ -1,6 +1,8 @@
 // The tools that show tables and run SQL.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
 #include "client/cell_text.h"
 #include "client/json.h"
 #include "client/system_columns.h"
@@ -83,11 +85,30 @@ json::object Shown(const client::SqlResult& result, size_t max_rows, ResultRoom*
   return shown;
 }
 
+// The parser keeps whole numbers of 64 bits. It rounds larger ones, and a rounded number could be the
+// key of another row.
+bool MayHaveLostDigits(const json::value& value) {
+  if (const json::array* elements = value.if_array())
+    return std::ranges::any_of(*elements, MayHaveLostDigits);
+  if (const json::object* members = value.if_object()) {
+    return std::ranges::any_of(*members,
+                               [](const auto& m) { return MayHaveLostDigits(m.value()); });
+  }
+  return value.is_double() && std::abs(value.get_double()) >= 0x1p63;
+}
+
 ToolResult RunSql(const ToolCall& call, bool writes) {
   Statement statement{std::string(client::StringMember(call.arguments, "sql"))};
   if (const json::array* params = client::ArrayMember(call.arguments, "params")) {
     // JSON and EMBEDDING columns take their values as text.
     for (const json::value& param : *params) {
+      if (MayHaveLostDigits(param)) {
+        return Status(
+            ErrorCode::kInvalidInput,
+            fmt::format("Parameter ${} has a number beyond 64 bits, which could lose digits. "
+                        "Pass the parameter as a string.",
+                        statement.params.size() + 1));
+      }
       statement.params.push_back(param.is_structured() ? json::value(client::CompactJson(param))
                                                        : param);
     }

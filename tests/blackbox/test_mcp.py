@@ -49,6 +49,8 @@ class TestMcpTools(McpCase):
             pipe.refused("execute", sql=sql)
         pipe.refused("describe_table", table="app.notes; SELECT 1")
         pipe.refused("execute", sql="INSERT INTO app.notes (id) VALUES (1); INSERT INTO app.notes (id) VALUES (1)", atomic=True)
+        for rounded in (10 ** 20 + 1, {"a": [-10 ** 20 - 1]}):
+            self.assertIn("as a string", pipe.refused("execute", sql="INSERT INTO app.notes (id, body) VALUES (2, $1)", params=[rounded]))
         self.assertEqual(pipe.tool("execute", sql="INSERT INTO app.notes (id, body) VALUES (1, $1) RETURNING body", params=[{"a": [1]}])["rows"], [['{"a":[1]}']])
 
     def test_a_failed_batch_says_what_stays(self):
