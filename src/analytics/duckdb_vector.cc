@@ -1,6 +1,7 @@
 // Values between Datums and DuckDB's vectors.
 #include "analytics/duckdb_vector.h"
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -357,9 +358,13 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
           if (children_[0].IsNull(begin + i))
             return ExecutionError("An EMBEDDING cannot hold NULL");
         }
-        const char* first =
-            static_cast<const char*>(children_[0].data_) + row * type_->array_size * sizeof(float);
-        return Datum::Bytes(TypeKind::kEmbedding, {first, type_->array_size * sizeof(float)});
+        const std::span numbers(static_cast<const float*>(children_[0].data_) + begin,
+                                type_->array_size);
+        // DuckDB's cast of a list lets them in.
+        if (!std::ranges::all_of(numbers, [](float number) { return std::isfinite(number); }))
+          return ExecutionError("The numbers of an EMBEDDING must be finite");
+        return Datum::Bytes(TypeKind::kEmbedding,
+                            {reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes()});
       }
       [[fallthrough]];
     case DUCKDB_TYPE_LIST:

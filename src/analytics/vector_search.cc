@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <limits>
 #include <utility>
 
 #include "base/ascii.h"
@@ -55,6 +56,16 @@ Status CheckSearchedVector(const sql::Expr& e, size_t dimension) {
 sql::ExprPtr SearchNumber(int64_t n) { return sql::BuildLiteral(Datum::BigInt(n)); }
 sql::ExprPtr SearchColumn(const std::string& name) {
   return sql::BuildColumn({"t", name});  // an output may have the same name
+}
+
+// Of a FLOAT, and within the range of FLOAT.
+sql::ExprPtr NegativeSquare(sql::ExprPtr number) {
+  sql::ExprPtr wide = sql::BuildCast(std::move(number), DataType::Of(TypeKind::kDouble));
+  sql::ExprPtr again = sql::CloneExpr(*wide);
+  sql::ExprPtr square = sql::BuildNode(
+      sql::ExprKind::kCall, "least", sql::BuildOperator("*", std::move(wide), std::move(again)),
+      sql::BuildLiteral(Datum::Real(TypeKind::kDouble, std::numeric_limits<float>::max())));
+  return sql::BuildOperator("-", SearchNumber(0), std::move(square));
 }
 
 // The columns of a key of several have commas between them.
@@ -122,8 +133,7 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
                           sql::CloneExpr(*call.args[2]));
   };
   sql::ExprPtr score = metric == VectorMetric::kL2
-                           ? sql::BuildOperator("-", SearchNumber(0),
-                                                sql::BuildOperator("*", distance(), distance()))
+                           ? NegativeSquare(distance())
                            : sql::BuildOperator("-", SearchNumber(1), distance());
   select->items.push_back(
       {sql::BuildCast(std::move(score), DataType::Of(TypeKind::kFloat)), "score"});

@@ -473,7 +473,11 @@ Result<ExprPtr> ExprBinder::BindArrayText(const sql::Expr& ast) {
     if (!number.empty()) continue;
     pieces.push_back(expr::MakeConstant(Value::Text(std::exchange(written, {})), text));
     KDB_ASSIGN_OR_RETURN(ExprPtr element, Bind(*ast.args[i]));
-    KDB_ASSIGN_OR_RETURN(pieces.emplace_back(), expr::MakeCast(std::move(element), text));
+    KDB_ASSIGN_OR_RETURN(element, expr::MakeCast(std::move(element), text));
+    // A NULL would make the whole text NULL. As a word, it is refused with the vector.
+    ExprPtr word = expr::MakeConstant(Value::Text("null"), text);
+    KDB_ASSIGN_OR_RETURN(pieces.emplace_back(),
+                         expr::MakeCall("coalesce", {std::move(element), std::move(word)}));
   }
   pieces.push_back(expr::MakeConstant(Value::Text(written + "]"), text));
   return Concatenate(pieces);

@@ -146,3 +146,20 @@ query
 SELECT id FROM huge ORDER BY dot_distance(v, '[-1e20]'), id LIMIT 1
 ----
 1
+
+statement ok
+ALTER TABLE huge CREATE VECTOR INDEX v USING L2
+
+query
+SELECT count(*), max(score) < -3e38 FROM vector_search('{ns}.huge', 'v', '[0]')
+----
+2|true
+
+# A vector has no place without a finite number, in either engine.
+statement error Invalid embedding JSON
+UPDATE huge SET v = ARRAY[NULL] WHERE id = 1
+
+user root
+
+statement error must be finite
+SELECT l2_distance([1], ARRAY['NaN'::float8]::embedding(1)) FROM generate_series(1, 1)
