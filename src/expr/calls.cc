@@ -22,7 +22,7 @@ Result<ExprPtr> Between(std::string_view, std::vector<ExprPtr> args) {
 bool JoinsJson(std::span<const ExprPtr> args) {
   const auto is_json = [](const ExprPtr& arg) { return arg->type().kind == TypeKind::kJson; };
   const auto may_be_json = [&](const ExprPtr& arg) {
-    if (!IsUntyped(*arg)) return is_json(arg);
+    if (!IsUntyped(*arg)) return is_json(arg) || arg->type().kind == TypeKind::kFile;
     if (!IsConstant(*arg)) return true;
     const Datum& literal = arg->constant().datum();
     std::string_view document;
