@@ -31,6 +31,13 @@ std::optional<IpAddress> IpAddress::Parse(std::string_view text) {
   return FromSockaddr(storage);
 }
 
+std::optional<IpAddress> IpAddress::ParseForwarded(std::string_view entry) {
+  entry = Trim(entry);
+  if (entry.starts_with('[')) return Parse(entry.substr(1, entry.find(']') - 1));
+  const size_t colon = entry.find(':');
+  return Parse(colon == entry.rfind(':') ? entry.substr(0, colon) : entry);
+}
+
 IpAddress IpAddress::FromSockaddr(const sockaddr_storage& address) {
   IpAddress a;
   if (address.ss_family == AF_INET) {

@@ -17,6 +17,8 @@ struct IpAddress {
   uint8_t family = 0;  // 4, 6, or 0: unknown
 
   static std::optional<IpAddress> Parse(std::string_view text);
+  // An entry of X-Forwarded-For, in which some proxies write brackets or a port.
+  static std::optional<IpAddress> ParseForwarded(std::string_view entry);
   static IpAddress FromSockaddr(const sockaddr_storage& address);
   [[nodiscard]] bool known() const { return family != 0; }
   [[nodiscard]] bool loopback() const;

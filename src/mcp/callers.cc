@@ -10,7 +10,7 @@ namespace kalamdb::mcp {
 IpAddress CallerBehind(const IpAddress& peer, std::string_view forwarded_for) {
   if (!peer.loopback()) return peer;
   const std::string_view last = forwarded_for.substr(forwarded_for.rfind(',') + 1);
-  return IpAddress::Parse(Trim(last)).value_or(peer);
+  return IpAddress::ParseForwarded(last).value_or(peer);
 }
 
 bool TokenThrottle::Allows(const std::string& network) const {

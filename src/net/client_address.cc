@@ -38,7 +38,7 @@ std::optional<IpAddress> ProxyRules::ForwardedFor(const RequestHead& head) const
     while (!list.empty()) {
       const size_t comma = list.rfind(',');
       const bool first = comma == std::string_view::npos;
-      const auto address = IpAddress::Parse(TrimBlanks(first ? list : list.substr(comma + 1)));
+      const auto address = IpAddress::ParseForwarded(first ? list : list.substr(comma + 1));
       if (!address) return std::nullopt;
       if (!address->loopback()) client = address;  // a client among the proxies, if nobody else
       if (!address->loopback() && !Trusted(*address)) return client;
@@ -54,7 +54,7 @@ ClientAddress ProxyRules::Resolve(const IpAddress& peer, const RequestHead& head
   if (!head.proxied) return {peer, peer.loopback()};
   if (!from_node && !peer.loopback() && !Trusted(peer)) return {peer, false};
   if (const auto client = ForwardedFor(head)) return {*client, false};
-  const auto client = IpAddress::Parse(TrimBlanks(head.value(Header::kRealIp)));
+  const auto client = IpAddress::ParseForwarded(head.value(Header::kRealIp));
   return {client && !client->loopback() ? *client : peer, false};
 }
 

@@ -220,7 +220,10 @@ TEST(ProxyRules, TrustOnlyLoopbackAndTheConfiguredRanges) {
   EXPECT_EQ(resolve("127.0.0.1", "X-Forwarded-For: 198.51.100.7, 203.0.113.8\r\n"), "203.0.113.8");
   EXPECT_EQ(resolve("10.9.9.9", "X-Forwarded-For: 127.0.0.2\r\nX-Real-IP: 2001:db8::1\r\n"),
             "2001:db8::1");
-  EXPECT_EQ(resolve("10.9.9.9", "X-Forwarded-For: 203.0.113.8:80\r\n"), "10.9.9.9");
+  EXPECT_EQ(resolve("10.9.9.9", "X-Forwarded-For: 203.0.113.8:80\r\nX-Real-IP: 198.51.100.7\r\n"),
+            "203.0.113.8");
+  EXPECT_EQ(resolve("127.0.0.1", "X-Forwarded-For: [2001:db8::1]:80\r\n"), "2001:db8::1");
+  EXPECT_EQ(resolve("127.0.0.1", "X-Forwarded-For: 2001:db8::1\r\n"), "2001:db8::1");
   EXPECT_EQ(resolve("10.9.9.9", "X-Forwarded-For: localhost\r\nX-Real-IP: ::1\r\n"), "10.9.9.9");
   // Proxies in a row, each with a line of its own or behind another on its machine.
   EXPECT_EQ(
