@@ -5,6 +5,7 @@
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "server/bearer.h"
+#include "server/foreign_page.h"
 
 namespace kalamdb::server {
 
@@ -147,7 +148,14 @@ std::optional<Response> RequireAccessToken(Exchange* exchange) {
 class LogoutEverywhereRoute final : public AuthRoute {
  public:
   LogoutEverywhereRoute() : AuthRoute("logout") {}
-  std::optional<Response> Admit(Exchange* x) const override { return RequireAccessToken(x); }
+  std::optional<Response> Admit(Exchange* x) const override {
+    // Browsers send the cookie for every page of the same site, and ask nobody before this POST.
+    if (!x->head.has(net::Header::kAuthorization) && x->head.has(net::Header::kOrigin) &&
+        !IsOwnOrListedOrigin(*x->context, x->head)) {
+      return AuthError(403, "forbidden", "A page of this origin has to send a bearer token");
+    }
+    return RequireAccessToken(x);
+  }
   void Handle(Exchange* x) const override {
     if (!AllowLogout(*x, x->identity.user)) return x->Answer(RateLimited());
     // A body may name somebody else, and its sender would believe that account to be logged out.

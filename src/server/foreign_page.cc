@@ -39,9 +39,13 @@ bool IsOwnName(const ServerConfig& config, std::string_view host) {
 
 }  // namespace
 
-bool IsSameOrigin(const net::RequestHead& head) {
-  const std::string_view page = AuthorityOf(net::TrimBlanks(head.value(net::Header::kOrigin)));
-  return !page.empty() && EqualsIgnoreCase(page, net::TrimBlanks(head.value(net::Header::kHost)));
+bool IsOwnOrListedOrigin(const ServerContext& context, const net::RequestHead& head) {
+  const std::string_view origin = net::TrimBlanks(head.value(net::Header::kOrigin));
+  if (!context.cors.any_origin() && context.cors.OriginAllowed(origin)) return true;
+  const std::string_view page = AuthorityOf(origin);
+  return !page.empty() &&
+         (EqualsIgnoreCase(page, net::TrimBlanks(head.value(net::Header::kHost))) ||
+          EqualsIgnoreCase(page, AuthorityOf(context.config.server.public_origin)));
 }
 
 bool IsFromForeignPage(const Exchange& exchange, bool any_host) {

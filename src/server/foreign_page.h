@@ -9,9 +9,9 @@
 
 namespace kalamdb::server {
 
-// Whether a browser sends it for a page that came from the same address: the server's own page,
-// behind whatever proxy.
-bool IsSameOrigin(const net::RequestHead& head);
+// Whether Origin names the server's own page, behind whatever proxy, or an explicit entry of
+// `security.cors.allowed_origins`.
+bool IsOwnOrListedOrigin(const ServerContext& context, const net::RequestHead& head);
 
 // Decides by Origin, which browsers send with every POST, and by the name in Host. These names are
 // not foreign: an IP address, localhost, `server.host`, `server.public_origin` and the explicit

@@ -58,8 +58,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
       if (config.security.strict_ws_origin_check) {
         return refuse(Response::Text(403, "Origin header required"));
       }
-    } else if (!context->cors.OriginAllowed(head.value(net::Header::kOrigin)) &&
-               !IsSameOrigin(head)) {
+    } else if (!IsOwnOrListedOrigin(*context, head)) {
       return refuse(Response::Text(403, "Origin not allowed"));
     }
   }

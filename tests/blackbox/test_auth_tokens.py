@@ -100,6 +100,8 @@ class TestTokens(unittest.TestCase):
         self.account("other")
         for headers in ({}, {"Authorization": "Bearer nonsense"}, {"Authorization": "Bearer " + refresh}):
             self.assertEqual(self.server.request("POST", "/v1/api/auth/logout/everywhere", headers=headers)[0], 401)
+        of_other_page = {"Cookie": "kalamdb_auth=" + access, "Origin": "https://blog.example.org"}
+        self.assertEqual(self.server.request("POST", "/v1/api/auth/logout/everywhere", headers=of_other_page)[0], 403)
         status, _, _ = self.server.request("POST", "/v1/api/sql", {"sql": "ALTER USER 'other' LOGOUT"}, {"Authorization": "Bearer " + access})
         self.assertEqual(status, 403)
         self.assertTrue(self.works(access))
