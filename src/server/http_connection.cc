@@ -212,8 +212,9 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   answer_.http10 = head.http10;
   answer_.head_only = head.method == net::Method::kHead;
   if (context.deps.telemetry != nullptr && !exchange.from_node) {
-    answer_.span = context.deps.telemetry->Begin(net::MethodName(head.method), head.path(),
-                                                 head.value(net::Header::kTraceParent));
+    answer_.span = context.deps.telemetry->Begin(
+        net::MethodName(head.method), context.deps.router->PatternOf(head.method, head.path()),
+        head.path(), head.value(net::Header::kTraceParent));
   }
   answer_.allowed_origin = context.cors.AllowedOrigin(head);
 

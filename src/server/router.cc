@@ -11,12 +11,22 @@ void Router::AddPrefix(net::Method method, std::string prefix, std::unique_ptr<R
   entries_.push_back({method, true, std::move(prefix), std::move(route)});
 }
 
-const Route* Router::Find(net::Method method, std::string_view path) const {
+const Router::Entry* Router::FindEntry(net::Method method, std::string_view path) const {
   for (const Entry& e : entries_) {
     if (e.method != method) continue;
-    if (e.prefix ? path.starts_with(e.path) : path == e.path) return e.route.get();
+    if (e.prefix ? path.starts_with(e.path) : path == e.path) return &e;
   }
   return nullptr;
+}
+
+const Route* Router::Find(net::Method method, std::string_view path) const {
+  const Entry* const entry = FindEntry(method, path);
+  return entry == nullptr ? nullptr : entry->route.get();
+}
+
+std::string_view Router::PatternOf(net::Method method, std::string_view path) const {
+  const Entry* const entry = FindEntry(method, path);
+  return entry == nullptr ? std::string_view() : entry->path;
 }
 
 }  // namespace kalamdb::server

@@ -26,14 +26,6 @@ bool IsTraceId(std::string_view text) {
              text, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
 }
 
-// The first steps of a path: what follows names single things.
-std::string_view RouteOf(std::string_view path) {
-  constexpr int kSteps = 4;
-  size_t at = 0;
-  for (int i = 0; i < kSteps && at != std::string_view::npos; ++i) at = path.find('/', at + 1);
-  return path.substr(0, at);
-}
-
 // As OpenTelemetry counts: 1 trace, 5 debug, 9 info, 13 warn, 17 error.
 int SeverityOf(LogLevel level) {
   constexpr int kSeverities[] = {17, 13, 9, 5, 1};
@@ -76,14 +68,19 @@ Telemetry::~Telemetry() {
   thread_.join();
 }
 
-std::unique_ptr<Telemetry::Span> Telemetry::Begin(std::string_view method, std::string_view path,
-                                                  std::string_view parent) {
-  return std::make_unique<Span>(this, method, std::string(path.substr(0, kLongestPath)), parent);
+std::unique_ptr<Telemetry::Span> Telemetry::Begin(std::string_view method, std::string_view route,
+                                                  std::string_view path, std::string_view parent) {
+  return std::make_unique<Span>(this, method, route, std::string(path.substr(0, kLongestPath)),
+                                parent);
 }
 
-Telemetry::Span::Span(Telemetry* to, std::string_view method, std::string path,
-                      std::string_view parent)
-    : to_(to), method_(method), path_(std::move(path)), started_micros_(to->clock_->WallMicros()) {
+Telemetry::Span::Span(Telemetry* to, std::string_view method, std::string_view route,
+                      std::string path, std::string_view parent)
+    : to_(to),
+      method_(method),
+      route_(route),
+      path_(std::move(path)),
+      started_micros_(to->clock_->WallMicros()) {
   // 00-<32 digits of the trace>-<16 of the span>-<flags>
   if (parent.size() == 55 && parent[2] == '-' && parent[35] == '-' && parent[52] == '-' &&
       IsTraceId(parent.substr(3, 32)) && IsTraceId(parent.substr(36, 16))) {
@@ -100,16 +97,14 @@ Telemetry::Span::~Span() {
         fmt::format(R"({{"traceId":"{}","spanId":"{}",)", trace_, RandomHex32().substr(0, 16));
     if (!parent_.empty()) out += fmt::format(R"("parentSpanId":"{}",)", parent_);
     out += "\"name\":";
-    // Collectors keep a list of all names, and anybody can ask for paths that do not exist.
-    const std::string_view route = status == 404 ? std::string_view() : RouteOf(path_);
-    AppendJsonString(&out, ToValidUtf8(route.empty() ? std::string(method_)
-                                                     : fmt::format("{} {}", method_, route)));
+    AppendJsonString(&out,
+                     route_.empty() ? std::string(method_) : fmt::format("{} {}", method_, route_));
     constexpr int kServerSpan = 2;
     out += fmt::format(
         R"(,"kind":{},"startTimeUnixNano":"{}000","endTimeUnixNano":"{}000","attributes":[)",
         kServerSpan, started_micros_, to_->clock_->WallMicros());
     AppendAttribute(&out, "http.method", method_);
-    if (!route.empty()) AppendAttribute(&out, "http.route", route);
+    if (!route_.empty()) AppendAttribute(&out, "http.route", route_);
     AppendAttribute(&out, "url.path", path_);
     AppendAttribute(&out, "http.status_code", std::to_string(status), "intValue");
     constexpr int kError = 2;

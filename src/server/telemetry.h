@@ -33,7 +33,8 @@ class Telemetry {
   // A request from its head to its answer; it ends with this object.
   class Span {
    public:
-    Span(Telemetry* to, std::string_view method, std::string path, std::string_view parent);
+    Span(Telemetry* to, std::string_view method, std::string_view route, std::string path,
+         std::string_view parent);
     ~Span();
     Span(const Span&) = delete;
     Span& operator=(const Span&) = delete;
@@ -42,14 +43,15 @@ class Telemetry {
    private:
     Telemetry* const to_;
     const std::string_view method_;  // static text
-    const std::string path_;
+    const std::string route_, path_;
     const int64_t started_micros_;  // Unix
     std::string trace_, parent_;    // hexadecimal; no parent: empty
   };
-  // `method`: static text. `parent`: the header `traceparent` (W3C Trace Context), which may be
-  // anything.
-  std::unique_ptr<Span> Begin(std::string_view method, std::string_view path,
-                              std::string_view parent);
+  // `method` is static text. It and `route`, which may be empty, make the name. Collectors keep a
+  // list of all names, so `route` must be no text of the client. `parent`: the header `traceparent`
+  // (W3C Trace Context), which may be anything.
+  std::unique_ptr<Span> Begin(std::string_view method, std::string_view route,
+                              std::string_view path, std::string_view parent);
   void AddLine(LogLevel level, std::string_view target, std::string_view message);
 
  private:
