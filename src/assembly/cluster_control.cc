@@ -9,6 +9,7 @@ cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
   o.cluster_id = config.cluster.cluster_id;
   o.id = config.cluster.node_id;
   o.address = config.cluster.api_addr;
+  o.allow_http = config.cluster.allow_http;
   for (const ClusterSection::Peer& peer : config.cluster.peers) {
     o.peers.push_back({peer.node_id, peer.api_addr});
   }

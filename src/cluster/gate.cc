@@ -1,4 +1,5 @@
 #include "cluster/gate.h"
+#include "client/endpoint.h"
 
 #include <fmt/format.h>
 
@@ -146,7 +147,7 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   KDB_RETURN_IF_ERROR(leads ? contacts_.CheckId(sender, Now())
                             : contacts_.CheckIdentity(sender, Now()));
   if (arrived_.size() >= kMostArrivals) return {ErrorCode::kUnavailable, "this node is behind"};
-  if (published_.leads && !contacts_.IsMember(sender)) contacts_.AddJoining(sender);
+  if (published_.leads && !contacts_.IsMember(sender)) KDB_RETURN_IF_ERROR(LetJoin(sender));
   Contacts::Contact& contact = contacts_[sender.id];
   contact.address = sender.address;
   contact.heard = Now();
@@ -159,13 +160,25 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   return {};
 }
 
+Status Gate::LetJoin(const Peer& peer) {
+  // Every request to it will carry the cluster's key.
+  const Result<client::Endpoint> endpoint = client::ParseServerUrl(peer.address);
+  if (endpoint.ok() && !endpoint->tls && !endpoint->IsLoopback() && !options_.allow_http) {
+    return {ErrorCode::kInvalidInput,
+            fmt::format("the leader has no cluster.allow_http, so {} has to begin with https://",
+                        peer.address)};
+  }
+  contacts_.AddJoining(peer);
+  return {};
+}
+
 Status Gate::Join(const Peer& peer) {
   // A leader that was replaced would give away a log that lacks what others have agreed on.
   if (!HoldsLeaderLease()) return NotLeader();
   {
     const std::lock_guard lock(mutex_);
     KDB_RETURN_IF_ERROR(contacts_.CheckIdentity(peer, Now()));
-    contacts_.AddJoining(peer);
+    KDB_RETURN_IF_ERROR(LetJoin(peer));
   }
   wakeup_->Wake();
   return {};

@@ -119,6 +119,8 @@ class Gate {
   void WaitForReleases(size_t requests, std::chrono::milliseconds most);
 
  private:
+  // The caller holds mutex_.
+  Status LetJoin(const Peer& peer);
   Status Enqueue(std::string_view body, Reply reply);
   [[nodiscard]] bool HasLease() const;  // the caller holds mutex_
   [[nodiscard]] int64_t Now() const { return clock_->MonotonicMicros() / 1000; }

@@ -15,6 +15,7 @@ struct NodeOptions {
   uint64_t id = 0;
   std::string address;  // URL of this node's API, as others reach it
   std::vector<Peer> peers;
+  bool allow_http = true;  // of nodes on other machines
   unsigned election_millis = 500, heartbeat_millis = 100;
   std::string key;      // what nodes show each other
   std::string program;  // the version of this server

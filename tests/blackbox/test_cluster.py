@@ -158,6 +158,15 @@ class TestCluster(unittest.TestCase):
                                     % (key, len(body), body)).encode())
             until(lambda: len(cluster.members()) == 2 + pair, "one of them is a member")
 
+    def test_the_key_goes_to_no_other_machine_in_plain_text(self):
+        cluster = Cluster(1)
+        cluster.nodes[0].extra = cluster.nodes[0].extra.replace("allow_http = true", "")
+        leader = self.enterContext(cluster).leader()
+        key = hmac.new(b"a-secret-of-the-tests-that-is-long-enough", b"kalamdb cluster tests", "sha256").hexdigest()
+        _, _, answer = leader.request("POST", "/v1/api/cluster/join", b"2 http://192.0.2.2:8080", {"Authorization": "Bearer " + key})
+        self.assertIn("has to begin with https://", str(answer))
+        self.assertEqual(len(cluster.members()), 1)
+
     def test_nodes_tell_their_version_and_warn_of_another_number_of_voters(self):
         cluster = self.enterContext(Cluster(3, settings=["", "", "voters = 5"]))
         cluster.settle()
