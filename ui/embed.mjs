@@ -33,7 +33,7 @@ const withStyle = page => page.toString().replace(/<link rel="stylesheet"[^>]*hr
 });
 
 // Members that only the library's own classes use. No message of the server and no object of the browser may have one of these names.
-const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|until)$/;
+const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|refresh|until|ready|end)$/;
 
 const bytes = ['  .section .rodata', '  .balign 16'], table = [];
 mkdirSync(out, {recursive: true});

@@ -199,7 +199,8 @@ class Database {
     if (typeof token === 'string') return token;
     if (fresh || !this.#token || Date.now() > this.#token.until - RENEW_BEFORE) {
       this.#renewing ??= this.#renew().finally(() => { this.#renewing = undefined; });
-      await this.#renewing;
+      // A token that has not expired is still good while the server refuses a new one.
+      await this.#renewing.catch(error => { if (fresh || !(Date.now() < this.#token?.until)) throw error; });
     }
     return this.#token.access;
   }

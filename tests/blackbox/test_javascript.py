@@ -60,7 +60,7 @@ class Javascript(unittest.TestCase):
                          {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
                           "sameNames": {"a": 1, "a_2": 2, "a_2_2": 3}, "window": [3, 4], "cell": 7,
                           "afterLentToken": "reader", "pairs": [{"v": "new"}], "afterInsert": [4, 6],
-                          "windowOfNext": [], "repeated": "Not logged in", "afterCallback": "reader"})
+                          "windowOfNext": [], "repeated": "Not logged in", "afterCallback": "reader", "withOldToken": 1})
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"

@@ -92,5 +92,13 @@ globalThis.fetch = async (address, request) => {
   return plain(address, request);
 };
 found.afterInsert = (await rowsOf('SELECT * FROM js.late', {last: 2, orderBy: 'id'}, () => true)).map(({id}) => id);
+
+// Shortly before the token expires, the server is too busy for a refresh.
+const early = connect({url});
+await early.login('root', password);
+const {exp} = JSON.parse(Buffer.from((await early.token()).split('.')[1], 'base64url'));
+Date.now = () => exp * 1000 - 30000;
+globalThis.fetch = (address, request) => address.includes('/auth/') ? new Response('{}', {status: 429}) : plain(address, request);
+[{n: found.withOldToken}] = await early.sql('SELECT 1::int AS n');
 console.log(JSON.stringify(found));
 process.exit();
