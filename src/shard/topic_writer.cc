@@ -86,7 +86,15 @@ Status TopicWriter::EndCommand(uint64_t added, uint64_t most) {
     left.row = tombstone;
     KDB_RETURN_IF_ERROR(publish(left));
   }
-  for (const Change& change : changes_) KDB_RETURN_IF_ERROR(publish(change));
+  const auto frees_key = [](const Change& change) {
+    return change.operation == catalog::Operation::kDelete &&
+           change.table->PrimaryIndex() != nullptr;
+  };
+  for (const bool freeing : {true, false}) {
+    for (const Change& change : changes_) {
+      if (frees_key(change) == freeing) KDB_RETURN_IF_ERROR(publish(change));
+    }
+  }
   return {};
 }
 

@@ -139,6 +139,7 @@ class Publishing(TopicCase):
                     "UPDATE {0} SET a = 1 - a WHERE a < 2",
                     "UPDATE {0} SET a = 100 WHERE a = 2",
                     "BEGIN; UPDATE {0} SET a = 101 WHERE a = 3; DELETE FROM {0} WHERE a = 101; COMMIT",
+                    "BEGIN; UPDATE {0} SET a = 102 WHERE a = 5; INSERT INTO {0} VALUES (5, 0, 55); DELETE FROM {0} WHERE a = 102; COMMIT",
                     "DELETE FROM {0} WHERE a = 4; INSERT INTO {0} VALUES (4, 0, 44)"):
             self.root.sql(sql.format(self.table))
         mirror, partitions = {}, {}
