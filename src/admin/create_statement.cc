@@ -211,12 +211,16 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
     const bool repeats_key =
         !index.primary && table.schema->primary_key() && index.columns == table.KeyColumns(0);
     // A reference of the table to itself needs its key at once.
-    const bool standalone =
-        index.standalone &&
-        std::ranges::none_of(table.references, [&](const catalog::ReferenceInfo& r) {
-          return r.key == index.number && r.table == 0;
-        });
-    if (index.unique && index.plain() && !repeats_key && !standalone) {
+    const bool can_wait = std::ranges::none_of(
+        table.references,
+        [&](const catalog::ReferenceInfo& r) { return r.key == index.number && r.table == 0; });
+    // CREATE TABLE would store the rows under a key of one column, which then could never change.
+    if (index.primary && index.columns.size() == 1 && can_wait) {
+      later.push_back(fmt::format("ALTER TABLE {} ADD CONSTRAINT {} PRIMARY KEY ({})",
+                                  QualifiedName(table), QuoteIfNeeded(index.name), parts));
+      continue;
+    }
+    if (index.unique && index.plain() && !repeats_key && !(index.standalone && can_wait)) {
       lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", QuoteIfNeeded(index.name),
                                   index.primary ? "PRIMARY KEY" : "UNIQUE", parts));
       continue;

@@ -39,6 +39,14 @@ class ShowCreateTable(unittest.TestCase):
             db.execute("DROP TABLE public." + "t" * 40)
             db.execute(statement)
 
+    def test_a_key_that_was_added_later_can_still_change(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE TABLE r (a INT); ALTER TABLE r ADD CONSTRAINT my PRIMARY KEY (a)")
+            statement = root.rows("SHOW CREATE TABLE r")[0][1]
+            root.sql("DROP TABLE r; " + statement)
+            root.sql("INSERT INTO r VALUES (1); UPDATE r SET a = 2 WHERE a = 1; ALTER TABLE r DROP CONSTRAINT my")
+
     def test_a_renamed_column_does_not_join_the_token_before_it(self):
         with PgServer() as server, server.pg() as db:
             db.execute("CREATE TABLE public.b (id INT PRIMARY KEY, u INT, v INT, CHECK (u&v = 0)); ALTER TABLE public.b RENAME v TO w")
