@@ -298,8 +298,10 @@ Status CheckRowSizes(const Deps& deps, const Scope& scope, const sql::CreateInde
   return query::ScanAllOwners(RowsToJudge(deps, *table), *table, stop, check);
 }
 
+Status StreamsHaveNoIndexes() { return InvalidOperation("STREAM tables have no indexes"); }
+
 Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
-  if (table.PrimaryIndex() == nullptr && table.schema->Find(kRowIdColumn)) return {};
+  if (table.PrimaryIndex() == nullptr && !HasDeclaredStorageKey(table)) return {};
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
@@ -334,9 +336,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     std::unique_lock lock(catalog.ddl_lock());
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     const bool vector = s.index.method == IndexMethod::kVector;
-    if (table->kind == TableKind::kStream && !vector) {
-      return InvalidOperation("STREAM tables have no indexes");
-    }
+    if (table->kind == TableKind::kStream && !vector) return StreamsHaveNoIndexes();
     if (const auto* const there = vector ? table->VectorIndexOf(s.index.columns[0]) : nullptr) {
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
@@ -437,6 +437,7 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
                              const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
+  if (table->kind == TableKind::kStream) return StreamsHaveNoIndexes();
   std::vector<uint32_t> nullable;
   for (const std::string& name : s.index.columns) {
     const std::optional<size_t> ordinal = table->schema->Find(name);
