@@ -39,9 +39,18 @@ int64_t ResumableSince(const RowSubscription& s, const HubDeps& deps) {
 // so it must have passed before the snapshot was taken.
 int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
   const int64_t since = ResumableSince(s, deps);
-  const bool passed = since == s.query->table->created_millis ||
-                      since + shard::kCommitMillis <= int64_t{s.pages.begun_seconds} * 1000;
+  const int64_t begun = int64_t{s.pages.begun_seconds} * 1000;
+  const bool passed = since == s.query->table->created_millis
+                          ? since <= begun + 1000
+                          : since + shard::kCommitMillis <= begun;
   return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
+}
+
+// Whether `position` is one of PositionAtBoundary, and the clock has been set back since. The next
+// rows would then get a lower _seq, and the client would never get them.
+bool IsAheadOfNextRows(int64_t position, const RowSubscription& s, const HubDeps& deps) {
+  return position > s.boundary && position == SnowflakeFloor(ResumableSince(s, deps)) &&
+         SnowflakeMillis(position) > deps.clock->WallMillis() + shard::kCommitMillis;
 }
 
 // Whether a table that the query's policies read has changed since `seq`. An error counts as a
@@ -94,6 +103,7 @@ void Delivery::Begin(const RowSubscriptionPtr& s) {
     // none of those rows exist any more.
     const bool too_old =
         page.after > 0 && (SnowflakeMillis(page.after) < ResumableSince(*s, deps()) ||
+                           IsAheadOfNextRows(page.after, *s, deps()) ||
                            LookUpsMayDiffer(*s->query, page.after, *snapshot));
     if (too_old) {
       page.after = 0;

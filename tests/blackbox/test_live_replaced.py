@@ -55,6 +55,16 @@ class Replaced(unittest.TestCase):
         self.root.sql("ALTER TABLE other RENAME TO t")
         self.assertEqual(self.first_news(position), "RESUME_TOO_OLD")
 
+    def test_a_position_from_before_the_clock_went_back_hides_no_row(self):
+        set_clock = self.serve_with_a_settable_clock()
+        live = self.enterContext(contextlib.closing(Live(self.server, self.root.token)))
+        set_clock(20)
+        self.root.sql("CREATE USER TABLE t (id INT PRIMARY KEY)")
+        position = live.subscribe("SELECT id FROM default.t", {"last_rows": 0}).last_seq
+        set_clock(0)
+        resumed = live.subscribe("SELECT id FROM default.t", {"from": int(position)})
+        self.assertEqual(resumed.next(timeout=5).get("code"), "RESUME_TOO_OLD")
+
     def test_a_position_ahead_of_the_clock_is_before_each_later_change(self):
         """As that of a write which is committed while the change is prepared."""
         set_clock = self.serve_with_a_settable_clock()
