@@ -38,6 +38,15 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
       });
 }
 
+// The statement's column, if that is NOT NULL already and the statement asks for that or needs it.
+const Column* NotNullThatItNeeds(const catalog::TableInfo& table, const sql::AlterTable& s) {
+  const bool needs = s.op == Op::kSetNotNull || s.op == Op::kAddIdentity ||
+                     (s.op == Op::kModifyColumn && s.column.not_null);
+  const std::optional<size_t> ordinal = needs ? table.schema->Find(s.column.name) : std::nullopt;
+  return ordinal && !table.schema->column(*ordinal).nullable ? &table.schema->column(*ordinal)
+                                                             : nullptr;
+}
+
 // One ALTER TABLE with the catalog's lock held.
 class Alteration {
  public:
@@ -49,13 +58,7 @@ class Alteration {
   Result<Report> ChangeColumn(const sql::AlterTable& s, const std::vector<sql::CheckSpec>& checks,
                               ColumnChange* change, PendingValidation* validation) {
     KDB_ASSIGN_OR_RETURN(*change, ChangeColumns(*table_, s, scope_.dialect));
-    if (!change->changes) {
-      if (const auto at = table_->schema->Find(s.column.name); at && s.op == Op::kSetNotNull) {
-        KDB_RETURN_IF_ERROR(
-            CheckNotNullIsValidated(deps_, table_->id, table_->schema->column(*at)));
-      }
-      return Unchanged(change->what);
-    }
+    if (!change->changes) return Unchanged(change->what);
     // Conditions of named types go with the column or its type.
     if (s.op == Op::kDropColumn || s.op == Op::kModifyColumn) {
       std::erase_if(next_.checks, [&](const auto& check) { return check.column == s.column.name; });
@@ -233,7 +236,7 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
 }  // namespace
 
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& given,
-                               const StopToken& stop, const std::function<Status()>& under_lock) {
+                               const StopToken& stop, const UnderLock& under_lock) {
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(FindToAlter(deps, scope, s.name).status());  // before any other complaint
   std::vector<sql::CheckSpec> checks;
@@ -243,19 +246,30 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
   ColumnChange change;
   Report report;
   PendingValidation validation(deps);
-  {
-    const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-    if (under_lock) KDB_RETURN_IF_ERROR(under_lock());
+  for (;;) {
+    std::unique_lock lock(deps.sources.catalog->ddl_lock());
     // Its type may have changed since.
     s.column = given.column;
     checks.clear();
     KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
     KDB_ASSIGN_OR_RETURN(before, FindToAlter(deps, scope, s.name));
+    if (const Column* const relied_on = NotNullThatItNeeds(*before, s)) {
+      const Status validated = CheckNotNullIsValidated(deps, before->id, *relied_on);
+      // A transaction's copy of the table might never learn the outcome.
+      if (deps.sources.catalog->IsStaged(before->id)) KDB_RETURN_IF_ERROR(validated);
+      if (!validated.ok()) {
+        lock.unlock();
+        KDB_RETURN_IF_ERROR(AwaitNotNull(deps, before->id, relied_on->id, stop));
+        continue;
+      }
+    }
+    if (under_lock) KDB_RETURN_IF_ERROR(under_lock(*before));
     Alteration alteration(deps, scope, before);
     if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
     if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
     if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
     KDB_ASSIGN_OR_RETURN(report, alteration.ChangeColumn(s, checks, &change, &validation));
+    break;
   }
   KDB_RETURN_IF_ERROR(validation.Finish(scope, CheckRows(deps, *before, change, stop)));
   return WithIgnoredClauses(std::move(report), s.without_effect);

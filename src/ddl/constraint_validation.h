@@ -46,6 +46,8 @@ class PendingValidation {
 // For a statement that relies on a column's NOT NULL. kConflict: another statement has set it and
 // still scans, so it may drop it again. The caller holds the catalog's lock.
 Status CheckNotNullIsValidated(const Deps& deps, TableId table, const Column& column);
+// Waits until that statement has ended. The caller must not hold the lock.
+Status AwaitNotNull(const Deps& deps, TableId table, uint32_t column, const StopToken& stop);
 
 jobs::JobType ValidationType(const Deps& deps);
 

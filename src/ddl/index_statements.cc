@@ -17,6 +17,7 @@
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"
 #include "ddl/free_name.h"
+#include "ddl/index_job.h"
 #include "ddl/reference_statements.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
@@ -29,7 +30,6 @@
 namespace kalamdb::ddl {
 namespace {
 
-constexpr std::string_view kIndexJob = "index";
 // Each index makes every write to the table more expensive.
 constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
 constexpr std::ptrdiff_t kMaxTextIndexes = 4;
@@ -172,73 +172,6 @@ Status ChangeMetric(const Deps& deps, const Scope& scope, const catalog::TablePt
                        fmt::format("Table: {}", table->qualified()));
 }
 
-jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
-  return {kIndexJob,
-          jobs::Parameters()
-              .Text("table_id", table.qualified())
-              .Text("index", index.name)
-              .Number("id", table.id)
-              .Finish(),
-          fmt::format("index-{}-{}", table.id, index.number)};
-}
-
-// Marks an index as built, or removes it. Its name may belong to another index by now.
-Status EndBuilding(const Deps& deps, TableId id, uint32_t number, bool built) {
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  const std::lock_guard lock(catalog.ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
-  catalog::TableInfo wanted = *table;
-  std::vector<catalog::IndexInfo>& indexes = wanted.indexes;
-  const auto index = std::ranges::find(indexes, number, &catalog::IndexInfo::number);
-  if (index == indexes.end()) return NotFound("The index was dropped");
-  if (built) {
-    index->building = false;
-    catalog.NoteIndexReady(id, index->number);
-  } else {
-    indexes.erase(index);
-  }
-  return ReplaceTable(deps, table, std::move(wanted));
-}
-
-Result<jobs::JobOutcome> BuildIndex(const Deps& deps, jobs::JobContext* context) {
-  KDB_ASSIGN_OR_RETURN(const uint64_t number, jobs::NumberParameter(context->parameters, "id"));
-  KDB_ASSIGN_OR_RETURN(const std::string name, jobs::TextParameter(context->parameters, "index"));
-  const auto id = static_cast<TableId>(number);
-  const auto table = deps.sources.catalog->FindTableById(id);
-  const catalog::IndexInfo* const index = table.ok() ? (*table)->FindIndex(name) : nullptr;
-  if (table.code() == ErrorCode::kTableNotFound || (table.ok() && index == nullptr)) {
-    return jobs::JobOutcome::Skipped("The index was dropped");
-  }
-  KDB_RETURN_IF_ERROR(table.status());
-  if (!index->building) return jobs::JobOutcome::Skipped("The index is built");
-  const auto renew = [&]() -> Result<catalog::TablePtr> {
-    KDB_ASSIGN_OR_RETURN(catalog::TablePtr altered, deps.sources.catalog->FindTableById(id));
-    const catalog::IndexInfo* const now = altered->FindIndex(name);
-    if (now == nullptr || now->number != index->number) return NotFound("The index was dropped");
-    return altered;
-  };
-  const Result<size_t> rows = PresentInSteps(deps, *table, index->number,
-                                             /*proves_references=*/false, context->stop, renew);
-  if (!rows.ok()) {
-    // A job that was stopped begins again. If the rows are at fault, the index goes, because it
-    // would refuse further rows.
-    if (context->stop.Check().ok() && rows.code() != ErrorCode::kNotFound &&
-        rows.code() != ErrorCode::kTableNotFound && IsFaultOfRows(rows.code())) {
-      KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/false));
-    }
-    return rows.status();
-  }
-  KDB_RETURN_IF_ERROR(EndBuilding(deps, id, index->number, /*built=*/true));
-  return jobs::JobOutcome::Completed(
-      fmt::format("Index {} of {}: {} rows", name, (*table)->qualified(), *rows));
-}
-
-Result<jobs::JobOutcome> RunIndexJob(const Deps& deps, jobs::JobContext* context) {
-  Result<jobs::JobOutcome> outcome = BuildIndex(deps, context);
-  if (outcome.code() != ErrorCode::kTableNotFound) return outcome;
-  return jobs::JobOutcome::Skipped("The table was emptied or dropped");
-}
-
 }  // namespace
 
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,
@@ -305,31 +238,10 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
-// The id of the job that builds the index. The caller holds the catalog's lock.
-Result<std::string> JobThatBuilds(const Deps& deps, const catalog::TableInfo& table,
-                                  const catalog::IndexInfo& index) {
-  // The transaction's copy of the table would never learn the outcome.
-  if (deps.sources.catalog->IsStaged(table.id)) {
-    return Status(ErrorCode::kConflict,
-                  fmt::format("index {} is being built by somebody else; retry", index.name));
-  }
-  std::string id = deps.jobs->FindOpen([&](const jobs::JobRecord& job) {
-    if (job.type != kIndexJob) return false;
-    const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
-    const Result<std::string> name = jobs::TextParameter(job.parameters, "index");
-    return of_table.ok() && *of_table == table.id && name.ok() && *name == index.name;
-  });
-  if (!id.empty()) return id;
-  return InvalidOperation(
-      fmt::format("Index {0}.{1} was left unfinished; DROP INDEX {0}.{1}", table.ns, index.name));
-}
-
 Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                          const StopToken& stop) {
   const std::string ns(NamespaceOf(s.table, scope));
   std::string name, job, created;
-  TableId table_id = 0;
-  uint32_t number = 0;  // of the new index
   const auto failure = std::make_shared<Status>();
   {
     catalog::Catalog& catalog = *deps.sources.catalog;
@@ -397,13 +309,11 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, table.get(), *changed));
     const catalog::IndexInfo& made = changed->indexes.back();
     name = made.name;
-    table_id = changed->id;
-    number = made.number;
     created = CreatedMessage(*changed, s.index, name);
 
     KDB_RETURN_IF_ERROR(SignChange(deps, scope, &change, "CREATE_INDEX", ns + "." + name,
                                    fmt::format("Table: {}", changed->qualified())));
-    jobs::JobRequest request = JobFor(*changed, made);
+    jobs::JobRequest request = JobFor(*changed, made, /*is_new=*/true);
     request.account = CountedAccount(scope);
     request.failure = failure;
     std::optional<jobs::JobTicket> build;
@@ -423,11 +333,10 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     return InvalidOperation(MessageFor(*failure, scope.role), failure->reason());
   }
   if (done->status == jobs::JobStatus::kCancelled) {
-    // Half of a unique index would look like a constraint, and let duplicates in.
-    const Status removed = EndBuilding(ForUndoing(deps), table_id, number, /*built=*/false);
-    if (removed.code() != ErrorCode::kNotFound) KDB_RETURN_IF_ERROR(removed);
+    // KILL JOB may not have come that far yet, and the caller's undo needs the index to be gone.
+    KDB_RETURN_IF_ERROR(RemoveNewIndex(deps, done->parameters));
     return InvalidOperation(
-        fmt::format("Job {} was killed, so index {}.{} was not made", job, ns, name));
+        fmt::format("Job {} was killed while it built index {}.{}", job, ns, name));
   }
   return Report{created};
 }
@@ -438,14 +347,15 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
   if (table->kind == TableKind::kStream) return StreamsHaveNoIndexes();
-  std::vector<uint32_t> nullable;
+  std::vector<uint32_t> columns, made_not_null;
   for (const std::string& name : s.index.columns) {
     const std::optional<size_t> ordinal = table->schema->Find(name);
-    if (ordinal && table->schema->column(*ordinal).nullable)
-      nullable.push_back(table->schema->column(*ordinal).id);
+    if (ordinal && !table->schema->column(*ordinal).is_system())
+      columns.push_back(table->schema->column(*ordinal).id);
   }
   // Others may rename the table or its columns during the build. TRUNCATE gives it another id.
-  const auto alter = [&](const Deps& with, sql::AlterTable::Op op) -> Status {
+  const auto alter = [&](const Deps& with, sql::AlterTable::Op op,
+                         const std::vector<uint32_t>& ids) -> Status {
     KDB_ASSIGN_OR_RETURN(catalog::TablePtr now, with.sources.catalog->FindTableOrNull(table->id));
     if (now == nullptr) {
       const auto named = with.sources.catalog->FindTable(table->ns, table->name);
@@ -456,18 +366,26 @@ Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::Cr
     sql::AlterTable change;
     change.name = {now->ns, now->name};
     change.op = op;
-    for (const uint32_t id : nullable) {
+    for (const uint32_t id : ids) {
       const std::optional<size_t> ordinal = now->schema->FindById(id);
       if (!ordinal) continue;
       change.column.name = now->schema->column(*ordinal).name;
-      KDB_RETURN_IF_ERROR(AlterTable(with, scope, change, stop).status());
+      // Another session may set NOT NULL first, and keeps it then.
+      bool was_nullable = false;
+      const auto note = [&](const catalog::TableInfo& locked) {
+        const std::optional<size_t> at = locked.schema->FindById(id);
+        was_nullable = at && locked.schema->column(*at).nullable;
+        return Status();
+      };
+      KDB_RETURN_IF_ERROR(AlterDefinition(with, scope, change, stop, note).status());
+      if (was_nullable && op == sql::AlterTable::Op::kSetNotNull) made_not_null.push_back(id);
     }
     return {};
   };
-  const Status ready = alter(deps, sql::AlterTable::Op::kSetNotNull);
+  const Status ready = alter(deps, sql::AlterTable::Op::kSetNotNull, columns);
   Result<Report> made = ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<Report>(ready);
   // After a timeout the job still builds the key, and this undo fails. The client gets the timeout.
-  if (!made.ok()) (void)alter(ForUndoing(deps), sql::AlterTable::Op::kDropNotNull);
+  if (!made.ok()) (void)alter(ForUndoing(deps), sql::AlterTable::Op::kDropNotNull, made_not_null);
   return made;
 }
 
@@ -483,7 +401,7 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        deps.sources.catalog->PrepareChangeRules(table, std::move(wanted), &unread));
   if (!index.building) {
-    jobs::JobRequest request = JobFor(*table, index);
+    jobs::JobRequest request = JobFor(*table, index, /*is_new=*/false);
     request.idempotency_key.clear();  // the job that built the index may not have ended yet
     KDB_RETURN_IF_ERROR(deps.committer->AddJobForRows(deps, &change, std::move(request), rebuild));
   }
@@ -580,15 +498,6 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
                                     fmt::format("Table: {}", table->qualified())));
   return Report{fmt::format("Index {}.{} dropped successfully", ns, s.name)};
-}
-
-jobs::JobType IndexType(const Deps& deps) {
-  jobs::JobType type;
-  type.name = kIndexJob;
-  type.prefix = "IX";
-  type.max_retries = kRetriesOfScans;
-  type.run = [deps](jobs::JobContext& context) { return RunIndexJob(deps, &context); };
-  return type;
 }
 
 }  // namespace kalamdb::ddl

@@ -1,4 +1,4 @@
-// CREATE INDEX and DROP INDEX, UNIQUE, and the job that indexes existing rows.
+// CREATE INDEX and DROP INDEX, and UNIQUE.
 #pragma once
 
 #include <optional>
@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "ddl/deps.h"
-#include "jobs/job.h"
 #include "sql/statement.h"
 
 namespace kalamdb::ddl {
@@ -29,8 +28,5 @@ Status CheckIndexesOfNewTable(const catalog::TableInfo& table);
 Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, const Scope& scope,
                                                           const std::string& ns,
                                                           const sql::CreateTable& s);
-
-// Enters the rows of a table into its index that is being built.
-jobs::JobType IndexType(const Deps& deps);
 
 }  // namespace kalamdb::ddl

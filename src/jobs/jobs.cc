@@ -150,6 +150,12 @@ Result<std::unique_ptr<FileLease>> Jobs::WaitForFiles(const StopToken& stop) {
 }
 
 Status Jobs::Kill(std::string_view id) {
+  KDB_ASSIGN_OR_RETURN(const JobRecord job, Cancel(id));
+  const JobType* const type = impl_->FindType(job.type);
+  return type != nullptr && type->after_kill ? type->after_kill(job.parameters) : Status();
+}
+
+Result<JobRecord> Jobs::Cancel(std::string_view id) {
   Impl& s = *impl_;
   const std::lock_guard change(s.changing);
   const std::string order = JobBook::OrderOf(id);
@@ -187,7 +193,7 @@ Status Jobs::Kill(std::string_view id) {
   // The key of a running job stays taken until the job has ended.
   if (entry->state == Impl::Entry::State::kWaiting) s.open.erase(order);
   s.ended.notify_all();
-  return {};
+  return job;
 }
 
 // A job's last record is committed a moment before the job gives up its key and its place. It shows

@@ -93,8 +93,8 @@ class DdlRaces(unittest.TestCase):
         self.assertIsInstance(commit_beside("5", "CREATE INDEX ON t (v)"), list)
         self.assertEqual(self.root.rows("SELECT id FROM t WHERE v = 5"), [[7]])
 
-    def beside_a_scan(self, first, second):
-        """Runs `second` once `first` has made the column NOT NULL. Returns the refusal of each, or None."""
+    def beside_a_scan(self, first, second, meanwhile="SELECT 1"):
+        """Runs `meanwhile` beside `first`, and `second` once `first` has made the column NOT NULL. Returns the refusal of each, or None."""
         def refusal(client, sql):
             try:
                 client.sql(sql, retry=False)
@@ -103,6 +103,7 @@ class DdlRaces(unittest.TestCase):
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             running = pool.submit(refusal, self.root.clone(), first)
+            refusal(self.root, meanwhile)
             while not running.done() and "a INT NOT NULL" not in self.root.rows("SHOW CREATE TABLE t")[0][1]:
                 pass
             of_second = refusal(self.root, second)
@@ -111,15 +112,29 @@ class DdlRaces(unittest.TestCase):
     def test_nothing_relies_on_a_not_null_that_may_yet_go(self):
         self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT * FROM generate_series(1, 150000)")
         not_null, nullable, key = ("ALTER TABLE t " + change for change in ("ALTER a SET NOT NULL", "ALTER a DROP NOT NULL", "ADD PRIMARY KEY (a)"))
-        for first, second in ((not_null, not_null), (not_null, key), (key, nullable)):
-            with self.subTest(first=first, second=second):
-                for _ in range(30):  # a lost race is run again
-                    self.root.sql("ALTER TABLE t DROP CONSTRAINT IF EXISTS t_pkey; " + nullable)
-                    if "is changing NOT NULL" in str(self.beside_a_scan(first, second)):
-                        break
-                else:
-                    self.fail("neither statement was refused")
-                self.assertNotIn("PRIMARY KEY", self.root.rows("SHOW CREATE TABLE t")[0][1])
+        for _ in range(30):  # a lost race is run again
+            self.root.sql("ALTER TABLE t DROP CONSTRAINT IF EXISTS t_pkey; " + nullable)
+            if "is changing NOT NULL" in str(self.beside_a_scan(key, nullable)):
+                break
+        else:
+            self.fail("the key was never refused")
+        for second in (not_null, key) * 3:
+            self.root.sql(nullable + "; DELETE FROM t WHERE a IS NULL")
+            # The NULL comes during the first scan, or is refused.
+            refusals = self.beside_a_scan(not_null, second, meanwhile="SELECT count(*) FROM (SELECT a FROM t LIMIT 10000) x; INSERT INTO t VALUES (NULL)")
+            has_null = self.root.value("SELECT count(*) FROM t WHERE a IS NULL") != "0"
+            self.assertEqual([refusal is not None for refusal in refusals], [has_null] * 2, refusals)
+            self.root.sql("ALTER TABLE t DROP CONSTRAINT IF EXISTS t_pkey")
+
+    def test_of_two_migrations_that_add_one_key_one_succeeds(self):
+        clients = [self.root.clone() for _ in range(2)]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for _ in range(20):
+                self.root.sql("DROP TABLE IF EXISTS t; CREATE TABLE t (a INT); INSERT INTO t SELECT * FROM generate_series(1, 2000)")
+                statements = [pool.submit(client.sql, "ALTER TABLE t ADD PRIMARY KEY (a)") for client in clients]
+                [refusal] = filter(None, [statement.exception() for statement in statements])
+                self.assertIn("has a PRIMARY KEY already", refusal.message)
+                self.assertIn("a INT NOT NULL", self.root.rows("SHOW CREATE TABLE t")[0][1])
 
     def test_a_killed_build_leaves_no_key(self):
         self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT least(i, 149999) FROM generate_series(1, 150000) g(i)")
