@@ -5,7 +5,6 @@
 #include "routes/routers.h"
 #include "routes/setup.h"
 #include "server/bearer.h"
-#include "server/foreign_page.h"
 
 namespace kalamdb::server {
 
@@ -149,11 +148,7 @@ class LogoutEverywhereRoute final : public AuthRoute {
  public:
   LogoutEverywhereRoute() : AuthRoute("logout") {}
   std::optional<Response> Admit(Exchange* x) const override {
-    // Browsers send the cookie for every page of the same site, and ask nobody before this POST.
-    if (!x->head.has(net::Header::kAuthorization) && x->head.has(net::Header::kOrigin) &&
-        !IsOwnOrListedOrigin(*x->context, x->head)) {
-      return AuthError(403, "forbidden", "A page of this origin has to send a bearer token");
-    }
+    if (auto refusal = RefuseLogoutByForeignPage(*x)) return refusal;
     return RequireAccessToken(x);
   }
   void Handle(Exchange* x) const override {
@@ -192,8 +187,7 @@ void AddAuthRoutes(Router* router) {
   router->Add(net::Method::kPost, "/v1/api/auth/login", std::make_unique<LoginRoute>());
   router->Add(net::Method::kPost, "/v1/api/auth/refresh", std::make_unique<RefreshRoute>());
   router->Add(net::Method::kPost, "/v1/api/auth/logout", std::make_unique<LogoutRoute>());
-  router->Add(net::Method::kPost, "/v1/api/auth/logout/everywhere",
-              std::make_unique<LogoutEverywhereRoute>());
+  router->Add(net::Method::kPost, kLogoutEverywherePath, std::make_unique<LogoutEverywhereRoute>());
   router->Add(net::Method::kGet, "/v1/api/auth/me", std::make_unique<MeRoute>());
   AddSetupRoutes(router);
 }

@@ -6,6 +6,7 @@
 #include "base/json_text.h"
 #include "routes/json_visit.h"
 #include "server/bearer.h"
+#include "server/foreign_page.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -96,6 +97,14 @@ std::optional<Response> WeakPassword(const ServerDeps& deps, std::string_view pa
       auth::CheckPassword(password, deps.config->auth.enforce_password_complexity);
   if (status.ok()) return std::nullopt;
   return AuthError(400, "weak_password", fmt::format("{}{}", prefix, status.message()));
+}
+
+std::optional<Response> RefuseLogoutByForeignPage(const Exchange& x) {
+  if (x.head.path() != kLogoutEverywherePath || x.head.has(net::Header::kAuthorization) ||
+      !x.head.has(net::Header::kOrigin) || IsOwnOrListedOrigin(*x.context, x.head)) {
+    return std::nullopt;
+  }
+  return AuthError(403, "forbidden", "A page of this origin has to send a bearer token");
 }
 
 Response TooManyAttempts(std::string_view what, int wait_seconds) {

@@ -1,6 +1,7 @@
 // What a follower does with the requests that only the leader can answer.
 #include "base/inflate.h"
 #include "cluster/gate.h"
+#include "routes/auth_answers.h"
 #include "routes/auth_route.h"
 #include "routes/forwarder.h"
 #include "routes/routers.h"
@@ -139,6 +140,7 @@ class ForwardRoute final : public Route {
     // This node led when the upload began.
     if (x->stream != nullptr) return x->Answer(NotLeader(*x));
     if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
+    if (auto refusal = RefuseLogoutByForeignPage(*x)) return x->Answer(std::move(*refusal));
     ForwardedRequest request;
     request.http.method = net::MethodName(x->head.method);
     request.http.path = x->head.target;

@@ -167,6 +167,11 @@ class TestCluster(unittest.TestCase):
         self.assertIn("has to begin with https://", str(answer))
         self.assertEqual(len(cluster.members()), 1)
 
+    def test_no_node_lets_another_page_log_a_user_out(self):
+        cluster = self.serve()
+        headers = {"Cookie": "kalamdb_auth=" + cluster.leader().login().token, "Origin": "https://blog.example.org"}
+        self.assertEqual([node.request("POST", "/v1/api/auth/logout/everywhere", headers=headers)[0] for node in cluster.nodes], [403] * 3)
+
     def test_nodes_tell_their_version_and_warn_of_another_number_of_voters(self):
         cluster = self.enterContext(Cluster(3, settings=["", "", "voters = 5"]))
         cluster.settle()
