@@ -62,7 +62,8 @@ int64_t Authenticator::Impl::OldestIssue() const {
   return applies ? oldest_token_seconds : INT64_MIN;
 }
 
-AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) const {
+AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims,
+                                        bool to_revoke) const {
   std::optional<Jwt> jwt = ReadJwt(token);
   if (!jwt) return AuthFailure::kMalformed;
   if (issuers.Trusts(jwt->issuer)) return AuthFailure::kForeign;
@@ -74,8 +75,8 @@ AuthFailure Authenticator::Impl::Verify(std::string_view token, Claims* claims) 
   if (!jwt->unverified_claims) return AuthFailure::kInvalid;
   *claims = std::move(*jwt->unverified_claims);
   const AuthFailure times =
-      CheckTimes(now_seconds(), claims->expires, claims->not_before.value_or(INT64_MIN / 2),
-                 claims->issued_at);
+      CheckTimes(to_revoke ? std::max(now_seconds(), claims->issued_at) : now_seconds(),
+                 claims->expires, claims->not_before.value_or(INT64_MIN / 2), claims->issued_at);
   if (times == AuthFailure::kInvalid) LogRefusal(*jwt, kOfTheFuture);
   if (times != AuthFailure::kNone) return times;
   if (claims->issued_at < OldestIssue()) return AuthFailure::kInvalid;
@@ -184,10 +185,10 @@ Tokens Authenticator::Impl::Issue(const User& user, TokenFamily token) const {
 }
 
 AuthFailure Authenticator::Impl::VerifyRefresh(std::string_view text, UserPtr* user,
-                                               TokenFamily* token) {
+                                               TokenFamily* token, bool to_revoke) {
   if (text.empty()) return AuthFailure::kMissing;
   Claims claims;
-  if (const AuthFailure failure = Verify(text, &claims); failure != AuthFailure::kNone) {
+  if (const AuthFailure failure = Verify(text, &claims, to_revoke); failure != AuthFailure::kNone) {
     return failure;
   }
   if (claims.token_type != "refresh") return AuthFailure::kNotRefresh;
@@ -400,7 +401,8 @@ Result<UserPtr> Authenticator::EndLogin(std::string_view refresh_token,
                                         const std::function<bool(const User&)>& may_end) {
   UserPtr user;
   TokenFamily family;
-  const AuthFailure failure = impl_->VerifyRefresh(refresh_token, &user, &family);
+  const AuthFailure failure =
+      impl_->VerifyRefresh(refresh_token, &user, &family, /*to_revoke=*/true);
   if (failure == AuthFailure::kBackend)
     return Status(ErrorCode::kUnavailable, "cannot read the account");
   if (failure != AuthFailure::kNone || (may_end && !may_end(*user))) return UserPtr();

@@ -44,7 +44,8 @@ struct Authenticator::Impl {
 
   // --- tokens
   // Algorithm, issuer, signature, times and subject: all that the token itself can tell.
-  AuthFailure Verify(std::string_view token, Claims* claims) const;
+  // `to_revoke`: a token from the future passes too, because it would become good later.
+  AuthFailure Verify(std::string_view token, Claims* claims, bool to_revoke = false) const;
   // Logs why a token that is not forged was refused. Writes at most one line a second, because
   // anybody can send such tokens. Logs on another thread, because this one may serve requests.
   void LogRefusal(const Jwt& jwt, std::string_view why) const;
@@ -63,7 +64,8 @@ struct Authenticator::Impl {
   // `token` describes the refresh token to issue; its expiry is ignored.
   Tokens Issue(const User& user, TokenFamily token) const;
   // Verifies a refresh token, and returns its account and its family.
-  AuthFailure VerifyRefresh(std::string_view text, UserPtr* user, TokenFamily* token);
+  AuthFailure VerifyRefresh(std::string_view text, UserPtr* user, TokenFamily* token,
+                            bool to_revoke = false);
 
   // --- passwords
   // A refusal always takes as long as the highest cost. Cost n takes twice as long as n-1, so the

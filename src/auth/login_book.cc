@@ -1,6 +1,7 @@
 #include "auth/login_book.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <tuple>
 
 namespace kalamdb::auth {
@@ -118,7 +119,7 @@ LoginBook::Trade LoginBook::TradeToken(const User& user, TokenFamily* token) {
       family = entry.families.insert(entry.families.end(), *token);
     } else {
       if (family->ended) return Trade::kEnded;
-      const bool shared = now - family->turned_millis < kSharedMillis;
+      const bool shared = std::abs(now - family->turned_millis) < kSharedMillis;
       const bool newest = token->turn >= family->turn;
       if (shared && (token->turn == family->turn || token->turn + 1 == family->turn)) {
         token->turn = family->turn;

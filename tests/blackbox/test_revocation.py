@@ -93,6 +93,24 @@ class Revocation(unittest.TestCase):
         self.assertIn("the account was changed", alter.result().message)
         self.assertNotIn("late", str(self.root.rows("SHOW CREATE TABLE big")))
 
+    def test_a_clock_that_goes_back_saves_no_refresh_token(self):
+        server = Server()
+        set_clock = settable_clock(server)
+        self.start("user", server)
+
+        def post(route, token=None, body=None):
+            status, _, answer = server.request("POST", "/v1/api/auth/" + route, body, {"Authorization": "Bearer " + token} if token else {})
+            return json.loads(answer).get("refresh_token", status)
+
+        traded = post("login", body={"user": "eve", "password": PASSWORD})
+        set_clock(7200)
+        post("refresh", traded)
+        logged_out = post("login", body={"user": "eve", "password": PASSWORD})
+        set_clock(300)
+        self.assertEqual([post("refresh", traded), post("logout", logged_out)], [401, 200])
+        set_clock(7200)
+        self.assertEqual(post("refresh", logged_out), 401)
+
     def test_a_late_body_does_not_outlive_its_token(self):
         server = Server()
         set_clock = settable_clock(server)
