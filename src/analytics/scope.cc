@@ -4,6 +4,7 @@
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "sql/qualifier.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -12,17 +13,12 @@ namespace {
 constexpr size_t kMaxNamedFields = 200;
 
 bool Qualifies(const Relation& relation, const std::vector<std::string>& path, size_t names) {
-  switch (names) {
-    case 1:
-      return path[0] == relation.alias;
-    case 2:
-      return !relation.aliased && path[0] == relation.ns && path[1] == relation.table;
-    case 3:
-      return !relation.aliased && path[0] == "kalam" && path[1] == relation.ns &&
-             path[2] == relation.table;
-    default:
-      return false;
-  }
+  // A subquery has a name, and no table.
+  const bool by_alias = relation.aliased || names == 1;
+  if (names == 0 || (by_alias && relation.alias.empty())) return false;
+  const sql::QualifiedRelation named{relation.ns, relation.table,
+                                     by_alias ? relation.alias : std::string_view()};
+  return named.IsNamedBy(std::span(path).first(names));
 }
 
 Status UnknownField(const Scope& scope, const std::vector<std::string>& path) {

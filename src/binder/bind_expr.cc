@@ -10,6 +10,7 @@
 #include "expr/placeholder.h"
 #include "sql/clone.h"
 #include "sql/expr_children.h"
+#include "sql/qualifier.h"
 #include "types/convert.h"
 #include "types/interval_text.h"
 
@@ -293,25 +294,9 @@ Result<ExprPtr> ExprBinder::BindColumn(const sql::Expr& ast) {
     return expr::MakeExcluded(*ordinal, scope_.schema->column(*ordinal).type);
   }
   if (scope_.schema == nullptr) return UnknownColumn(written, scope_);
-  // The qualifier: alias or table, else ns.table, else kalam.ns.table.
-  bool known = false;
-  switch (path.size()) {
-    case 1:
-      known = true;
-      break;
-    case 2:
-      known = path[0] == (scope_.alias.empty() ? scope_.table : scope_.alias);
-      break;
-    case 3:
-      known = scope_.alias.empty() && path[0] == scope_.ns && path[1] == scope_.table;
-      break;
-    case 4:
-      known = scope_.alias.empty() && path[0] == "kalam" && path[1] == scope_.ns &&
-              path[2] == scope_.table;
-      break;
-    default:
-      break;
-  }
+  const bool known =
+      !path.empty() && sql::QualifiedRelation{scope_.ns, scope_.table, scope_.alias}.IsNamedBy(
+                           std::span(path).first(path.size() - 1));
   std::optional<size_t> ordinal;
   if (known) ordinal = scope_.schema->Find(path.back());
   // The table hides an outer one of its name.
@@ -402,9 +387,10 @@ Result<ExprPtr> ExprBinder::BindCall(const sql::Expr& ast) {
     if (aggregates_ == nullptr) return NeedsAnalytics("aggregates");
     return aggregates_->Add(ast);
   }
-  if (function->kind == expr::FunctionKind::kTable || ast.star || ast.distinct ||
-      ast.filter != nullptr || !ast.order_by.empty()) {
+  if (function->kind == expr::FunctionKind::kTable)
     return NeedsAnalytics("set-returning functions");
+  if (ast.star || ast.distinct || ast.filter != nullptr || !ast.order_by.empty()) {
+    return NeedsAnalytics("calls with *, DISTINCT, FILTER or ORDER BY");
   }
   if (ast.name == "current_schema" && ast.args.empty() && !scope_.default_ns.empty()) {
     return expr::MakeConstant(Value(Datum::Text(scope_.default_ns)), DataType::Of(TypeKind::kText));

@@ -15,6 +15,7 @@
 #include "sql/clone.h"
 #include "sql/expr_children.h"
 #include "sql/parser.h"
+#include "sql/qualifier.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::query {
@@ -83,11 +84,9 @@ class Merger {
 
   // Whether what stands before a column, or before *, is this view.
   [[nodiscard]] bool IsQualifier(const std::vector<std::string>& path, size_t size) const {
-    const sql::TableRef& from = *query_.from[0];
-    if (size == 0) return true;
-    if (!from.alias.empty()) return size == 1 && path[0] == AsciiLower(from.alias);
-    return path[size - 1] == view_.info.name &&
-           (size == 1 || (size == 2 && path[0] == view_.info.ns));
+    const std::string alias = AsciiLower(query_.from[0]->alias);
+    return sql::QualifiedRelation{view_.info.ns, view_.info.name, alias}.IsNamedBy(
+        std::span(path).first(size));
   }
 
   // With the table's name, so that no output of the query is meant.

@@ -5,6 +5,7 @@
 #include "sql/expr_children.h"
 #include "sql/own_statements.h"
 #include "sql/parser.h"
+#include "sql/qualifier.h"
 #include "sql/query_parser.h"
 #include "types/schema.h"
 
@@ -20,12 +21,8 @@ bool HasOnlyWhere(const Select& s) {
 
 // Whether `path` without its last `columns` parts names the one table of the query.
 bool QualifiesTable(const std::vector<std::string>& path, size_t columns, const TableRef& table) {
-  const size_t n = path.size() - columns;
-  if (n == 0) return true;
-  if (!table.alias.empty()) return n == 1 && path[0] == table.alias;
-  if (path[n - 1] != table.table) return false;
-  if (n >= 2 && path[n - 2] != table.schema) return false;
-  return n < 3 || path[0] == "kalam";
+  return QualifiedRelation{table.schema, table.table, table.alias}.IsNamedBy(
+      std::span(path).first(path.size() - columns));
 }
 
 bool IsPlainItem(const SelectItem& item, const TableRef& table) {
