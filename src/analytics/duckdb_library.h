@@ -127,7 +127,7 @@ const DuckDbApi& CallbackApi();
 class DuckDbLibrary {
  public:
   // `path` empty: libduckdb.so beside the executable, then wherever the system finds it.
-  // kNotImplemented if the library is missing or is not version 1.4.x. The SQL that we write
+  // kNotImplemented if the library is missing or is not version 1.4.4. The SQL that we write
   // depends on the behaviour of that version.
   static Result<std::unique_ptr<DuckDbLibrary>> Load(const std::string& path);
 

@@ -59,7 +59,7 @@ void RunWatch::LookAtMemory() {
   // The heap may still hold memory that others have freed.
   ReturnFreeHeap();
   if (!too_much()) return;
-  // Stop one run at a time: freeing its memory may be enough.
+  // Stop one more run at each look: freeing its memory may be enough.
   for (Run* run : runs_) {
     if (run->over_memory_limit_.exchange(true, std::memory_order_relaxed)) continue;
     return;

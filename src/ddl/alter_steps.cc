@@ -183,7 +183,7 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
     bool has_steps = false;
     Result<Report> report = AlterDefinition(deps, scope, s, stop, [&](const catalog::TableInfo&) {
       has_steps = modifies && (MayBreakRule(deps, scope, s) || IdentityOf(deps, scope, s));
-      return has_steps ? Status(ErrorCode::kRetry, "") : Status();
+      return has_steps ? InvalidOperation("this change needs a transaction") : Status();
     });
     if (!has_steps) return report;
   }

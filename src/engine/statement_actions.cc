@@ -30,11 +30,12 @@ namespace {
 
 // The return type of an action says how its statement is answered, and how it is described.
 //
-// It has run, and gives no rows.
+// The outcome of a statement that gives no rows.
 using Message = Result<Report>;
-// It has written its rows, and changes nothing. So running it is the way to describe it.
+// The outcome of a statement that only shows rows. It changes nothing, so it is described by
+// running it.
 using Shown = Status;
-// It gives rows and may change something, so its columns are known before it runs.
+// A statement that gives rows and may change something. It must name its columns without running.
 struct Effect {
   std::vector<query::ResultColumn> (*columns)();
   std::function<Status()> run;

@@ -1,5 +1,6 @@
 // The queue of live-query work for one I/O thread: committed changes, DDL, changed rights and new
-// answers. It is bounded in bytes, and keeps their order, except that changed rights come first.
+// answers. It keeps their order, except that changed rights come first. Changes of rows are
+// bounded in bytes.
 #pragma once
 
 #include <deque>

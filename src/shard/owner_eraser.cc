@@ -59,8 +59,8 @@ Result<size_t> OwnerEraser::Erase(const StopToken& stop) {
     KDB_ASSIGN_OR_RETURN(const size_t erased, EraseRows(id, stop));
     rows += erased;
     if (erased == 0) continue;
-    // The writer has left the entries of flushed rows, and those would lead nowhere until
-    // EraseTraces. That still needs to delete them after an interrupted run.
+    // The writer cannot compute the index entries of flushed rows, so they still exist and lead to
+    // no row. EraseTraces deletes them too, in case this run is interrupted first.
     catalog::MetaChange change;
     KDB_RETURN_IF_ERROR(DeleteEntries(id, &change.batch));
     if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));

@@ -43,7 +43,7 @@ class Pipeline : public CommandExecutor {
     uint64_t batches;    // written
     uint64_t rows;       // inserted, updated or deleted
     uint64_t retries;    // commands sent back with kRetry
-    uint64_t conflicts;  // primary key violations
+    uint64_t conflicts;  // violations of primary keys and unique indexes
     uint64_t clock_regressions, clock_leaps;
     uint64_t queued_bytes;  // of commands that wait, or are being committed
   };

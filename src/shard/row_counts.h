@@ -47,7 +47,7 @@ Result<StoredRows> CountStoredRows(const storage::HotStore& store, std::string_v
 // Thread-safe.
 class RowCounts {
  public:
-  // Call it before anything is submitted to `executor`. `store` and `executor` must outlive the
+  // Call it before any row is submitted to `executor`. `store` and `executor` must outlive the
   // result.
   static Result<std::unique_ptr<RowCounts>> Open(storage::HotStore* store,
                                                  CommandExecutor* executor);
