@@ -185,8 +185,8 @@ Result<Datum> ToTextual(const Conversion& c) {
     if (c.to.kind == TypeKind::kJson && !ParseJson(c.from.text(), &value)) return c.Malformed();
     if (c.to.kind == TypeKind::kFile && IsUnreadableFileRef(c.from.text())) {
       return c.Refuse(
-          fmt::format("it would not keep its file, unless it is well-formed JSON of at most {} "
-                      "bytes and 32 levels",
+          fmt::format("it would not keep its file, unless it is a JSON object of at most {} "
+                      "bytes and 32 levels, with the texts id and sha256 of the upload",
                       kMaxFileRefBytes));
     }
     return Datum::Bytes(c.to.kind, c.from.text());

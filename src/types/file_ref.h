@@ -34,8 +34,8 @@ struct FileKey {
 };
 // Returns nothing when the text is not a FileRef. A FILE column accepts such a text too.
 std::optional<FileKey> ParseFileKey(std::string_view text);
-// Whether a text names a digest as a FileRef does, but is too long or no JSON that ParseFileKey
-// reads. Its writer means a file, which the cell would not keep.
+// Whether a text looks like a FileRef that was edited or wrapped, so that ParseFileKey cannot read
+// it. Its writer means a file, which the cell would not keep.
 bool IsUnreadableFileRef(std::string_view text);
 // Nothing unless `text` is the digits of a positive number.
 std::optional<int64_t> ParseFileId(std::string_view text);

@@ -554,10 +554,14 @@ class Cells(FilesCase):
     def test_a_cell_that_would_lose_its_file_is_refused(self):
         t = self.table("edited")
         ref = insert(self.ann, t, 1, b"hello")
-        for change in ({"name": "cat \ud83d"}, {"thumbnail": "x" * 9000}, {"deep": json.loads("[" * 40 + "]" * 40)}):
+        cell = json.loads(ref)
+        changes = ({"name": "cat \ud83d"}, {"thumbnail": "x" * 9000}, {"deep": json.loads("[" * 40 + "]" * 40)}, {"id": int(cell["id"])},
+                   {"id": None}, {"sha256": cell["sha256"][:8]})
+        for edited in [cell | change for change in changes] + [ref, [cell], {"file": cell}]:
             for sql in ("UPDATE %s SET f = $1 WHERE id = 1", "INSERT INTO %s VALUES (2, $1)"):
                 with self.assertRaisesRegex(SqlError, "would not keep its file"):
-                    self.ann.sql(sql % t, [json.dumps(json.loads(ref) | change)])
-        self.ann.sql("UPDATE %s SET f = $1 WHERE id = 1" % t, [json.dumps(json.loads(ref) | {"caption": "fine"})])
+                    self.ann.sql(sql % t, [json.dumps(edited)])
+        self.ann.sql("UPDATE %s SET f = $1 WHERE id = 1" % t, [json.dumps(cell | {"caption": "fine"})])
         self.ann.sql("INSERT INTO %s VALUES (3, 'no reference'), (4, '{\"sha256\": 1}')" % t)
+        self.ann.sql("INSERT INTO %s VALUES (5, $1)" % t, [json.dumps({"sub": "ann", "alg": "sha256"})])
         self.assertEqual(download(self.ann, t, ref)[::2], (200, b"hello"))
