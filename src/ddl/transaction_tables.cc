@@ -199,8 +199,8 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
     KDB_RETURN_IF_ERROR(after.Set(w.row));
     const size_t held = w.words.size() + w.entry_bytes;
     const catalog::RowChangeSides change{replaces ? &before : nullptr, deletes ? nullptr : &after};
-    w.entry_bytes =
-        catalog::MeasureEntries(*part->table, change, w.key.size(), part->proves_references).bytes;
+    const bool proves = part->proves_references || w.proves_references;
+    w.entry_bytes = catalog::MeasureEntries(*part->table, change, w.key.size(), proves).bytes;
     KDB_RETURN_IF_ERROR(catalog::PrepareWords(*part->table, change, &work, &w.words));
     presented_bytes_ += std::max(held, w.words.size() + w.entry_bytes) - held;
     KDB_RETURN_IF_ERROR(Hold(0));

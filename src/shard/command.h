@@ -66,6 +66,9 @@ class Mutation {
 
 struct RowWrite {
   WriteOp op = WriteOp::kInsert;
+  // The writer looks up what the row refers to even if the values stay. A transaction may have
+  // deleted the row or changed its reference, and put the old values back after the parent went.
+  bool proves_references = false;
   // catalog::MeasureEntries. Only transactions and DDL set it; a statement counts these bytes while
   // it prepares its writes.
   uint32_t entry_bytes = 0;

@@ -74,6 +74,18 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
   return KeyOfValues(table, r, owner, *values);
 }
 
+Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
+                              std::string_view after) {
+  if (table.references.empty()) return false;
+  StoredRow old_row(table), new_row(table);
+  KDB_RETURN_IF_ERROR(old_row.Set(before));
+  KDB_RETURN_IF_ERROR(new_row.Set(after));
+  return std::ranges::any_of(table.references, [&](const catalog::ReferenceInfo& r) {
+    const auto old = ValuesOf(table, old_row, r.columns), now = ValuesOf(table, new_row, r.columns);
+    return old && now ? !SameValues(*old, *now) : old.has_value() != now.has_value();
+  });
+}
+
 Status MissingParent(std::string_view table, const std::string& constraint) {
   return Status(
              ErrorCode::kConstraintViolation,
@@ -93,7 +105,7 @@ Status References::Demand::Failure() const {
 }
 
 Status References::Change(const catalog::TableInfo& table, const IndexedRow& row,
-                          std::optional<int64_t> judged_at) {
+                          std::optional<int64_t> judged_at, bool all_references) {
   StoredRow before(table), after(table);
   if (!row.before.empty()) KDB_RETURN_IF_ERROR(before.Set(row.before));
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
@@ -102,9 +114,10 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     const auto values = ValuesOf(table, after, r.columns);
     if (!values) continue;
     const auto old = row.before.empty() ? std::nullopt : ValuesOf(table, before, r.columns);
-    if (old && SameValues(*old, *values)) continue;
+    const bool stays = old && SameValues(*old, *values);
+    if (stays && !all_references) continue;
     demands_.push_back({KeyOfValues(table, r, row.owner, *values), {}, table.name, r.name});
-    demands_.back().judged_at = judged_at;
+    if (!stays) demands_.back().judged_at = judged_at;
   }
   if (!row.after.empty() && !table.owned() &&
       TakesKey(table, row.before.empty() ? nullptr : &before, after)) {

@@ -25,6 +25,9 @@ struct ParentKey {
 std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
                                      const catalog::ReferenceInfo& reference,
                                      std::string_view owner, const catalog::StoredRow& row);
+// Whether two versions of a row differ in the columns of a FOREIGN KEY.
+Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
+                              std::string_view after);
 // The error for a row whose parent is not there.
 Status MissingParent(std::string_view table, const std::string& constraint);
 
@@ -36,9 +39,10 @@ class References {
       : store_(store), overlay_(overlay), entries_(entries) {}
 
   // Notes what must hold after a change: the keys that the new row names exist, and no row names a
-  // key that is gone. `judged_at`: as in RowCommand.
+  // key that is gone. `judged_at`: as in RowCommand. With `all_references`, the keys must exist even
+  // if the row named them before.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
-                std::optional<int64_t> judged_at = {});
+                std::optional<int64_t> judged_at = {}, bool all_references = false);
   // Before each command. Its own rows in SHARED tables get a higher _seq than `last_shared_seq`.
   void Begin(int64_t last_shared_seq) { own_after_ = last_shared_seq; }
   // At the end of each command. kConstraintViolation; kRetry when a row has come

@@ -363,11 +363,11 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
   row.words = w.words;
   row.arbiters = to.arbiters;
   if (newest != nullptr && !newest->deleted()) {
-    if (to.proves_references) KDB_RETURN_IF_ERROR(references_.Change(*to.table, row));
     row.before = RowBefore(w, newest);
     row.before_seq = newest->seq();
   }
-  KDB_RETURN_IF_ERROR(references_.Change(*to.table, row, to.judged_at));
+  KDB_RETURN_IF_ERROR(references_.Change(*to.table, row, to.judged_at,
+                                         to.proves_references || w.proves_references));
   return index_entries_.Change(*to.table, row, {}, &record_.writes());
 }
 

@@ -13,6 +13,7 @@
 #include "catalog/postings.h"
 #include "catalog/write_cost.h"
 #include "shard/decision.h"
+#include "shard/references.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
 
@@ -173,6 +174,11 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     row->replaces = before->replaces;
     row->generated = row->generated || (before->generated && action == Action::kUpdate);
     row->upserted = row->upserted || before->upserted;
+    row->proves_references = before->proves_references || action == Action::kInsert;
+    if (action == Action::kUpdate && !row->proves_references) {
+      KDB_ASSIGN_OR_RETURN(row->proves_references,
+                           ChangesReference(*to.table, before->row, row->row));
+    }
     row->replaced = before->replaced;
     row->words += before->words;
   } else if (found && !newest.deleted()) {
@@ -242,7 +248,8 @@ Status Transaction::EnterIndexes(const Target& to, storage::StagedRow* row, uint
   // Statements bring the words. COMMIT adds those for indexes that the transaction has made.
   catalog::TrimWords(*to.table, change, &row->words);
   const std::string_view key = std::string_view(row->key).substr(row->scope_bytes);
-  row->entry_bytes = catalog::MeasureEntries(*to.table, change, key.size()).bytes;
+  row->entry_bytes =
+      catalog::MeasureEntries(*to.table, change, key.size(), row->proves_references).bytes;
   if (deleted) return {};
   for (const catalog::IndexInfo& index : to.table->indexes) {
     if (index.method != IndexMethod::kOrdered) continue;  // a search looks at all staged rows
@@ -372,6 +379,7 @@ Command Transaction::TakeWrites() {
     w.op = deleted ? WriteOp::kDelete : WriteOp::kUpdate;
     w.expected_seq = staged->replaces;
     w.mutation = conflict;
+    w.proves_references = staged->proves_references;
   }
   return all;
 }

@@ -20,8 +20,9 @@ struct StagedRow {
   std::string row;         // as it would be stored: a tombstone when the row was deleted
   // The _seq of the row that is committed under the key; 0: there is none, or it is deleted.
   int64_t replaces = 0;
-  bool generated = false;  // the key was made for this row
-  bool upserted = false;   // ON CONFLICT has found no row under the key, and inserted it
+  bool generated = false;          // the key was made for this row
+  bool upserted = false;           // ON CONFLICT has found no row under the key, and inserted it
+  bool proves_references = false;  // as shard::RowWrite::proves_references
   // Keys of kSeqs under which the table's indexes find the row; none of a deleted one.
   std::vector<std::string> entries;
   std::string replaced;      // the whole committed row, when the table compares rows

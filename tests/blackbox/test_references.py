@@ -31,6 +31,27 @@ class TestReferences(unittest.TestCase):
         self.assertEqual(self.root.value("SELECT COUNT(*) FROM f.rooms WHERE id > 999"), "1")
         self.root.sql("BEGIN; DELETE FROM f.rooms WHERE id = 1000; DELETE FROM f.seats WHERE room = 1000; COMMIT")
 
+    def test_a_row_that_comes_back_without_its_parent_is_a_violation_and_no_conflict(self):
+        for n, action in enumerate(("CASCADE", "SET NULL", "NO ACTION")):
+            names = {"p": "f.p%d" % n, "c": "f.c%d" % n, "action": action}
+            self.root.sql("CREATE TABLE %(p)s (id INT PRIMARY KEY); CREATE TABLE %(c)s (id INT PRIMARY KEY, p INT REFERENCES %(p)s ON DELETE %(action)s);"
+                          "INSERT INTO %(p)s VALUES (1); INSERT INTO %(c)s VALUES (1, 1)" % names)
+            again = "BEGIN; DELETE FROM %(p)s WHERE id = 1; DELETE FROM %(c)s WHERE id = 1; INSERT INTO %(c)s VALUES (1, 1);" % names
+            refused = self.root.error(again + "COMMIT")
+            self.assertIn("violates foreign key", refused.message)
+            self.assertNotIn("retry", refused.message)
+            self.root.sql(again + "INSERT INTO %(p)s VALUES (1); COMMIT" % names)
+        refused = self.root.error("BEGIN; DELETE FROM f.p1 WHERE id = 1; UPDATE f.c1 SET p = 1 WHERE id = 1; COMMIT")
+        self.assertRegex(refused.message, 'violates foreign key constraint "c1_p_fkey"$')
+
+    def test_updates_that_keep_a_reference_do_not_read_the_parent(self):
+        with Server(extra=GENEROUS + "[execution]\nmax_write_bytes = 1048576\n") as server:
+            root = server.login()
+            root.sql("CREATE TABLE p (id INT PRIMARY KEY, v TEXT); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p, n INT)")
+            for i in range(60):
+                root.sql("INSERT INTO p VALUES (%d, repeat('x', 100000)); INSERT INTO c VALUES (%d, %d, 0)" % (i, i, i))
+            root.sql("BEGIN; UPDATE c SET n = n + 1 WHERE id >= 0; UPDATE c SET n = n + 1 WHERE id >= 0; COMMIT")
+
     def test_a_referrer_is_found_behind_many_deleted_ones(self):
         self.root.sql("CREATE TABLE f.p (id INT PRIMARY KEY); CREATE TABLE f.c (id INT PRIMARY KEY, p INT REFERENCES f.p);"
                       "CREATE TABLE f.d (id INT PRIMARY KEY, p INT REFERENCES f.p ON DELETE CASCADE); INSERT INTO f.p VALUES (1), (2), (3);"
