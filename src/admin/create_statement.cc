@@ -176,6 +176,15 @@ std::string SafeForPsql(std::string_view text) {
   return out;
 }
 
+// False: a later statement has to make the index.
+bool IsPartOfCreateTable(const catalog::TableInfo& table, const catalog::IndexInfo& index) {
+  // CREATE TABLE would store the rows under a key of one column, which then could never change.
+  if (index.primary) return index.columns.size() > 1;
+  // It would leave out a UNIQUE constraint that only repeats the primary key.
+  const bool repeats_key = table.schema->primary_key() && index.columns == table.KeyColumns(0);
+  return index.unique && index.plain() && !index.standalone && !repeats_key;
+}
+
 }  // namespace
 
 Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_policies,
@@ -184,6 +193,7 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
   for (const Column& column : table.schema->columns()) {
     if (!column.is_system()) lines.push_back(ColumnText(table, column));
   }
+  std::vector<std::string> later, later_references;
   for (const catalog::ReferenceInfo& r : table.references) {
     catalog::TablePtr other;
     if (r.table != 0) {
@@ -191,12 +201,20 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
     }
     const catalog::TableInfo* const referred = r.table == 0 ? &table : other.get();
     if (referred == nullptr) continue;
-    lines.push_back(fmt::format(
-        "  CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", QuoteIfNeeded(r.name),
+    const std::string constraint = fmt::format(
+        "CONSTRAINT {} FOREIGN KEY ({}) REFERENCES {} ({}){}", QuoteIfNeeded(r.name),
         query::ColumnsText(table, r.columns), QualifiedName(*referred),
-        query::ColumnsText(*referred, referred->KeyColumns(r.key)), ActionText(r.on_delete)));
+        query::ColumnsText(*referred, referred->KeyColumns(r.key)), ActionText(r.on_delete));
+    const auto is_later_key = [&](const catalog::IndexInfo& index) {
+      return index.number == r.key && !IsPartOfCreateTable(table, index);
+    };
+    if (r.table == 0 && std::ranges::any_of(table.indexes, is_later_key)) {
+      later_references.push_back(
+          fmt::format("ALTER TABLE {} ADD {}", QualifiedName(table), constraint));
+    } else {
+      lines.push_back("  " + constraint);
+    }
   }
-  std::vector<std::string> later;
   for (const catalog::IndexInfo& index : table.indexes) {
     // The index of a foreign key is not listed: the constraint creates it.
     if (table.BelongsToReference(index)) continue;
@@ -207,22 +225,14 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
                                   kalamdb::NamesOf(index.metric).keyword));
       continue;
     }
-    // CREATE TABLE would leave out a UNIQUE constraint that only repeats the primary key.
-    const bool repeats_key =
-        !index.primary && table.schema->primary_key() && index.columns == table.KeyColumns(0);
-    // A reference of the table to itself needs its key at once.
-    const bool can_wait = std::ranges::none_of(
-        table.references,
-        [&](const catalog::ReferenceInfo& r) { return r.key == index.number && r.table == 0; });
-    // CREATE TABLE would store the rows under a key of one column, which then could never change.
-    if (index.primary && index.columns.size() == 1 && can_wait) {
-      later.push_back(fmt::format("ALTER TABLE {} ADD CONSTRAINT {} PRIMARY KEY ({})",
-                                  QualifiedName(table), QuoteIfNeeded(index.name), parts));
-      continue;
-    }
-    if (index.unique && index.plain() && !repeats_key && !(index.standalone && can_wait)) {
+    if (IsPartOfCreateTable(table, index)) {
       lines.push_back(fmt::format("  CONSTRAINT {} {} ({})", QuoteIfNeeded(index.name),
                                   index.primary ? "PRIMARY KEY" : "UNIQUE", parts));
+      continue;
+    }
+    if (index.primary) {
+      later.push_back(fmt::format("ALTER TABLE {} ADD CONSTRAINT {} PRIMARY KEY ({})",
+                                  QualifiedName(table), QuoteIfNeeded(index.name), parts));
       continue;
     }
     const std::string& condition = index.condition.text;
@@ -231,6 +241,7 @@ Result<std::string> CreateStatement(const catalog::TableInfo& table, bool with_p
                                 index.method == IndexMethod::kText ? "USING GIN " : "", parts,
                                 condition.empty() ? "" : " WHERE " + condition));
   }
+  later.insert(later.end(), later_references.begin(), later_references.end());
   for (const catalog::CheckInfo& check : table.checks) {
     KDB_ASSIGN_OR_RETURN(const std::string condition, query::CheckText(check));
     lines.push_back(

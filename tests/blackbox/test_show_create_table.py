@@ -47,6 +47,16 @@ class ShowCreateTable(unittest.TestCase):
             root.sql("DROP TABLE r; " + statement)
             root.sql("INSERT INTO r VALUES (1); UPDATE r SET a = 2 WHERE a = 1; ALTER TABLE r DROP CONSTRAINT my")
 
+    def test_a_reference_of_a_table_to_itself_follows_its_key(self):
+        with Server() as server:
+            root = server.login()
+            for key in ("ALTER TABLE r ADD PRIMARY KEY (a)", "CREATE UNIQUE INDEX u ON r (a)"):
+                root.sql("CREATE TABLE r (a INT, b INT); %s; ALTER TABLE r ADD FOREIGN KEY (b) REFERENCES r (a)" % key)
+                statement = root.rows("SHOW CREATE TABLE r")[0][1]
+                root.sql("DROP TABLE r; " + statement)
+                self.assertEqual(root.rows("SHOW CREATE TABLE r")[0][1], statement)
+                root.sql("INSERT INTO r VALUES (1, NULL); UPDATE r SET a = 2 WHERE a = 1; DROP TABLE r")
+
     def test_a_renamed_column_does_not_join_the_token_before_it(self):
         with PgServer() as server, server.pg() as db:
             db.execute("CREATE TABLE public.b (id INT PRIMARY KEY, u INT, v INT, CHECK (u&v = 0)); ALTER TABLE public.b RENAME v TO w")
