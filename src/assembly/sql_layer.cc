@@ -9,7 +9,6 @@
 #include "cold/segment_paths.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/index_job.h"
-#include "ddl/index_statements.h"
 #include "net/client_address.h"
 #include "system/retention.h"
 

@@ -181,7 +181,7 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
   if (!drops) {
     // Decided under the lock: others may add a CHECK or an identity until then.
     bool has_steps = false;
-    Result<Report> report = AlterDefinition(deps, scope, s, stop, [&](const catalog::TableInfo&) {
+    Result<Report> report = AlterDefinition(deps, scope, s, stop, [&] {
       has_steps = modifies && (MayBreakRule(deps, scope, s) || IdentityOf(deps, scope, s));
       return has_steps ? InvalidOperation("this change needs a transaction") : Status();
     });

@@ -38,13 +38,12 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
       });
 }
 
-// The statement's column, if that is NOT NULL already and the statement asks for that or needs it.
-const Column* NotNullThatItNeeds(const catalog::TableInfo& table, const sql::AlterTable& s) {
+// The statement's column, if the statement makes it NOT NULL or needs it to be.
+const Column* ColumnNeedingNotNull(const catalog::TableInfo& table, const sql::AlterTable& s) {
   const bool needs = s.op == Op::kSetNotNull || s.op == Op::kAddIdentity ||
                      (s.op == Op::kModifyColumn && s.column.not_null);
   const std::optional<size_t> ordinal = needs ? table.schema->Find(s.column.name) : std::nullopt;
-  return ordinal && !table.schema->column(*ordinal).nullable ? &table.schema->column(*ordinal)
-                                                             : nullptr;
+  return ordinal ? &table.schema->column(*ordinal) : nullptr;
 }
 
 // One ALTER TABLE with the catalog's lock held.
@@ -236,7 +235,8 @@ Status LookAhead(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
 }  // namespace
 
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& given,
-                               const StopToken& stop, const UnderLock& under_lock) {
+                               const StopToken& stop, const std::function<Status()>& under_lock,
+                               PendingValidation* unfinished) {
   sql::AlterTable s = given;
   KDB_RETURN_IF_ERROR(FindToAlter(deps, scope, s.name).status());  // before any other complaint
   std::vector<sql::CheckSpec> checks;
@@ -245,7 +245,8 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
   catalog::TablePtr before;
   ColumnChange change;
   Report report;
-  PendingValidation validation(deps);
+  PendingValidation own(deps);
+  PendingValidation* const validation = unfinished != nullptr ? unfinished : &own;
   for (;;) {
     std::unique_lock lock(deps.sources.catalog->ddl_lock());
     // Its type may have changed since.
@@ -253,25 +254,27 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
     checks.clear();
     KDB_RETURN_IF_ERROR(ResolveType(deps, scope, s.name.table, &s.column, &checks));
     KDB_ASSIGN_OR_RETURN(before, FindToAlter(deps, scope, s.name));
-    if (const Column* const relied_on = NotNullThatItNeeds(*before, s)) {
-      const Status validated = CheckNotNullIsValidated(deps, before->id, *relied_on);
+    const Column* const needed = ColumnNeedingNotNull(*before, s);
+    const std::string rival = needed ? JobThatValidatesNotNull(deps, before->id, needed->id) : "";
+    if (!rival.empty()) {
       // A transaction's copy of the table might never learn the outcome.
-      if (deps.sources.catalog->IsStaged(before->id)) KDB_RETURN_IF_ERROR(validated);
-      if (!validated.ok()) {
-        lock.unlock();
-        KDB_RETURN_IF_ERROR(AwaitNotNull(deps, before->id, relied_on->id, stop));
-        continue;
-      }
+      if (deps.sources.catalog->IsStaged(before->id)) return NotNullIsChanging(*needed);
+      lock.unlock();
+      // A job that its statement withdraws leaves no record, so the answer says nothing.
+      (void)deps.jobs->Wait(rival, stop);
+      KDB_RETURN_IF_ERROR(stop.Check());
+      continue;
     }
-    if (under_lock) KDB_RETURN_IF_ERROR(under_lock(*before));
+    if (under_lock) KDB_RETURN_IF_ERROR(under_lock());
     Alteration alteration(deps, scope, before);
     if (s.op == Op::kSetAccessLevel) return alteration.SetAccessLevel(s.access_level);
     if (s.op == Op::kRenameTable) return alteration.Rename(s.new_name);
     if (s.op == Op::kCommentOnTable) return alteration.Comment(s.text);
-    KDB_ASSIGN_OR_RETURN(report, alteration.ChangeColumn(s, checks, &change, &validation));
+    KDB_ASSIGN_OR_RETURN(report, alteration.ChangeColumn(s, checks, &change, validation));
     break;
   }
-  KDB_RETURN_IF_ERROR(validation.Finish(scope, CheckRows(deps, *before, change, stop)));
+  const Status scanned = CheckRows(deps, *before, change, stop);
+  KDB_RETURN_IF_ERROR(unfinished != nullptr ? scanned : own.Finish(scope, scanned));
   return WithIgnoredClauses(std::move(report), s.without_effect);
 }
 

@@ -101,17 +101,6 @@ Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext&
   return InvalidOperation(fmt::format("{} was dropped: {}", what, scanned.message()));
 }
 
-// The id of the open job for the column's NOT NULL; empty: there is none.
-std::string JobThatValidates(const Deps& deps, TableId table, uint32_t column) {
-  return deps.jobs->FindOpen([&](const jobs::JobRecord& job) {
-    if (job.type != kValidationJob) return false;
-    const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
-    const Result<Constraint> constraint = ConstraintOfJob(job.parameters);
-    return of_table.ok() && *of_table == table && constraint.ok() &&
-           constraint->kind == Kind::kNotNull && constraint->column == column;
-  });
-}
-
 }  // namespace
 
 Status PendingValidation::AddTo(catalog::MetaChange* change, const catalog::TablePtr& table,
@@ -146,17 +135,19 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
   return scanned;
 }
 
-Status CheckNotNullIsValidated(const Deps& deps, TableId table, const Column& column) {
-  if (!column.nullable && JobThatValidates(deps, table, column.id).empty()) return {};
-  return {ErrorCode::kConflict,
-          fmt::format("another statement is changing NOT NULL of column {}; retry", column.name)};
+std::string JobThatValidatesNotNull(const Deps& deps, TableId table, uint32_t column) {
+  return deps.jobs->FindOpen([&](const jobs::JobRecord& job) {
+    if (job.type != kValidationJob) return false;
+    const Result<uint64_t> of_table = jobs::NumberParameter(job.parameters, "id");
+    const Result<Constraint> constraint = ConstraintOfJob(job.parameters);
+    return of_table.ok() && *of_table == table && constraint.ok() &&
+           constraint->kind == Kind::kNotNull && constraint->column == column;
+  });
 }
 
-Status AwaitNotNull(const Deps& deps, TableId table, uint32_t column, const StopToken& stop) {
-  const std::string job = JobThatValidates(deps, table, column);
-  // A job that its statement withdraws leaves no record, so the answer says nothing.
-  if (!job.empty()) (void)deps.jobs->Wait(job, stop);
-  return stop.Check();
+Status NotNullIsChanging(const Column& column) {
+  return {ErrorCode::kConflict,
+          fmt::format("another statement is changing NOT NULL of column {}; retry", column.name)};
 }
 
 jobs::JobType ValidationType(const Deps& deps) {

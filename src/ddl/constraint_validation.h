@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "ddl/deps.h"
 
@@ -35,6 +36,7 @@ class PendingValidation {
   // Returns `scanned`, the outcome of the second scan, and drops the constraint if that is an
   // error. Others may have renamed the table or the column meanwhile. Takes the catalog's lock.
   Status Finish(const Scope& scope, const Status& scanned);
+  [[nodiscard]] bool HasJob(std::string_view id) const { return job_ && job_->id() == id; }
 
  private:
   const Deps& deps_;
@@ -43,11 +45,11 @@ class PendingValidation {
   std::optional<jobs::JobTicket> job_;
 };
 
-// For a statement that relies on a column's NOT NULL. kConflict: another statement has set it and
-// still scans, so it may drop it again. The caller holds the catalog's lock.
-Status CheckNotNullIsValidated(const Deps& deps, TableId table, const Column& column);
-// Waits until that statement has ended. The caller must not hold the lock.
-Status AwaitNotNull(const Deps& deps, TableId table, uint32_t column, const StopToken& stop);
+// The id of the job of a statement that has set the column's NOT NULL and may still drop it again.
+// Empty: there is none. The caller holds the catalog's lock.
+std::string JobThatValidatesNotNull(const Deps& deps, TableId table, uint32_t column);
+// The conflict of a statement that needs this NOT NULL and cannot wait for that job.
+Status NotNullIsChanging(const Column& column);
 
 jobs::JobType ValidationType(const Deps& deps);
 

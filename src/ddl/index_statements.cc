@@ -3,6 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <deque>
+#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -22,7 +24,6 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
-#include "jobs/parameters.h"
 #include "scan/scan.h"
 #include "sql/names.h"
 #include "types/row_codec.h"
@@ -238,8 +239,9 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
+// `own`: the NOT NULLs that this statement has set for its primary key.
 Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
-                         const StopToken& stop) {
+                         const StopToken& stop, const std::deque<PendingValidation>& own = {}) {
   const std::string ns(NamespaceOf(s.table, scope));
   std::string name, job, created;
   const auto failure = std::make_shared<Status>();
@@ -262,7 +264,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
         lock.unlock();
         KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
         KDB_RETURN_IF_ERROR(stop.Check());
-        return MakeIndex(deps, scope, s, stop);
+        return MakeIndex(deps, scope, s, stop, own);
       }
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
@@ -285,7 +287,10 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
                                                : ColumnIds(*table, s.index.columns));
     for (size_t i = 0; index.primary && i < index.columns.size(); ++i) {
       const Column& column = table->schema->column(*table->schema->FindById(index.columns[i]));
-      KDB_RETURN_IF_ERROR(CheckNotNullIsValidated(deps, table->id, column));
+      const std::string pending = JobThatValidatesNotNull(deps, table->id, column.id);
+      const auto is_own = [&](const PendingValidation& v) { return v.HasJob(pending); };
+      if (column.nullable || (!pending.empty() && std::ranges::none_of(own, is_own)))
+        return NotNullIsChanging(column);
     }
     KDB_ASSIGN_OR_RETURN(const IndexNames taken,
                          TakenNames(deps, ns, s.index.of_reference ? table->name : ""));
@@ -341,51 +346,38 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
   return Report{created};
 }
 
-// The columns become NOT NULL before, and nullable again when the key cannot be made.
+// The columns become NOT NULL before, and nullable again when the key cannot be made. Their
+// validations stay pending until then, so that other statements wait and do not rely on them.
 Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                              const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
   if (table->kind == TableKind::kStream) return StreamsHaveNoIndexes();
-  std::vector<uint32_t> columns, made_not_null;
+  // All statements take their columns in one order, or they could wait for each other.
+  std::map<uint32_t, std::string> columns;
   for (const std::string& name : s.index.columns) {
     const std::optional<size_t> ordinal = table->schema->Find(name);
     if (ordinal && !table->schema->column(*ordinal).is_system())
-      columns.push_back(table->schema->column(*ordinal).id);
+      columns.emplace(table->schema->column(*ordinal).id, name);
   }
-  // Others may rename the table or its columns during the build. TRUNCATE gives it another id.
-  const auto alter = [&](const Deps& with, sql::AlterTable::Op op,
-                         const std::vector<uint32_t>& ids) -> Status {
-    KDB_ASSIGN_OR_RETURN(catalog::TablePtr now, with.sources.catalog->FindTableOrNull(table->id));
-    if (now == nullptr) {
-      const auto named = with.sources.catalog->FindTable(table->ns, table->name);
-      if (!named.ok() || (*named)->emptied_id != table->id)
-        return catalog::ChangedByOthers("table " + table->qualified());
-      now = *named;
-    }
+  std::deque<PendingValidation> pending;
+  Result<Report> made = [&]() -> Result<Report> {
     sql::AlterTable change;
-    change.name = {now->ns, now->name};
-    change.op = op;
-    for (const uint32_t id : ids) {
-      const std::optional<size_t> ordinal = now->schema->FindById(id);
-      if (!ordinal) continue;
-      change.column.name = now->schema->column(*ordinal).name;
-      // Another session may set NOT NULL first, and keeps it then.
-      bool was_nullable = false;
-      const auto note = [&](const catalog::TableInfo& locked) {
-        const std::optional<size_t> at = locked.schema->FindById(id);
-        was_nullable = at && locked.schema->column(*at).nullable;
-        return Status();
-      };
-      KDB_RETURN_IF_ERROR(AlterDefinition(with, scope, change, stop, note).status());
-      if (was_nullable && op == sql::AlterTable::Op::kSetNotNull) made_not_null.push_back(id);
+    change.name = s.table;
+    change.op = sql::AlterTable::Op::kSetNotNull;
+    for (const auto& [id, name] : columns) {
+      // If the name has gone to a column that is pending here, the statement would wait for itself.
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr now, FindToAlter(deps, scope, s.table));
+      if (now->schema->Find(name) != now->schema->FindById(id))
+        return catalog::ChangedByOthers("table " + now->qualified());
+      change.column.name = name;
+      KDB_RETURN_IF_ERROR(
+          AlterDefinition(deps, scope, change, stop, {}, &pending.emplace_back(deps)).status());
     }
-    return {};
-  };
-  const Status ready = alter(deps, sql::AlterTable::Op::kSetNotNull, columns);
-  Result<Report> made = ready.ok() ? MakeIndex(deps, scope, s, stop) : Result<Report>(ready);
+    return MakeIndex(deps, scope, s, stop, pending);
+  }();
   // After a timeout the job still builds the key, and this undo fails. The client gets the timeout.
-  if (!made.ok()) (void)alter(ForUndoing(deps), sql::AlterTable::Op::kDropNotNull, made_not_null);
+  for (PendingValidation& not_null : pending) (void)not_null.Finish(scope, made.status());
   return made;
 }
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "ddl/constraint_validation.h"
 #include "ddl/deps.h"
 #include "sql/statement.h"
 
@@ -27,12 +28,13 @@ Result<Report> AlterSteps(const Deps& deps, const Scope& scope, const sql::Alter
 Result<Report> ChangeOwner(const Deps& deps, const Scope& scope, const sql::ChangeOwner& s,
                            const StopToken& stop);
 
-// Gets the table just before it is changed, when nobody else can alter it. May refuse the change.
-using UnderLock = std::function<Status(const catalog::TableInfo&)>;
-
 // Applies only the operation itself. AlterTable also handles what depends on the column.
+// `under_lock` may refuse the change, once nobody else can alter the table. With `unfinished`, a
+// new constraint stays pending there, and the caller has to finish it whatever the result.
 Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                               const StopToken& stop, const UnderLock& under_lock = {});
+                               const StopToken& stop,
+                               const std::function<Status()>& under_lock = {},
+                               PendingValidation* unfinished = nullptr);
 
 // DROP COLUMN or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's lock held.
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

@@ -136,6 +136,21 @@ class DdlRaces(unittest.TestCase):
                 self.assertIn("has a PRIMARY KEY already", refusal.message)
                 self.assertIn("a INT NOT NULL", self.root.rows("SHOW CREATE TABLE t")[0][1])
 
+    def test_keys_that_fail_together_leave_the_columns_nullable(self):
+        self.root.sql("CREATE TABLE t (a INT, b INT); INSERT INTO t SELECT least(i, 4999), 0 FROM generate_series(1, 5000) g(i)")
+        clients = [self.root.clone() for _ in range(3)]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            for _ in range(10):
+                list(pool.map(lambda client, key: client.error("ALTER TABLE t ADD PRIMARY KEY (%s)" % key), clients, ("a", "a, b", "b, a")))
+                self.assertNotIn("NOT NULL", self.root.rows("SHOW CREATE TABLE t")[0][1])
+
+    def test_a_key_that_fails_takes_no_not_null_of_another_session_along(self):
+        self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT least(i, 59999) FROM generate_series(1, 60000) g(i)")
+        of_key, of_not_null = self.beside_a_scan("ALTER TABLE t ADD PRIMARY KEY (a)", "ALTER TABLE t ALTER a SET NOT NULL")
+        self.assertIn("already exists", of_key)
+        self.assertIsNone(of_not_null)
+        self.assertIn("a INT NOT NULL", self.root.rows("SHOW CREATE TABLE t")[0][1])
+
     def test_a_killed_build_leaves_no_key(self):
         self.root.sql("CREATE TABLE t (a INT); INSERT INTO t SELECT least(i, 149999) FROM generate_series(1, 150000) g(i)")
         for _ in range(30):  # a build that ends first fails at the duplicate
