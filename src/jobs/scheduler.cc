@@ -315,8 +315,11 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
     ++job.retries;
     job.status = JobStatus::kRetrying;
     job.message = outcome.status().message();
-    deps.log->Warn("jobs", "[{}] tried again in {} ms: {}", job.id, *pause_millis,
-                   outcome.status().message());
+    // A job that was killed, or stopped with the server, is not tried again now.
+    if (!entry->stopped) {
+      deps.log->Warn("jobs", "[{}] tried again in {} ms: {}", job.id, *pause_millis,
+                     outcome.status().message());
+    }
   } else {
     if (entry->failure != nullptr) *entry->failure = outcome.status();
     finish(JobStatus::kFailed, std::string(outcome.status().message()));
