@@ -80,6 +80,16 @@ Result<bool> DropViolated(const Deps& deps, const Scope& scope, TableId id,
   return true;
 }
 
+// False: it was gone already.
+Result<bool> DropConstraintOfJob(const Deps& deps, std::string_view parameters) {
+  KDB_ASSIGN_OR_RETURN(const uint64_t table, jobs::NumberParameter(parameters, "id"));
+  KDB_ASSIGN_OR_RETURN(const Constraint constraint, ConstraintOfJob(parameters));
+  Scope scope;
+  scope.user = scope.actor = "system";
+  scope.role = scope.actor_role = Role::kSystem;
+  return DropViolated(ForUndoing(deps), scope, static_cast<TableId>(table), constraint);
+}
+
 Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext& context) {
   KDB_ASSIGN_OR_RETURN(const uint64_t number, jobs::NumberParameter(context.parameters, "id"));
   const auto id = static_cast<TableId>(number);
@@ -93,10 +103,7 @@ Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext&
   const Status scanned = ScanRows(deps, *table, constraint, context.stop);
   if (scanned.ok()) return jobs::JobOutcome::Completed(fmt::format("No row violates {}", what));
   if (!context.stop.Check().ok() || !IsFaultOfRows(scanned.code())) return scanned;
-  Scope scope;
-  scope.user = scope.actor = "system";
-  scope.role = scope.actor_role = Role::kSystem;
-  KDB_ASSIGN_OR_RETURN(const bool dropped, DropViolated(ForUndoing(deps), scope, id, constraint));
+  KDB_ASSIGN_OR_RETURN(const bool dropped, DropConstraintOfJob(deps, context.parameters));
   if (!dropped) return gone;
   return InvalidOperation(fmt::format("{} was dropped: {}", what, scanned.message()));
 }
@@ -156,6 +163,10 @@ jobs::JobType ValidationType(const Deps& deps) {
   type.prefix = "VC";
   type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunValidation(deps, context); };
+  // Plans and later statements would trust a constraint that nobody has checked.
+  type.after_kill = [deps](std::string_view parameters) -> Status {
+    return DropConstraintOfJob(deps, parameters).status();
+  };
   return type;
 }
 

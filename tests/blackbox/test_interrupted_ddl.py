@@ -27,7 +27,7 @@ class InterruptedConstraints(unittest.TestCase):
     def has(self, root, mark):
         return mark in root.rows("SHOW CREATE TABLE t")[0][1]
 
-    def interrupt(self, add, drop, mark, value):
+    def interrupt(self, add, drop, mark, value, kills_job=False):
         """Writes `value` during the first scan and kills the server during the second. Returns the job. A lost race is run again."""
         def run(client):
             with contextlib.suppress(Exception):
@@ -52,7 +52,8 @@ class InterruptedConstraints(unittest.TestCase):
             self.server.kill()
             thread.join()
             root = self.server.start().login()
-            if len(self.jobs(root)) > known:
+            jobs = self.jobs(root)
+            if len(jobs) > known and not (kills_job and root.post({"sql": "KILL JOB '%s'" % jobs[-1]["job_id"]})[0] != 200):
                 job = wait_for(lambda: (lambda last: last["finished_at"] and last)(self.jobs(root)[-1]))
                 if job["status"] != "skipped":
                     return root, job
@@ -87,6 +88,10 @@ class InterruptedConstraints(unittest.TestCase):
             if raced and failed:
                 return
         self.fail("the column was never renamed during the statement")
+
+    def test_a_killed_job_leaves_no_unchecked_constraint(self):
+        root, job = self.interrupt("ADD CONSTRAINT unchecked FOREIGN KEY (v) REFERENCES p", "DROP CONSTRAINT unchecked", "unchecked", "1", kills_job=True)
+        self.assertEqual((job["status"], self.has(root, "unchecked")), ("cancelled", False), job)
 
     def test_check(self):
         self.check("ADD CONSTRAINT positive CHECK (v > 0)", "DROP CONSTRAINT positive", "positive", "-1")
