@@ -1,10 +1,11 @@
 // System tables for those who may read them; SHOW tells everybody else what they can see.
 #include "cli/load_names.h"
-#include "client/retry.h"
 
 #include <fmt/format.h>
 
 #include <optional>
+
+#include "client/retry.h"
 
 namespace kalamdb::cli {
 namespace {

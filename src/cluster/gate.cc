@@ -1,9 +1,10 @@
 #include "cluster/gate.h"
-#include "client/endpoint.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include "client/endpoint.h"
 
 namespace kalamdb::cluster {
 namespace {

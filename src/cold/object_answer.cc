@@ -1,9 +1,10 @@
 #include "cold/object_answer.h"
-#include "base/ascii.h"
 
 #include <expat.h>
 
 #include <memory>
+
+#include "base/ascii.h"
 
 namespace kalamdb::cold {
 namespace {

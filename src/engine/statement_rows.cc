@@ -1,7 +1,8 @@
 #include "engine/statement_rows.h"
-#include "types/masking.h"
 
 #include <fmt/format.h>
+
+#include "types/masking.h"
 
 namespace kalamdb::engine {
 namespace {

@@ -1,4 +1,5 @@
 #include "live/row_encoding.h"
+
 #include "types/masking.h"
 
 namespace kalamdb::live {

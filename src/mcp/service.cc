@@ -1,9 +1,10 @@
 // A connection carries no identity, because every request has its own token. So all users share
 // them.
 #include "mcp/service.h"
-#include "client/retry.h"
 
 #include <fmt/format.h>
+
+#include "client/retry.h"
 
 namespace kalamdb::mcp {
 
