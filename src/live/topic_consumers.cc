@@ -41,9 +41,13 @@ TopicConsumers::~TopicConsumers() {
 }
 
 void TopicConsumers::Refuse(std::string_view id, const Status& status) {
-  // As at a change of the leader, which an error would show as a failure of the server.
+  // A change of the leader is no failure: the client connects again, and gets its open batches
+  // again. The connection closes at once, because the next acknowledgement would find no consumer.
   const bool in_cluster = static_cast<bool>(deps_->when_all_applied);
-  if (in_cluster && status.code() == ErrorCode::kUnavailable) return end_for_now_();
+  if (in_cluster &&
+      (status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kOutcomeUnknown)) {
+    return frames_->outbox()->Close(1013, "Try again");
+  }
   frames_->Error(id, {topics::WireErrorOf(status.code()).code, std::string(status.message())});
 }
 

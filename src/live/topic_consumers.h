@@ -20,10 +20,9 @@ class TopicConsumers {
  public:
   static constexpr size_t kMaxConsumers = 100;
 
-  // The pointers outlive it. `end_for_now` ends the connection so that its client connects again.
-  TopicConsumers(const HubDeps* deps, Loop* loop, FrameWriter* frames,
-                 std::function<void()> end_for_now)
-      : deps_(deps), loop_(loop), frames_(frames), end_for_now_(std::move(end_for_now)) {}
+  // All outlive it.
+  TopicConsumers(const HubDeps* deps, Loop* loop, FrameWriter* frames)
+      : deps_(deps), loop_(loop), frames_(frames) {}
   ~TopicConsumers();
 
   // Takes the place of a consumer with the same id.
@@ -64,7 +63,6 @@ class TopicConsumers {
   const HubDeps* const deps_;
   Loop* const loop_;
   FrameWriter* const frames_;
-  const std::function<void()> end_for_now_;
   std::map<std::string, ConsumerPtr> consumers_;
 };
 

@@ -124,27 +124,29 @@ class ClusterTest(unittest.TestCase):
 
 class TestLeaders(ClusterTest):
     def test_a_hand_over_is_no_error_for_a_consumer_that_acknowledges(self):
-        first, second, _ = self.serve()
-        self.cluster.hand_to(first)
+        nodes = self.serve()
+        self.cluster.hand_to(nodes[0])
         self.root.sql("CREATE TOPIC default.news; ALTER TOPIC default.news ADD SOURCE default.t ON INSERT; INSERT INTO t SELECT g, 0 FROM generate_series(100, 20000) g(g)")
-        live = self.enterContext(contextlib.closing(Live(first, self.root.token)))
-        live.send({"type": "consume", "subscription_id": "c", "topic_id": "default.news", "group_id": "g", "start": "Earliest", "limit": 1})
-        kinds = []
 
-        def work():
+        def work(live, answers):
             while not live.closed.is_set() or not live.queue_of("c").empty():
                 with contextlib.suppress(Exception):  # no message yet, or no connection any more
                     message = live.queue_of("c").get(timeout=0.1)
-                    kinds.append(message["type"])
-                    live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": message["messages"][-1]["offset"]})
+                    answers[message["type"]] = message
+                    for _ in range(30):  # so that one arrives right behind the first that fails
+                        live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": message["messages"][-1]["offset"]})
 
-        worker = threading.Thread(target=work, daemon=True)
-        worker.start()
-        until(lambda: "topic_acked" in kinds, "it works")
-        self.cluster.hand_to(second)
-        worker.join()
-        self.assertNotIn("error", kinds)
-        self.assertIn(live.close_code, (1001, 1013, None))  # an acknowledgement in flight resets the connection
+        for turn in range(12):
+            with contextlib.closing(Live(nodes[turn % 3], self.root.token)) as live:
+                live.send({"type": "consume", "subscription_id": "c", "topic_id": "default.news", "group_id": "g", "start": "Earliest", "limit": 1})
+                answers = {}
+                worker = threading.Thread(target=work, args=(live, answers), daemon=True)
+                worker.start()
+                until(lambda: "topic_acked" in answers, "it works")
+                self.cluster.hand_to(nodes[(turn + 1) % 3])
+                worker.join()
+            self.assertIsNone(answers.get("error"))
+            self.assertIn(live.close_code, (1001, 1013, None))  # an acknowledgement in flight resets the connection
 
     def test_no_request_fails_and_no_connection_breaks_when_the_lead_is_handed_over(self):
         nodes = self.serve()
