@@ -274,8 +274,15 @@ Status StagedCatalog::CheckConflicts() {
   KDB_RETURN_IF_ERROR(check_places(ListTypes()));
   KDB_RETURN_IF_ERROR(check_places(ListSequences()));
   if (!concerns_all_tables) return {};
+  std::set<std::string> owned_sequences;
   return ForEachTable("", [&](const TableInfo& table) -> Result<bool> {
     KDB_RETURN_IF_ERROR(CheckDependencies(table));
+    // OWNED BY changes only tables, so the record of the sequence does not show a rival.
+    for (const ColumnSequence& its : table.sequences) {
+      const std::string key = SequenceKey(its.sequence.ns, its.sequence.name);
+      if (its.owned && records_.contains(key) && !owned_sequences.insert(key).second)
+        return ChangedByOthers("the owner of sequence " + its.sequence.qualified());
+    }
     return true;
   });
 }

@@ -43,6 +43,24 @@ class DdlRaces(unittest.TestCase):
         moved = Transaction(self.root)
         self.assertIsInstance(moved.run("DROP INDEX one", "CREATE INDEX one ON b (n)", "COMMIT"), list)
 
+    def test_two_transactions_cannot_give_a_sequence_two_owners(self):
+        self.root.sql("CREATE TABLE a (id INT PRIMARY KEY, n INT); CREATE TABLE b (id INT PRIMARY KEY, n INT); CREATE SEQUENCE s")
+        early, late = Transaction(self.root), Transaction(self.root)
+        self.assertIsInstance(late.run("ALTER SEQUENCE s OWNED BY b.n"), list)
+        self.assertIsInstance(early.run("ALTER SEQUENCE s OWNED BY a.n", "COMMIT"), list)
+        self.assertIn("changed by somebody else", late.run("COMMIT"))
+        self.root.sql("ALTER SEQUENCE s OWNED BY b.n; DROP TABLE a; SELECT nextval('s'); DROP TABLE b; CREATE SEQUENCE s")
+
+    def test_views_that_two_transactions_made_read_each_other_fail_and_can_be_repaired(self):
+        self.root.sql("CREATE VIEW a AS SELECT 1 AS n; CREATE VIEW b AS SELECT 2 AS n")
+        early, late = Transaction(self.root), Transaction(self.root)
+        self.assertIsInstance(late.run("CREATE OR REPLACE VIEW b AS SELECT n FROM a"), list)
+        self.assertIsInstance(early.run("CREATE OR REPLACE VIEW a AS SELECT n FROM b", "COMMIT"), list)
+        self.assertIsInstance(late.run("COMMIT"), list)
+        self.assertEqual(self.root.error("SELECT n FROM a").status, 400)
+        self.root.sql("CREATE OR REPLACE VIEW a AS SELECT 3 AS n")
+        self.assertEqual(int(self.root.value("SELECT n FROM b")), 3)
+
     def test_a_cascade_into_a_table_that_was_emptied_meanwhile_asks_for_a_retry(self):
         self.root.sql("CREATE TABLE p (id INT PRIMARY KEY); CREATE TABLE c (id INT PRIMARY KEY, p INT REFERENCES p ON DELETE CASCADE);"
                       "INSERT INTO p VALUES (1)")
