@@ -104,18 +104,24 @@ TransactionEnd TransactionEndIn(std::string_view request) {
 
 bool IsRemedy(std::string_view request) {
   if (request.size() > kShortRequestBytes) return false;
+  bool helps = false;  // the last statement so far
   bool first = true, drops = false;
   for (SqlScanner scanner(request); !scanner.AtEnd();) {
     const SqlToken token = scanner.Next();
     if (token.is_blank_or_comment()) continue;
+    if (token.symbol == ';') {
+      if (!first && !helps) return false;
+      first = true;
+      continue;
+    }
     const auto is = [&](std::string_view word) {
       return EqualsIgnoreCase(token.In(request), word);
     };
-    if (is("running_statements") || (first && (is("kill") || is("cluster")))) return true;
-    if (drops && (is("topic") || is("consumer"))) return true;
+    helps = first ? is("kill") || is("cluster")
+                  : helps || is("running_statements") || (drops && (is("topic") || is("consumer")));
     drops = std::exchange(first, false) && is("drop");
   }
-  return false;
+  return helps;
 }
 
 }  // namespace kalamdb::engine

@@ -38,9 +38,9 @@ enum class TransactionEnd : uint8_t {
 // Whether a request is one short statement that ends its transaction, or rolls a part of it back.
 // It neither parses nor allocates, so an I/O thread may ask it of every request.
 TransactionEnd TransactionEndIn(std::string_view request);
-// Whether a request is short, and helps an administrator to find or end what overloads the server:
-// KILL, CLUSTER, DROP TOPIC, DROP CONSUMER GROUP, or a look at system.running_statements. It is as
-// cheap as TransactionEndIn.
+// Whether a request is short, and each of its statements helps an administrator to find or end what
+// overloads the server: KILL, CLUSTER, DROP TOPIC, DROP CONSUMER GROUP, or a look at
+// system.running_statements. It is as cheap as TransactionEndIn.
 bool IsRemedy(std::string_view request);
 
 }  // namespace kalamdb::engine

@@ -9,11 +9,12 @@ namespace {
 TEST(IsRemedy, NamesWhatFindsOrEndsTheCauseOfAnOverload) {
   for (const char* text : {"KILL STATEMENT '1'", "/* now */ cluster transfer-leader 2",
                            "SELECT * FROM system.running_statements", "DROP TOPIC a.t",
-                           "drop consumer group g on a.t"}) {
+                           "drop consumer group g on a.t", ";KILL JOB '1';; KILL JOB '2';"}) {
     EXPECT_TRUE(IsRemedy(text)) << text;
   }
   for (const char* text :
-       {"", "SELECT kill FROM t", "SELECT 'running_statements'", "DROP TABLE topic"}) {
+       {"", "SELECT kill FROM t", "SELECT 'running_statements'", "DROP TABLE topic",
+        "KILL JOB '1'; SELECT * FROM t", "SELECT * FROM t; KILL JOB '1'"}) {
     EXPECT_FALSE(IsRemedy(text)) << text;
   }
   EXPECT_FALSE(IsRemedy("KILL JOB '1';" + std::string(1000, ' ') + "SELECT 1"));
