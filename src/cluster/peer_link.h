@@ -66,7 +66,8 @@ class PeerLink {
   const Wrap wrap_;
   const OnAnswer on_answer_;
   Logger* const log_;
-  const int interrupt_;  // an eventfd: nothing is waited for any more
+  // An eventfd that ends the request in flight. Without one (-1), Stop waits for its timeout.
+  const int interrupt_;
   std::atomic<bool> ended_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;

@@ -64,8 +64,8 @@ Status ScanRows(const Deps& deps, const catalog::TableInfo& table, const Constra
 }
 
 // False: it was gone already.
-Result<bool> DropViolated(const Deps& deps, const Scope& scope, TableId id,
-                          const Constraint& constraint) {
+Result<bool> DropConstraint(const Deps& deps, const Scope& scope, TableId id,
+                            const Constraint& constraint) {
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindConstrained(deps, id, constraint));
   if (table == nullptr) return false;
@@ -87,7 +87,7 @@ Result<bool> DropConstraintOfJob(const Deps& deps, std::string_view parameters) 
   Scope scope;
   scope.user = scope.actor = "system";
   scope.role = scope.actor_role = Role::kSystem;
-  return DropViolated(ForUndoing(deps), scope, static_cast<TableId>(table), constraint);
+  return DropConstraint(ForUndoing(deps), scope, static_cast<TableId>(table), constraint);
 }
 
 Result<jobs::JobOutcome> RunValidation(const Deps& deps, const jobs::JobContext& context) {
@@ -131,7 +131,7 @@ Status PendingValidation::Finish(const Scope& scope, const Status& scanned) {
     // TRUNCATE gives the table another id.
     const auto named = deps_.sources.catalog->FindTable(table_->ns, table_->name);
     const TableId id = named.ok() && (*named)->emptied_id == table_->id ? (*named)->id : table_->id;
-    KDB_RETURN_IF_ERROR(DropViolated(ForUndoing(deps_), scope, id, constraint_).status());
+    KDB_RETURN_IF_ERROR(DropConstraint(ForUndoing(deps_), scope, id, constraint_).status());
   }
   if (job_) {
     catalog::MetaChange change;
