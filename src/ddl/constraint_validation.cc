@@ -164,7 +164,7 @@ jobs::JobType ValidationType(const Deps& deps) {
   type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunValidation(deps, context); };
   // Plans and later statements would trust a constraint that nobody has checked.
-  type.after_kill = [deps](std::string_view parameters) -> Status {
+  type.before_kill = [deps](std::string_view parameters) -> Status {
     return DropConstraintOfJob(deps, parameters).status();
   };
   return type;

@@ -14,10 +14,8 @@ jobs::JobType IndexType(const Deps& deps);
 // unique index would look like a constraint and let duplicates in.
 jobs::JobRequest JobFor(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                         bool is_new);
-// That removal, for the parameters of a killed job. It may be repeated. Takes the catalog's lock.
-Status RemoveNewIndex(const Deps& deps, std::string_view parameters);
 
-// The id of the job that builds the index. The caller holds the catalog's lock.
+// The id of the job that builds one of the table's indexes. The caller holds the catalog's lock.
 Result<std::string> JobThatBuilds(const Deps& deps, const catalog::TableInfo& table,
                                   const catalog::IndexInfo& index);
 

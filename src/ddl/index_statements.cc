@@ -239,6 +239,17 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
+// The index that decides the outcome of `s`, if another statement builds it and may yet meet a
+// duplicate. Otherwise null.
+const catalog::IndexInfo* UnfinishedRival(const Deps& deps, const catalog::TableInfo& table,
+                                          const sql::CreateIndex& s) {
+  const catalog::IndexInfo* const rival = s.index.primary   ? table.PrimaryIndex()
+                                          : s.if_not_exists ? table.FindIndex(s.index.name)
+                                                            : nullptr;
+  const bool may_fail = rival != nullptr && rival->unique && rival->building;
+  return may_fail && !deps.committer->HasMadeIndex(table.id, *rival) ? rival : nullptr;
+}
+
 // `own`: the NOT NULLs that this statement has set for its primary key.
 Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                          const StopToken& stop, const std::deque<PendingValidation>& own = {}) {
@@ -255,17 +266,14 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
+    if (const catalog::IndexInfo* const rival = UnfinishedRival(deps, *table, s)) {
+      KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, *table, *rival));
+      lock.unlock();
+      KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
+      KDB_RETURN_IF_ERROR(stop.Check());
+      return MakeIndex(deps, scope, s, stop, own);
+    }
     if (s.if_not_exists) {
-      // Another statement is building it and may yet meet a duplicate. The caller relies on it.
-      const catalog::IndexInfo* const rival = table->FindIndex(s.index.name);
-      if (rival != nullptr && rival->unique && rival->building &&
-          !deps.committer->HasMadeIndex(table->id, *rival)) {
-        KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, *table, *rival));
-        lock.unlock();
-        KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
-        KDB_RETURN_IF_ERROR(stop.Check());
-        return MakeIndex(deps, scope, s, stop, own);
-      }
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
       if (table->FindIndex(s.index.name) != nullptr ||
@@ -338,8 +346,6 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     return InvalidOperation(MessageFor(*failure, scope.role), failure->reason());
   }
   if (done->status == jobs::JobStatus::kCancelled) {
-    // KILL JOB may not have come that far yet, and the caller's undo needs the index to be gone.
-    KDB_RETURN_IF_ERROR(RemoveNewIndex(deps, done->parameters));
     return InvalidOperation(
         fmt::format("Job {} was killed while it built index {}.{}", job, ns, name));
   }
@@ -351,7 +357,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
 Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                              const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
-  KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
+  if (UnfinishedRival(deps, *table, s) == nullptr)
+    KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
   if (table->kind == TableKind::kStream) return StreamsHaveNoIndexes();
   // All statements take their columns in one order, or they could wait for each other.
   std::map<uint32_t, std::string> columns;

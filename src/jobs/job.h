@@ -63,8 +63,10 @@ struct JobType {
   std::string_view prefix;  // of its ids, two letters
   // On a worker thread; may block. It may be called again after any part of its work was done.
   std::function<Result<JobOutcome>(JobContext&)> run;
-  // Gets the parameters once Jobs::Kill has cancelled the job, which may still run. May be empty.
-  std::function<Status(std::string_view)> after_kill;
+  // Gets the parameters, and takes back what must not stay without the job. Jobs::Kill calls it
+  // while the job is open and may run, so a failure or a crash leaves the job to do its work. It
+  // must not wait for a job. May be empty.
+  std::function<Status(std::string_view)> before_kill;
   // Whether a job that is open at the end of the server goes on at the next start. Otherwise it
   // fails then, also if it has not begun.
   bool resumes = true;

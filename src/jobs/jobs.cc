@@ -150,12 +150,6 @@ Result<std::unique_ptr<FileLease>> Jobs::WaitForFiles(const StopToken& stop) {
 }
 
 Status Jobs::Kill(std::string_view id) {
-  KDB_ASSIGN_OR_RETURN(const JobRecord job, Cancel(id));
-  const JobType* const type = impl_->FindType(job.type);
-  return type != nullptr && type->after_kill ? type->after_kill(job.parameters) : Status();
-}
-
-Result<JobRecord> Jobs::Cancel(std::string_view id) {
   Impl& s = *impl_;
   const std::lock_guard change(s.changing);
   const std::string order = JobBook::OrderOf(id);
@@ -183,6 +177,8 @@ Result<JobRecord> Jobs::Cancel(std::string_view id) {
   }
   if (entry->refuses_kill)
     return InvalidOperation("Cannot cancel job: it has begun a step that must be finished");
+  if (const JobType* const type = s.FindType(job.type); type != nullptr && type->before_kill)
+    KDB_RETURN_IF_ERROR(type->before_kill(job.parameters));
   job.status = JobStatus::kCancelled;
   job.message = "Cancelled by user";
   job.updated_millis = job.finished_millis = s.deps.clock->WallMillis();
@@ -193,7 +189,7 @@ Result<JobRecord> Jobs::Cancel(std::string_view id) {
   // The key of a running job stays taken until the job has ended.
   if (entry->state == Impl::Entry::State::kWaiting) s.open.erase(order);
   s.ended.notify_all();
-  return job;
+  return {};
 }
 
 // A job's last record is committed a moment before the job gives up its key and its place. It shows

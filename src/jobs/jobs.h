@@ -132,8 +132,6 @@ class Jobs {
   void OnTimer();
 
  private:
-  Result<JobRecord> Cancel(std::string_view id);
-
   friend class JobTicket;
   struct Impl;
   explicit Jobs(std::unique_ptr<Impl> impl);

@@ -3,7 +3,8 @@
 //
 // Two locks. `changing` is held over each change of a job's record and its commit, so that KILL JOB
 // and the end of a run do not overwrite each other. `mutex` guards what is in memory and is never
-// held while anything blocks; it is the inner one.
+// held while anything blocks; it is the inner one. JobType::before_kill may take the catalog's lock
+// under `changing`.
 #pragma once
 
 #include <algorithm>

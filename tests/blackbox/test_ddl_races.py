@@ -4,7 +4,7 @@ import contextlib
 import unittest
 
 from clusters import until
-from kalamdb import Server, SqlError
+from kalamdb import GENEROUS, Server, SqlError
 from test_staged_rights import Transaction
 
 SWAP_TABLE = "CREATE TABLE w2 (id INT PRIMARY KEY, a INT); INSERT INTO w2 SELECT id, a FROM w; DROP TABLE w; ALTER TABLE w2 RENAME TO w"
@@ -182,6 +182,31 @@ class DdlRaces(unittest.TestCase):
             if "was killed" in refusal.result().message:
                 return
         self.fail("no build was killed")
+
+    def test_a_key_waits_for_another_that_will_fail(self):
+        self.root.sql("CREATE TABLE t (a INT NOT NULL, b INT NOT NULL); INSERT INTO t SELECT least(i, 99999), i FROM generate_series(1, 100000) g(i)")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            refusal = pool.submit(self.root.clone().error, "ALTER TABLE t ADD PRIMARY KEY (a)")
+            until(lambda: self.root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'index'"), "the first key is begun")
+            self.root.sql("ALTER TABLE t ADD PRIMARY KEY (b)")
+            self.assertIn("Unique", refusal.result().message)
+
+    def test_the_waiting_job_of_a_dropped_index_does_not_build_another_of_that_name(self):
+        root = self.enterContext(Server(GENEROUS + "[jobs]\nmax_concurrent = 1\n")).login()
+        root.sql("CREATE TABLE large (a INT); INSERT INTO large SELECT * FROM generate_series(1, 150000); CREATE TABLE t (a INT); INSERT INTO t VALUES (1), (1)")
+        jobs = lambda: len(root.rows("SELECT 1 FROM system.jobs WHERE job_type = 'index'"))
+        for _ in range(20):
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                known = jobs()
+                pool.submit(root.clone().sql, "CREATE INDEX ahead ON large (a); DROP INDEX ahead")
+                until(lambda: jobs() > known, "the only worker is taken")
+                first = pool.submit(root.clone().error, "CREATE UNIQUE INDEX u ON t (a)")
+                until(lambda: jobs() > known + 1, "the job is there")
+                root.sql("DROP INDEX IF EXISTS u")
+                self.assertIn("Unique", root.error("CREATE UNIQUE INDEX u ON t (a)").message)
+                if "dropped" in first.result().message:
+                    return
+        self.fail("the first job never waited")
 
     def test_a_new_type_and_a_check_that_it_breaks_do_not_both_succeed(self):
         changes = ("ALTER TABLE t ADD CHECK (length(d::text) <= 3)", "ALTER TABLE t ALTER d TYPE DECIMAL(9,4)")

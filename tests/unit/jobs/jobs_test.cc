@@ -349,6 +349,18 @@ TEST_F(JobsTest, AKilledJobStaysCancelledAndKeepsItsKeyUntilItHasEnded) {
   EXPECT_EQ(All()[waiting].status, JobStatus::kCancelled);
 }
 
+TEST_F(JobsTest, AJobStaysOpenUntilItsUndoHasSucceeded) {
+  OpenJobs();
+  const auto open = [&] { return jobs_->FindOpen([](const JobRecord&) { return true; }); };
+  const auto undo = [&](std::string_view) { return InvalidOperation(open()); };
+  jobs_->Register(JobType{.name = "work", .prefix = "TT", .run = Succeed, .before_kill = undo});
+  jobs_->Start();
+  const std::string id = Submit("work");
+  EXPECT_EQ(jobs_->Kill(id).message(), id);
+  RunWorkers();
+  EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
+}
+
 class JobsOnAFullDisk : public JobsTest {
  protected:
   void SetUp() override {
