@@ -43,11 +43,11 @@ std::optional<boost::json::value> ParseCell(std::string_view text,
   return bad ? std::nullopt : std::optional(std::move(value));
 }
 
-// Also inside a JSON string, where the quotes are escaped: a driver may have encoded it twice.
+// Also inside a JSON string, where the quotes are escaped: a driver may have encoded it again.
 bool SpellsMember(std::string_view text, std::string_view name) {
   for (size_t at = text.find(name); at != std::string_view::npos; at = text.find(name, at + 1)) {
     std::string_view rest = text.substr(at + name.size());
-    if (rest.starts_with('\\')) rest.remove_prefix(1);
+    while (rest.starts_with('\\')) rest.remove_prefix(1);
     if (at == 0 || text[at - 1] != '"' || !rest.starts_with('"')) continue;
     const size_t next = rest.find_first_not_of(" \t\r\n", 1);
     if (next != std::string_view::npos && rest[next] == ':') return true;

@@ -557,7 +557,7 @@ class Cells(FilesCase):
         cell = json.loads(ref)
         changes = ({"name": "cat \ud83d"}, {"thumbnail": "x" * 9000}, {"deep": json.loads("[" * 40 + "]" * 40)}, {"id": int(cell["id"])},
                    {"id": None}, {"sha256": cell["sha256"][:8]})
-        for edited in [cell | change for change in changes] + [ref, [cell], {"file": cell}]:
+        for edited in [cell | change for change in changes] + [ref, [cell], {"file": cell}, json.dumps(ref)]:
             for sql in ("UPDATE %s SET f = $1 WHERE id = 1", "INSERT INTO %s VALUES (2, $1)"):
                 with self.assertRaisesRegex(SqlError, "would not keep its file"):
                     self.ann.sql(sql % t, [json.dumps(edited)])
