@@ -57,6 +57,7 @@ Status NetworkLayer::Open(OpenSockets* sockets) {
   deps.request_memory = runtime_.request_memory;
   deps.send_memory = runtime_.send_memory.get();
   deps.memory_guard = runtime_.memory_guard.get();
+  deps.stopping = &runtime_.stopping;
   deps.max_sockets = runtime_.files.sockets;
   const RouteDeps routes = MakeRouteDeps();
   if (runtime_.node == nullptr) {

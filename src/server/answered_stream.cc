@@ -20,6 +20,10 @@ void AnsweredStream::ReleaseCounts() {
   if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
 }
 
+void AnsweredStream::ReleaseAdmission() {
+  if (std::exchange(admitted_, false)) loop_->context()->deps.cluster->Release();
+}
+
 void AnsweredStream::DropChannel() {
   if (channel_ == nullptr) return;
   channel_->Detach();

@@ -23,6 +23,8 @@ class AnsweredStream : public Stream {
   virtual void OnStreamBegin(const Response& head) = 0;
   // `broken`: nothing follows, and it is not complete.
   virtual void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) = 0;
+  // A hand-over of the cluster's lead does not wait for the request at hand any more.
+  void ReleaseAdmission();
 
  protected:
   using Stream::Stream;
@@ -44,6 +46,7 @@ class AnsweredStream : public Stream {
 
   std::shared_ptr<ReplyChannel> channel_;  // of the answer that is being computed
   bool counted_ = false;
+  bool admitted_ = false;  // by cluster::Gate::Admit
 
  private:
   void OnProgress() override;

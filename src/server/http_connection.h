@@ -39,8 +39,6 @@ class HttpConnection final : public AnsweredStream {
   void OnStreamBegin(const Response& head) override;
   void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) override;
   std::shared_ptr<ReplyChannel> Defer();
-  // A hand-over of the cluster's lead does not wait for the request at hand any more.
-  void ReleaseAdmission();
   // Instead of an answer, for a route that takes the socket.
   void BecomeWebSocket(const Exchange& exchange);
   void BecomeEventStream(const Exchange& exchange, const live::SubscribeRequest& subscription);
@@ -133,7 +131,6 @@ class HttpConnection final : public AnsweredStream {
   bool moved_ = false;         // its socket has another owner
   bool node_only_ = false;     // by BeginIfNode
   bool from_node_ = false;     // the last request
-  bool admitted_ = false;      // by cluster::Gate::Admit
 };
 
 }  // namespace kalamdb::server

@@ -14,10 +14,6 @@ void HttpConnection::AnswerAsLeader(Exchange* x) {
   if (admitted_) x->route = deps.leader_router->Find(x->head.method, x->head.path());
 }
 
-void HttpConnection::ReleaseAdmission() {
-  if (std::exchange(admitted_, false)) loop_->context()->deps.cluster->Release();
-}
-
 void HttpConnection::Park() {
   if (pending_ && pending_->exchange.stream != nullptr) {
     // What has arrived of it does not pass to the next server.

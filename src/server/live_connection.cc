@@ -7,6 +7,7 @@ namespace kalamdb::server {
 
 namespace {
 
+constexpr std::string_view kShuttingDown = "Server shutting down";
 constexpr uint64_t kSlowClientsPerLogLine = 10;
 // A session bounds its own queue far below this; beyond it the connection is beyond help.
 constexpr size_t kMaxQueuedBytes = size_t{128} << 20;
@@ -41,6 +42,11 @@ void LiveConnection::QueueBytes(live::ServerMessage&& message) {
 
 void LiveConnection::Send(live::ServerMessage&& message) {
   if (closed() || phase_ != Phase::kOpen) return;
+  // The stop itself may have caused it. Clients come back after a close, but not after an error.
+  if (message.kind == live::ServerMessage::Kind::kError) {
+    const std::atomic<bool>* const stopping = loop_->context()->deps.stopping;
+    if (stopping != nullptr && *stopping) return Close(1001, kShuttingDown);
+  }
   Queue(std::move(message));
   queue_.ChargeTo(loop_->context()->deps.send_memory);
   if (queue_.bytes() > kMaxQueuedBytes) {
@@ -130,7 +136,7 @@ void LiveConnection::OnClose() {
 }
 
 void LiveConnection::OnShutdown() {
-  Close(1001, "Server shutting down");
+  Close(1001, kShuttingDown);
   if (loop_->context()->has_successor && Flush()) Stream::Close();
 }
 

@@ -22,6 +22,7 @@ constexpr int kStepsOfStatement = 10;
 constexpr size_t kListenersPerStatement = 8;
 
 constexpr std::string_view kAccountWasChanged = "the account was changed: log in again";
+constexpr std::string_view kLeadsNoMore = "this node does not lead the cluster any more";
 
 // The results of a statement on their way back. Where they are dropped, the connection ends.
 class ChannelOutlet final : public postgres::Outlet {
@@ -175,9 +176,7 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
 
 std::string_view PostgresConnection::ReasonToDisconnect() const {
   const ServerDeps& deps = loop_->context()->deps;
-  if (deps.cluster != nullptr && !deps.cluster->HoldsLeaderLease()) {
-    return "this node does not lead the cluster any more";
-  }
+  if (deps.cluster != nullptr && !deps.cluster->HoldsLeaderLease()) return kLeadsNoMore;
   return AccountChanged() ? kAccountWasChanged : std::string_view();
 }
 
@@ -222,6 +221,10 @@ void PostgresConnection::Run(engine::SqlRequest request,
       !context.AllowStatement(request.user)) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
     return context.postgres_sessions->ResumeLater(process_);
+  }
+  if (context.deps.cluster != nullptr) {
+    admitted_ = context.deps.cluster->Admit(std::nullopt);
+    if (!admitted_) return Refuse(postgres::kAdminShutdown, kLeadsNoMore);
   }
   loop_->CountRequest();
   request.arrived_micros = std::exchange(arrived_micros_, 0);
@@ -282,6 +285,7 @@ void PostgresConnection::OnAnswer(Response&& response) {
 }
 
 void PostgresConnection::OnFinished() {
+  ReleaseAdmission();
   if (phase_ == Phase::kChecking) {
     FinishLogin();
   } else if (session_ != nullptr) {
@@ -370,6 +374,7 @@ void PostgresConnection::LeavePlace() {
 
 void PostgresConnection::OnClose() {
   DropChannel();
+  ReleaseAdmission();
   LeavePlace();
   ReleaseCounts();
   channels_ = nullptr;
