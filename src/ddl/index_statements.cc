@@ -239,15 +239,23 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
   return InvalidOperation(fmt::format("{} has a PRIMARY KEY already", table.qualified()));
 }
 
-// The index that decides the outcome of `s`, if another statement builds it and may yet meet a
-// duplicate. Otherwise null.
-const catalog::IndexInfo* UnfinishedRival(const Deps& deps, const catalog::TableInfo& table,
-                                          const sql::CreateIndex& s) {
+// Waits if another statement builds the index that decides the outcome of `s`, because that may yet
+// meet a duplicate. True: it has waited, and has released `lock` for that.
+Result<bool> WaitForRival(const Deps& deps, const catalog::TableInfo& table,
+                          const sql::CreateIndex& s, std::unique_lock<catalog::DdlLock>* lock,
+                          const StopToken& stop) {
   const catalog::IndexInfo* const rival = s.index.primary   ? table.PrimaryIndex()
                                           : s.if_not_exists ? table.FindIndex(s.index.name)
                                                             : nullptr;
-  const bool may_fail = rival != nullptr && rival->unique && rival->building;
-  return may_fail && !deps.committer->HasMadeIndex(table.id, *rival) ? rival : nullptr;
+  if (rival == nullptr || !rival->unique || !rival->building ||
+      deps.committer->HasMadeIndex(table.id, *rival)) {
+    return false;
+  }
+  KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, table, *rival));
+  lock->unlock();
+  KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
+  KDB_RETURN_IF_ERROR(stop.Check());
+  return true;
 }
 
 // `own`: the NOT NULLs that this statement has set for its primary key.
@@ -266,13 +274,8 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
-    if (const catalog::IndexInfo* const rival = UnfinishedRival(deps, *table, s)) {
-      KDB_ASSIGN_OR_RETURN(const std::string id, JobThatBuilds(deps, *table, *rival));
-      lock.unlock();
-      KDB_RETURN_IF_ERROR(deps.jobs->Wait(id, stop).status());
-      KDB_RETURN_IF_ERROR(stop.Check());
-      return MakeIndex(deps, scope, s, stop, own);
-    }
+    KDB_ASSIGN_OR_RETURN(const bool waited, WaitForRival(deps, *table, s, &lock, stop));
+    if (waited) return MakeIndex(deps, scope, s, stop, own);
     if (s.if_not_exists) {
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
@@ -356,9 +359,13 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
 // validations stay pending until then, so that other statements wait and do not rely on them.
 Result<Report> AddPrimaryKey(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                              const StopToken& stop) {
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
-  if (UnfinishedRival(deps, *table, s) == nullptr)
-    KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
+  catalog::TablePtr table;
+  for (bool waited = true; waited;) {
+    std::unique_lock lock(deps.sources.catalog->ddl_lock());
+    KDB_ASSIGN_OR_RETURN(table, FindToAlter(deps, scope, s.table));
+    KDB_ASSIGN_OR_RETURN(waited, WaitForRival(deps, *table, s, &lock, stop));
+  }
+  KDB_RETURN_IF_ERROR(CheckHasNoPrimaryKey(*table));
   if (table->kind == TableKind::kStream) return StreamsHaveNoIndexes();
   // All statements take their columns in one order, or they could wait for each other.
   std::map<uint32_t, std::string> columns;
