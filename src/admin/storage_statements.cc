@@ -34,12 +34,19 @@ Report Started(std::string message, std::vector<std::string> jobs) {
 
 // The id of the job; kNotFound: there is nothing to flush.
 Result<std::string> SubmitJob(const Deps& deps, StorageWork work, const catalog::TableInfo& table) {
-  if (work == StorageWork::kCompact) {
-    return deps.jobs->Submit(cold::FlushJobs::CompactionOf(table));
+  if (work != StorageWork::kCompact) {
+    KDB_ASSIGN_OR_RETURN(const bool pending, deps.flush_jobs->flusher().HasRowsToFlush(table));
+    if (!pending) return NotFound("");
   }
-  KDB_ASSIGN_OR_RETURN(const bool pending, deps.flush_jobs->flusher().HasRowsToFlush(table));
-  if (!pending) return NotFound("");
-  return deps.jobs->Submit(cold::FlushJobs::FlushOf(table));
+  jobs::JobRequest request = work == StorageWork::kCompact ? cold::FlushJobs::CompactionOf(table)
+                                                           : cold::FlushJobs::FlushOf(table);
+  // The key holds only the table's name, which another table may have had.
+  const auto of_another_table = [&](const jobs::JobRecord& job) {
+    return job.idempotency_key == request.idempotency_key && job.parameters != request.parameters;
+  };
+  if (!deps.jobs->FindOpen(of_another_table).empty())
+    request.idempotency_key += fmt::format("-{}", table.id);
+  return deps.jobs->Submit(std::move(request));
 }
 
 // Commits the job together with its audit entry, so that no crash leaves one without the other.

@@ -112,12 +112,16 @@ Result<jobs::JobOutcome> EraseUser(const Deps& deps, const std::string& user,
   if (!progress.deleted_by) {
     // No flush writes those rows meanwhile, and no backup looks for their files.
     if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-    // A table that is half erased has index entries without rows.
-    if (!context->refuse_kill()) return jobs::JobOutcome::Skipped("The job was killed");
+    // From here on KILL JOB is refused. The end of this run stores that, so it outlasts a crash.
+    if (!std::exchange(progress.amid_rows, true)) {
+      context->progress = progress.Text();
+      return jobs::JobOutcome::Again(0);
+    }
     // Rows that were written during a wait go too, because the files that follow may hold them.
     shard::OwnerEraser eraser = new_eraser();
     KDB_ASSIGN_OR_RETURN(const size_t erased_rows, EraseRows(deps, &eraser, *context));
     progress.count = progress.count.value_or(0) + erased_rows;
+    progress.amid_rows = false;
     // Its failure is reported at the end, so that the other data is erased anyway.
     const Status export_removed =
         backup::RemoveExport(deps.data, deps.sources.storages->replicas(), user);
@@ -174,6 +178,10 @@ jobs::JobType ErasureType(const Deps& deps) {
     if (outcome.code() == ErrorCode::kInvalidOperation)
       return Status(outcome.status()).As(ErrorCode::kStorage);
     return outcome;
+  };
+  // A table that is half erased has index entries without rows.
+  type.before_kill = [](const jobs::JobRecord& job) {
+    return jobs::ReclaimProgress::Parse(job.progress).amid_rows ? jobs::TooLateToKill() : Status();
   };
   return type;
 }

@@ -69,6 +69,8 @@ Status DataLayer::OpenFiles() {
   if (restored) {
     KDB_RETURN_IF_ERROR(backup::AdoptRestored(data));
     runtime_.log->Warn("storage", "a backup was restored; what was there is in before-restore/");
+  } else if (const Status removed = backup::RemovePartialRestore(data); !removed.ok()) {
+    runtime_.log->Warn("storage", "an interrupted restore has left files: {}", removed.message());
   }
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(storage::part::kTemporary)));
   // A member of a cluster copies what it lacks.

@@ -30,7 +30,7 @@ class Backup {
   Backup(const BackupSource& source, fs::path directory, const StopToken& stop)
       : source_(source), directory_(std::move(directory)), stop_(stop) {}
 
-  Result<uint64_t> Write() {
+  Result<uint64_t> Write(const std::function<bool()>& may_complete) {
     KDB_RETURN_IF_ERROR(CheckPlace());
     KDB_RETURN_IF_ERROR(MakeDirectory(directory_));
     KDB_RETURN_IF_ERROR(ListCopies().status());  // a directory of others gets no lock file
@@ -59,6 +59,7 @@ class Backup {
     const Status copied = Copy();
     Result<uint64_t> bytes =
         copied.ok() ? PrepareMark(directory_, {copy_.filename(), server}, stop_) : copied;
+    if (bytes.ok() && !may_complete()) bytes = InvalidOperation("the backup was cancelled");
     if (!bytes.ok()) {
       (void)RemoveCopy(copy_);  // else the next backup does it
       return bytes;
@@ -220,8 +221,8 @@ class Backup {
 }  // namespace
 
 Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
-                             const StopToken& stop) {
-  return Backup(source, directory, stop).Write();
+                             const StopToken& stop, const std::function<bool()>& may_complete) {
+  return Backup(source, directory, stop).Write(may_complete);
 }
 
 }  // namespace kalamdb::backup

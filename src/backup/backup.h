@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "base/clock.h"
@@ -25,8 +26,8 @@ struct BackupSource {
 };
 
 // Returns the size of the backup in bytes. No flush, compaction or file collection may run
-// meanwhile.
+// meanwhile. `may_complete` is asked before the new copy takes the place of the former one.
 Result<uint64_t> WriteBackup(const BackupSource& source, const std::string& directory,
-                             const StopToken& stop);
+                             const StopToken& stop, const std::function<bool()>& may_complete);
 
 }  // namespace kalamdb::backup

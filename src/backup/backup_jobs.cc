@@ -35,7 +35,8 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::Flus
   backup.run = [=](jobs::JobContext& context) -> Result<jobs::JobOutcome> {
     KDB_ASSIGN_OR_RETURN(const std::string directory, DirectoryOf(context));
     KDB_ASSIGN_OR_RETURN(const uint64_t position, shard::ReadLogPosition(*source.store));
-    KDB_ASSIGN_OR_RETURN(const uint64_t bytes, WriteBackup(source, directory, context.stop));
+    KDB_ASSIGN_OR_RETURN(const uint64_t bytes,
+                         WriteBackup(source, directory, context.stop, context.refuse_kill));
     std::string message = fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,
                                       static_cast<double>(bytes) / 1e6);
     if (source.storages->in_cluster())

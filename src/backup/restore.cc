@@ -122,6 +122,10 @@ Result<bool> IsRestoreStaged(const DataDirectory& data) {
   return FileExists(Staged(data).CompleteMark());
 }
 
+Status RemovePartialRestore(const DataDirectory& data) {
+  return RemoveTree(Staged(data).root(), nullptr);
+}
+
 Status AdoptRestored(const DataDirectory& data) {
   const std::string before_name = "before-restore";
   const fs::path root = data.root();

@@ -23,6 +23,8 @@ Status StageBackup(const std::string& directory, const storage::DataDirectory& d
                    const std::function<bool()>& may_complete);
 
 Result<bool> IsRestoreStaged(const storage::DataDirectory& data);
+// Before the store is opened, unless IsRestoreStaged: deletes what an interrupted restore has left.
+Status RemovePartialRestore(const storage::DataDirectory& data);
 // Before the store is opened, if IsRestoreStaged: puts the backup in the place of the data, which
 // goes to before-restore/; an earlier directory of that name gets a number. Until FinishRestore,
 // the backup counts as staged, and each further call finishes what is left.

@@ -146,9 +146,12 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
   return files;
 }
 
+Status ExportCancelled() { return InvalidOperation("the export was cancelled"); }
+
 // Returns the job's message. The former archive stays until the new one is complete.
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
-                           const StopToken& stop) {
+                           const jobs::JobContext& context) {
+  const StopToken& stop = context.stop;
   const std::string directory = ExportsOf(source.data, exported.user);
   KDB_RETURN_IF_ERROR(MakeDirectory(directory));
   const std::string scratch = directory + "/archive.part";
@@ -162,6 +165,7 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
     return files.status();
   }
   if (*files == 0) {
+    if (!context.refuse_kill()) return ExportCancelled();
     KDB_RETURN_IF_ERROR(RemoveExport(source.data, source.replicas, exported.user));
     return std::string("No data found for this user in any table");
   }
@@ -173,12 +177,13 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   if (error) return FileError("write", path, error);
   const std::string name = fs::path(path).lexically_relative(source.data.root());
   KDB_RETURN_IF_ERROR(SyncFile(source.data.root(), name));
-  if (source.replicas != nullptr) {
-    if (Status copied = source.replicas->Copy({&name, 1}, true, &stop); !copied.ok()) {
-      // The other nodes may have a part of it, which nobody should download.
-      (void)DeleteFiles(source.data, source.replicas, {path});
-      return copied;
-    }
+  Status kept =
+      source.replicas == nullptr ? Status() : source.replicas->Copy({&name, 1}, true, &stop);
+  if (kept.ok() && !context.refuse_kill()) kept = ExportCancelled();
+  if (!kept.ok()) {
+    // The other nodes may have a part of it, which nobody should download.
+    (void)DeleteFiles(source.data, source.replicas, {path});
+    return kept;
   }
   std::erase(former, fs::path(path));  // a repeated job writes the same name
   KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, former));
@@ -261,7 +266,7 @@ void RegisterExportJobs(jobs::Jobs* jobs, const ExportSource& source) {
     KDB_ASSIGN_OR_RETURN(exported.user, jobs::TextParameter(context.parameters, "user_id"));
     KDB_ASSIGN_OR_RETURN(exported.id, jobs::TextParameter(context.parameters, "export_id"));
     if (!context.files->TryTake()) return jobs::JobOutcome::AwaitFiles();
-    KDB_ASSIGN_OR_RETURN(std::string message, Export(source, exported, context.stop));
+    KDB_ASSIGN_OR_RETURN(std::string message, Export(source, exported, context));
     old_ones->DueBy(source.clock->WallMillis() +
                     std::chrono::duration_cast<std::chrono::milliseconds>(kKept).count());
     return jobs::JobOutcome::Completed(std::move(message));

@@ -222,10 +222,11 @@ void LookAtData(const ServerConfig& config, Report* report) {
   } else {
     report->Good(fmt::format("{} has the permissions that it needs", data));
   }
-  if (std::filesystem::exists(data + "/restore/FORMAT", error)) {
+  const bool restores = std::filesystem::exists(data + "/restore/COMPLETE", error);
+  if (restores && std::filesystem::exists(data + "/restore/FORMAT", error)) {
     report->Note("A backup is staged: the next start replaces the data with it",
                  fmt::format("To cancel that, delete {}/restore.", data));
-  } else if (std::filesystem::exists(data + "/restore/COMPLETE", error)) {
+  } else if (restores) {
     report->Note("A backup has replaced the data, and the start that did it has not finished",
                  "Start the server again, and leave the directory as it is.");
   }

@@ -164,8 +164,8 @@ jobs::JobType ValidationType(const Deps& deps) {
   type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunValidation(deps, context); };
   // Plans and later statements would trust a constraint that nobody has checked.
-  type.before_kill = [deps](std::string_view parameters) -> Status {
-    return DropConstraintOfJob(deps, parameters).status();
+  type.before_kill = [deps](const jobs::JobRecord& job) -> Status {
+    return DropConstraintOfJob(deps, job.parameters).status();
   };
   return type;
 }

@@ -123,8 +123,8 @@ jobs::JobType IndexType(const Deps& deps) {
   type.prefix = "IX";
   type.max_retries = kRetriesOfScans;
   type.run = [deps](jobs::JobContext& context) { return RunIndexJob(deps, &context); };
-  type.before_kill = [deps](std::string_view parameters) {
-    return RemoveNewIndex(deps, parameters);
+  type.before_kill = [deps](const jobs::JobRecord& job) {
+    return RemoveNewIndex(deps, job.parameters);
   };
   return type;
 }

@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "base/stop_token.h"
 #include "jobs/file_lease.h"
+#include "jobs/job_record.h"
 
 namespace kalamdb::storage {
 struct ReclaimRequest;
@@ -34,8 +35,8 @@ struct JobContext {
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
   FileLease* files = nullptr;
-  // For a step that must not be left half done. KILL JOB is refused until this run ends. False:
-  // the job was killed already, and must not take the step.
+  // For a step that cannot be taken back. KILL JOB is refused until this run ends. False: the job
+  // was killed already, and must not take the step.
   std::function<bool()> refuse_kill = nullptr;
 };
 
@@ -58,15 +59,19 @@ struct JobOutcome {
   static JobOutcome AwaitFiles() { return Again(0); }
 };
 
+inline Status TooLateToKill() {
+  return InvalidOperation("Cannot cancel job: it has begun a step that must be finished");
+}
+
 struct JobType {
   std::string_view name;    // system.jobs.job_type
   std::string_view prefix;  // of its ids, two letters
   // On a worker thread; may block. It may be called again after any part of its work was done.
   std::function<Result<JobOutcome>(JobContext&)> run;
-  // Gets the parameters, and takes back what must not stay without the job. Jobs::Kill calls it
-  // while the job is open and may run, so a failure or a crash leaves the job to do its work. It
-  // must not wait for a job. May be empty.
-  std::function<Status(std::string_view)> before_kill;
+  // Takes back what must not stay without the job, or refuses the kill with an error. Jobs::Kill
+  // calls it while the job is open and may run, so a failure or a crash leaves the job to do its
+  // work. It must not wait for a job. May be empty.
+  std::function<Status(const JobRecord&)> before_kill;
   // Whether a job that is open at the end of the server goes on at the next start. Otherwise it
   // fails then, also if it has not begun.
   bool resumes = true;

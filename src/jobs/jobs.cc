@@ -175,10 +175,9 @@ Status Jobs::Kill(std::string_view id) {
   if (IsFinished(job.status)) {
     return InvalidOperation(fmt::format("Cannot cancel job in status {}", StatusTitle(job.status)));
   }
-  if (entry->refuses_kill)
-    return InvalidOperation("Cannot cancel job: it has begun a step that must be finished");
+  if (entry->refuses_kill) return TooLateToKill();
   if (const JobType* const type = s.FindType(job.type); type != nullptr && type->before_kill)
-    KDB_RETURN_IF_ERROR(type->before_kill(job.parameters));
+    KDB_RETURN_IF_ERROR(type->before_kill(job));
   job.status = JobStatus::kCancelled;
   job.message = "Cancelled by user";
   job.updated_millis = job.finished_millis = s.deps.clock->WallMillis();

@@ -352,7 +352,7 @@ TEST_F(JobsTest, AKilledJobStaysCancelledAndKeepsItsKeyUntilItHasEnded) {
 TEST_F(JobsTest, AJobStaysOpenUntilItsUndoHasSucceeded) {
   OpenJobs();
   const auto open = [&] { return jobs_->FindOpen([](const JobRecord&) { return true; }); };
-  const auto undo = [&](std::string_view) { return InvalidOperation(open()); };
+  const auto undo = [&](const JobRecord&) { return InvalidOperation(open()); };
   jobs_->Register(JobType{.name = "work", .prefix = "TT", .run = Succeed, .before_kill = undo});
   jobs_->Start();
   const std::string id = Submit("work");

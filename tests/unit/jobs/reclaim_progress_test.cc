@@ -6,7 +6,7 @@ namespace kalamdb::jobs {
 namespace {
 
 TEST(ReclaimProgress, ReadsAndWritesWhatStoredJobsHold) {
-  for (const char* text : {"", "files 0", "17", "17 3"})
+  for (const char* text : {"", "rows 0", "files 0", "17", "17 3"})
     EXPECT_EQ(ReclaimProgress::Parse(text).Text(), text);
   EXPECT_EQ(ReclaimProgress::Parse("17 3").deleted_by, 17U);
   EXPECT_EQ(ReclaimProgress::Parse("17 3").count, 3U);
