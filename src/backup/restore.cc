@@ -21,6 +21,9 @@ namespace part = storage::part;
 using storage::DataDirectory;
 using storage::DataPart;
 
+// The first file of a staged copy. It tells that copy from what an operator has put in its place.
+fs::path BegunMark(const DataDirectory& staged) { return fs::path(staged.root()) / "BEGUN"; }
+
 // `name`, with a number where that is taken.
 std::string FreeName(const fs::path& directory, const std::string& name) {
   std::string free = name;
@@ -60,6 +63,8 @@ Status MoveIfThere(const fs::path& from, const fs::path& to) {
 
 Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_t now_seconds,
                   const StopToken& stop, const std::function<bool()>& may_complete) {
+  KDB_RETURN_IF_ERROR(MakeDirectory(staged.root()));
+  KDB_RETURN_IF_ERROR(WriteSmallFile(BegunMark(staged), ""));
   const CopyRules rules = DatabaseFiles(&stop);
   for (const DataPart& one : {part::kStore, part::kFormat}) {
     KDB_RETURN_IF_ERROR(CopyTree(from.Path(one), staged.Path(one), rules));
@@ -123,7 +128,8 @@ Result<bool> IsRestoreStaged(const DataDirectory& data) {
 }
 
 Status RemovePartialRestore(const DataDirectory& data) {
-  return RemoveTree(Staged(data).root(), nullptr);
+  KDB_ASSIGN_OR_RETURN(const bool begun, FileExists(BegunMark(Staged(data))));
+  return begun ? RemoveTree(Staged(data).root(), nullptr) : Status();
 }
 
 Status AdoptRestored(const DataDirectory& data) {

@@ -146,8 +146,6 @@ Result<size_t> WriteArchive(const ExportSource& source, const std::string& user,
   return files;
 }
 
-Status ExportCancelled() { return InvalidOperation("the export was cancelled"); }
-
 // Returns the job's message. The former archive stays until the new one is complete.
 Result<std::string> Export(const ExportSource& source, const ExportOfUser& exported,
                            const jobs::JobContext& context) {
@@ -159,13 +157,13 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   // An interrupted export may have left them, also on a former leader.
   KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, {scratch, rows}));
   KDB_ASSIGN_OR_RETURN(std::vector<fs::path> former, ListFilesBelow(directory));
-  const Result<size_t> files = WriteArchive(source, exported.user, scratch, rows, stop);
+  Result<size_t> files = WriteArchive(source, exported.user, scratch, rows, stop);
+  if (files.ok() && !context.refuse_kill()) files = InvalidOperation("the export was cancelled");
   if (!files.ok()) {
     (void)DeleteFiles(source.data, nullptr, {scratch, rows});  // or else they expire
     return files.status();
   }
   if (*files == 0) {
-    if (!context.refuse_kill()) return ExportCancelled();
     KDB_RETURN_IF_ERROR(RemoveExport(source.data, source.replicas, exported.user));
     return std::string("No data found for this user in any table");
   }
@@ -177,13 +175,12 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   if (error) return FileError("write", path, error);
   const std::string name = fs::path(path).lexically_relative(source.data.root());
   KDB_RETURN_IF_ERROR(SyncFile(source.data.root(), name));
-  Status kept =
-      source.replicas == nullptr ? Status() : source.replicas->Copy({&name, 1}, true, &stop);
-  if (kept.ok() && !context.refuse_kill()) kept = ExportCancelled();
-  if (!kept.ok()) {
-    // The other nodes may have a part of it, which nobody should download.
-    (void)DeleteFiles(source.data, source.replicas, {path});
-    return kept;
+  if (source.replicas != nullptr) {
+    if (Status copied = source.replicas->Copy({&name, 1}, true, &stop); !copied.ok()) {
+      // The other nodes may have a part of it, which nobody should download.
+      (void)DeleteFiles(source.data, source.replicas, {path});
+      return copied;
+    }
   }
   std::erase(former, fs::path(path));  // a repeated job writes the same name
   KDB_RETURN_IF_ERROR(DeleteFiles(source.data, source.replicas, former));

@@ -56,6 +56,15 @@ class KilledJobs(unittest.TestCase):
             killed = self.kill_late("BACKUP DATABASE TO '%s'" % place, place + "/BACKUP.new")
             self.assertEqual(glob.glob(place + "/copy-*") == former, killed)
 
+    def test_a_cancelled_export_keeps_the_former_archive(self):
+        place = self.server.directory + "/data/exports/root/"
+        archives = lambda: [(path, os.stat(path).st_ino) for path in glob.glob(place + "*.zip")]
+        for _ in range(15):
+            self.complete("EXPORT USER DATA")
+            former = archives()
+            killed = self.kill_late("EXPORT USER DATA", place + "rows.part")
+            self.assertEqual(archives() == former, killed)
+
     def test_a_start_removes_what_an_interrupted_restore_has_left(self):
         self.complete("BACKUP DATABASE TO '%s/backup'" % self.server.directory)
         self.complete("RESTORE DATABASE FROM '%s/backup'" % self.server.directory)
@@ -64,6 +73,10 @@ class KilledJobs(unittest.TestCase):
         os.remove(self.server.directory + "/data/restore/COMPLETE")
         self.assertEqual(self.server.start().login().rows("SELECT id FROM t ORDER BY id"), [[1], [2]])
         self.assertFalse(os.path.exists(self.server.directory + "/data/restore"))
+        self.server.kill()
+        os.rename(self.server.directory + "/backup", self.server.directory + "/data/restore")
+        self.server.start()
+        self.assertTrue(os.path.exists(self.server.directory + "/data/restore/BACKUP"), "an operator's files stay")
 
     def test_a_crash_does_not_let_an_erasure_be_killed_halfway(self):
         rows = 40000
