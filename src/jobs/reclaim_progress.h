@@ -18,7 +18,7 @@ namespace kalamdb::jobs {
 struct ReclaimProgress {
   std::optional<uint64_t> deleted_by;  // see storage::ReclaimRequest
   std::optional<uint64_t> count;       // for the job's message: rows or bytes
-  bool amid_rows = false;
+  bool amid_rows = false;              // the form "rows <count>"
 
   // What cannot be read counts as not done.
   static ReclaimProgress Parse(std::string_view text);

@@ -53,8 +53,8 @@ struct ServerDeps {
   std::shared_ptr<MemoryBudget> request_memory;  // of all bodies; null: one by the configuration
   SendMemory* send_memory = nullptr;             // counts the queues of live queries; may be null
   MemoryGuard* memory_guard = nullptr;           // null: the process has no budget
-  const std::atomic<bool>* stopping =
-      nullptr;             // set before Stop, when other parts stop; may be null
+  // Set when the first part of the server stops, which is before HttpServer::Stop. May be null.
+  const std::atomic<bool>* stopping = nullptr;
   size_t max_sockets = 0;  // connections of all kinds; 0: by the configuration alone
 
   [[nodiscard]] auth::LoginReporter logins() const { return {audit, log}; }
