@@ -100,7 +100,7 @@ Result<jobs::JobOutcome> FlushJobs::Run(catalog::Catalog* catalog, jobs::JobCont
   if (!context->files->TryTake()) return jobs::JobOutcome::AwaitFiles();
   Result<catalog::TablePtr> table = catalog->FindTableById(table_id);
   if (table.code() == ErrorCode::kTableNotFound) {
-    // A request for the table that has the name now was answered with this job.
+    // TRUNCATE gives a table another id, so the job goes on with the table that has the name now.
     KDB_ASSIGN_OR_RETURN(const std::string name,
                          jobs::TextParameter(context->parameters, "table_id"));
     const size_t dot = name.find('.');
