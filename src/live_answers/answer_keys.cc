@@ -12,6 +12,7 @@
 #include "sql/build.h"
 #include "sql/clone.h"
 #include "sql/expr_children.h"
+#include "sql/qualifier.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::live {
@@ -113,6 +114,10 @@ class KeyFinder {
   struct Relation {
     std::vector<std::string> qualifier;
     catalog::TablePtr table;
+    [[nodiscard]] bool IsNamedBy(std::span<const std::string> path) const {
+      const std::string_view alias = qualifier.size() == 1 ? qualifier[0] : std::string_view();
+      return sql::QualifiedRelation{table->ns, qualifier.back(), alias}.IsNamedBy(path);
+    }
     [[nodiscard]] sql::ExprPtr ColumnOf(const std::string& name) const {
       std::vector<std::string> path = qualifier;
       path.push_back(name);
@@ -159,7 +164,7 @@ class KeyFinder {
       const bool star = e.kind == sql::ExprKind::kStar;
       if (star && all_stored_ && e.except.empty() && !(merges_columns_ && e.path.empty())) {
         for (const Relation& relation : relations_) {
-          if (!SameEnding(e.path, relation.qualifier) || items.size() > kMaxRowWidth) continue;
+          if (!relation.IsNamedBy(e.path) || items.size() > kMaxRowWidth) continue;
           for (const Column& column : relation.table->schema->columns()) {
             if (!column.is_system()) items.push_back({relation.ColumnOf(column.name), ""});
           }

@@ -305,6 +305,7 @@ class TestAnswers(unittest.TestCase):
                                 ("SELECT COUNT(*) FROM system.users", {}, "UNAUTHORIZED"), ("SELECT COUNT(*) FROM a.absent", {}, "NOT_FOUND"),
                                 ("WITH w AS (SELECT 1) SELECT COUNT(*) FROM w, a.absent", {}, "NOT_FOUND"),
                                 ("SELECT x.id FROM {t} x, {t} y", {}, "SUBSCRIPTION_FAILED"),
+                                ("SELECT other.{t}.* FROM {t}", {}, "SUBSCRIPTION_FAILED"), ("SELECT other.x.* FROM {t} x", {}, "SUBSCRIPTION_FAILED"),
                                 ("SELECT COUNT(*) FROM {t}", {"options": {"last_rows": 1}}, "UNSUPPORTED")):
             with self.assertRaises(SqlError, msg=sql) as caught:
                 self.follow(sql.format(t=t), **more)
