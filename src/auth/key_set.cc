@@ -180,16 +180,14 @@ bool VerifyWith(EVP_PKEY* key, const Algorithm& algorithm, const std::string& te
                           text.size()) == 1;
 }
 
+bool Fits(const Key& key, const Algorithm& algorithm) {
+  return key.kind == algorithm.kind && (key.algorithm.empty() || key.algorithm == algorithm.name);
+}
+
 }  // namespace
 
 struct KeySet::Keys {
   std::vector<Key> all;
-  [[nodiscard]] const Key* Find(std::string_view id) const {
-    for (const Key& key : all) {
-      if (key.id == id) return &key;
-    }
-    return nullptr;
-  }
 };
 
 KeySet::KeySet(std::unique_ptr<Keys> keys) : keys_(std::move(keys)) {}
@@ -214,19 +212,20 @@ Result<KeySet> KeySet::Parse(std::string_view text) {
   return KeySet(std::move(keys));
 }
 
-bool KeySet::Has(std::string_view id) const { return keys_->Find(id) != nullptr; }
+bool KeySet::Has(std::string_view id) const {
+  return std::ranges::find(keys_->all, id, &Key::id) != keys_->all.end();
+}
 
 bool KeySet::Verify(const Jwt& jwt) const {
-  const Key* key = keys_->Find(jwt.key_id);
-  if (key == nullptr || (!key->algorithm.empty() && key->algorithm != jwt.algorithm)) return false;
-  for (const Algorithm& algorithm : kAlgorithms) {
-    if (algorithm.name != jwt.algorithm) continue;
-    if (algorithm.kind != key->kind) return false;
-    const std::string signature =
-        key->kind == Kind::kRsa ? jwt.signature : EcSignatureAsDer(jwt.signature, key->kind);
-    return !signature.empty() && VerifyWith(key->key.get(), algorithm, jwt.signed_part, signature);
-  }
-  return false;
+  const auto algorithm = std::ranges::find(kAlgorithms, jwt.algorithm, &Algorithm::name);
+  if (algorithm == std::end(kAlgorithms)) return false;
+  // Keys of different types may share an id (RFC 7517, 4.5). A token costs one verification.
+  const auto key = std::ranges::find_if(
+      keys_->all, [&](const Key& one) { return one.id == jwt.key_id && Fits(one, *algorithm); });
+  if (key == keys_->all.end()) return false;
+  const std::string signature =
+      key->kind == Kind::kRsa ? jwt.signature : EcSignatureAsDer(jwt.signature, key->kind);
+  return !signature.empty() && VerifyWith(key->key.get(), *algorithm, jwt.signed_part, signature);
 }
 
 }  // namespace kalamdb::auth

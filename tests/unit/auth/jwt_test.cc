@@ -71,7 +71,10 @@ TEST(KeySet, TakesOnlyKeysThatProveASigner) {
 }
 
 TEST(KeySet, VerifiesThePublishedSignature) {  // RFC 7515, A.3
-  const auto keys = KeySet::Parse(R"({"keys":[{"kid":"a","kty":"EC","crv":"P-256",
+  // The first key has the same id, and another type.
+  const auto keys =
+      KeySet::Parse(R"({"keys":[{"kid":"a","kty":"RSA","e":"AQAB","n":")" + std::string(344, 'z') +
+                    R"("}, {"kid":"a","kty":"EC","crv":"P-256",
       "x":"f83OJ3D2xF1Bg8vub9tLe1gHMzV76e8Tus9uPHvRVEU",
       "y":"x_FEzRu9m36HLN_tue659LNpXW6pCyStikYjKIWI5a0"}, {"kid":"b","kty":"oct","k":"AAAA"}]})");
   ASSERT_TRUE(keys.ok());
