@@ -23,9 +23,13 @@ constexpr size_t kMaxAnswerBytes = 4 << 20;
 constexpr size_t kIdleHandles = 2;
 constexpr size_t kMostListed = 100'000;
 constexpr size_t kMostPages = 1000;  // of one list
+constexpr size_t kRemovedInRound = 1000;
+constexpr size_t kMostRounds = 1000;  // of one call; the next call goes on
 // A request may take the time of a stall, and as long as its file takes at this speed.
 constexpr uint64_t kSlowestBytesPerSecond = 16 << 10;
 constexpr size_t kReasonBytes = 200;
+
+Status EndlessList() { return StorageError("an object store lists without an end"); }
 
 struct CloseFile {
   void operator()(FILE* file) const { std::fclose(file); }
@@ -338,23 +342,35 @@ Status ObjectStore::Remove(const std::string& path, const StopToken* stop) {
   return done.code() == ErrorCode::kNotFound ? Status() : done;
 }
 
+// Each round deletes the first objects, so a directory may hold more than one list can name.
 Status ObjectStore::RemoveAll(const std::string& directory, const StopToken* stop) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<std::string> paths, List(directory, stop));
-  if (paths.empty()) return {};
-  for (const std::string& path : paths) KDB_RETURN_IF_ERROR(Remove(path, stop));
-  // An erasure relies on this, and a proxy can confirm a DELETE that never arrived.
-  KDB_ASSIGN_OR_RETURN(std::vector<std::string> left, List(directory, stop));
-  std::ranges::sort(left);
-  for (const std::string& path : paths) {
-    if (!std::ranges::binary_search(left, path)) continue;
-    return StorageError(fmt::format("{} still lists an object that it has confirmed to delete",
-                                    WithoutUserInfo(settings_.endpoint)));
+  KDB_ASSIGN_OR_RETURN(Listing listed, ListFirst(directory, kRemovedInRound, stop));
+  for (size_t round = 0; !listed.paths.empty(); ++round) {
+    if (round == kMostRounds) return EndlessList();
+    for (const std::string& path : listed.paths) KDB_RETURN_IF_ERROR(Remove(path, stop));
+    // An erasure relies on this, and a proxy can confirm a DELETE that never arrived.
+    KDB_ASSIGN_OR_RETURN(Listing left, ListFirst(directory, kRemovedInRound, stop));
+    std::ranges::sort(left.paths);
+    for (const std::string& path : listed.paths) {
+      if (!std::ranges::binary_search(left.paths, path)) continue;
+      return StorageError(fmt::format("{} still lists an object that it has confirmed to delete",
+                                      WithoutUserInfo(settings_.endpoint)));
+    }
+    if (listed.whole) break;
+    listed = std::move(left);
   }
   return {};
 }
 
 Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
                                                    const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(Listing listed, ListFirst(directory, kMostListed, stop));
+  if (!listed.whole) return EndlessList();
+  return std::move(listed.paths);
+}
+
+Result<ObjectStore::Listing> ObjectStore::ListFirst(const std::string& directory, size_t enough,
+                                                    const StopToken* stop) {
   std::vector<std::string> paths;
   std::string next;
   constexpr size_t kMostListedBytes = 32 << 20;
@@ -390,10 +406,9 @@ Result<std::vector<std::string>> ObjectStore::List(const std::string& directory,
       return StorageError("an object store lists in parts, but not as ListObjectsV2 does");
     }
     next = std::move(answer->next);
-    if (paths.size() > kMostListed || listed_bytes > kMostListedBytes || ++pages > kMostPages)
-      return StorageError("an object store lists without an end");
-  } while (!next.empty());
-  return paths;
+    if (listed_bytes > kMostListedBytes || ++pages > kMostPages) return EndlessList();
+  } while (!next.empty() && paths.size() < enough);
+  return Listing{std::move(paths), next.empty()};
 }
 
 }  // namespace kalamdb::cold

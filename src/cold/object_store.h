@@ -46,7 +46,13 @@ class ObjectStore final : public FileStore {
  private:
   struct Request;
   class Lease;
+  struct Listing {
+    std::vector<std::string> paths;
+    bool whole = false;
+  };
 
+  // Reads pages of the directory's list until it has `enough` paths.
+  Result<Listing> ListFirst(const std::string& directory, size_t enough, const StopToken* stop);
   // OK if the answer confirms the request; kNotFound if the store says that it has no such object.
   Status Perform(Request* request, const StopToken* stop);
   // Performs `request` as a PUT of the file.

@@ -11,6 +11,7 @@ ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 
 class Service:
     """A server in Node for a test: `script` of tests/<name>, with its packages; it prints "ready" when it answers."""
+    node_options = ()
 
     def __init__(self, name, script):
         self.packages, self.port, self.process = install(name), free_port(), None
@@ -21,7 +22,7 @@ class Service:
         return []
 
     def start(self):
-        self.process = subprocess.Popen(["node", self.script, str(self.port), *self.arguments()], stdout=subprocess.PIPE, text=True,
+        self.process = subprocess.Popen(["node", *self.node_options, self.script, str(self.port), *self.arguments()], stdout=subprocess.PIPE, text=True,
                                         env={**os.environ, "PACKAGES": self.packages, "NODE_PATH": os.path.join(self.packages, "node_modules")})
         assert self.process.stdout.readline() == "ready\n"
         return self

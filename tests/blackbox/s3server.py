@@ -10,6 +10,8 @@ import npm
 
 
 class S3Server(npm.Service):
+    node_options = ("--openssl-legacy-provider",)  # s3rver encrypts the continuation of a list with DES
+
     def __init__(self):
         super().__init__("s3", "server.js")
         self.directory = tempfile.mkdtemp(prefix="kalamdb-s3-")

@@ -62,6 +62,16 @@ class ErasureInBuckets(unittest.TestCase):
         self.assertEqual(ended(self.root, erasure)["status"], "completed")
         self.assertEqual((self.objects(), self.local_files()), ([], []))
 
+    def test_a_directory_may_hold_more_objects_than_one_list_names(self):
+        self.root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'USER', STORAGE_ID = 'b')")
+        insert(self.ann, "default.t", 1)
+        upload = os.path.join(self.s3.directory, "history", self.objects()[0])
+        for part in glob.glob(glob.escape(upload) + "._S3rver_*"):
+            for copy in range(1100):
+                os.link(part, part.replace("._S3rver_", "-%d._S3rver_" % copy))
+        self.assertEqual(ended(self.root, job_of(self.root.sql("DROP USER ann CASCADE")))["status"], "completed")
+        self.assertEqual(self.objects(), [])
+
     def test_a_failing_bucket_keeps_no_other_file(self):
         self.root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'USER', STORAGE_ID = 'b'); CREATE USER TABLE default.near (id INT PRIMARY KEY)")
         insert(self.ann, "default.t", 1)
