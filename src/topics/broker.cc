@@ -333,9 +333,10 @@ Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims:
 
 Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
   const bool has_waited = poll != nullptr && poll->front().empty_offset;
-  // The group may have been dropped meanwhile. For all partitions, each wake would cost too much.
-  if (!has_waited || fetch.partition) KDB_RETURN_IF_ERROR(StoreStart(fetch));
+  const uint64_t epoch = start_epoch_;
+  if (!has_waited || poll->front().start_epoch != epoch) KDB_RETURN_IF_ERROR(StoreStart(fetch));
   if (poll != nullptr) {
+    poll->front().start_epoch = epoch;
     KDB_ASSIGN_OR_RETURN(const bool admitted, Admit(poll));
     if (!admitted) return std::optional<Batch>();
   }
@@ -545,6 +546,7 @@ Result<shard::TopicWrite> Broker::PrepareReset(const std::string& name, const st
 void Broker::OnCommit(std::span<const shard::TopicEvent> events) {
   const std::lock_guard lock(mutex_);
   for (const shard::TopicEvent& event : events) {
+    if (event.kind == shard::TopicEvent::Kind::kGroupDropped) ++start_epoch_;
     const auto topic = topics_.find(event.id.topic);
     if (topic != topics_.end() && topic->second.state.Apply(event)) Wake(&topic->second);
   }
@@ -555,6 +557,7 @@ bool Broker::Keeps(std::string_view key) const { return catalog::IsTopicKey(key)
 void Broker::OnRecordChanged(const catalog::MetaRecordChange& change) {
   const std::string_view name = catalog::TopicOfKey(change.key);
   const std::lock_guard lock(mutex_);
+  ++start_epoch_;
   const auto id = ids_.find(name);
   if (id == ids_.end()) return;
   Topic& topic = topics_.at(id->second);

@@ -97,6 +97,7 @@ class Broker final : public catalog::MetaListener {
     int64_t deadline = 0;
     int64_t wake = kNoTime;               // when the timer is to try it again
     std::optional<int64_t> empty_offset;  // once it has waited
+    uint64_t start_epoch = 0;             // in which it has stored its group's start
     bool was_delayed = false;
   };
   // Nodes move between lists, so that waking takes no memory.
@@ -142,6 +143,9 @@ class Broker final : public catalog::MetaListener {
 
   const BrokerDeps deps_;
   const shard::TopicLog log_;
+  // Grows when a group or a topic changes so that a stored start may be missing. Waiting fetches
+  // store it again only then, because that costs too much for each wake.
+  std::atomic<uint64_t> start_epoch_{0};
   mutable std::mutex mutex_;
   std::map<TableId, Topic> topics_;
   std::map<std::string, TableId, std::less<>> ids_;

@@ -59,6 +59,20 @@ class Offsets(unittest.TestCase):
         self.server.stop()
         self.assertEqual(len(self.server.start().login().rows("CONSUME FROM a.t GROUP g")), 1)
 
+    def test_so_does_one_that_waits_for_any_partition(self):
+        self.start(3, "PARTITIONS 2")
+        consumer = Consumer(self.root, "a.t", "g", partition_id="any")
+        self.addCleanup(consumer.close)
+        consumer.begin_poll(timeout_seconds=1)
+        wait_for(self.offsets)
+        self.root.sql("DROP CONSUMER GROUP g ON a.t")
+        consumer.receive()
+        self.root.sql("INSERT INTO a.t VALUES (0)")
+        self.server.kill()
+        consumer.client = self.server.start().login()
+        consumer.close()
+        self.assertEqual(len(consumer.offsets()), 1)
+
     def test_an_offset_beyond_the_end_skips_all_that_exists(self):
         self.start(6)
         one, other = (Consumer(self.root, "a.t", "g", start="Earliest", limit=3, consumer_id=name) for name in "ab")
