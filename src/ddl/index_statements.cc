@@ -240,14 +240,16 @@ Status CheckHasNoPrimaryKey(const catalog::TableInfo& table) {
 }
 
 // Waits if another statement builds the index that decides the outcome of `s`, because that may yet
-// meet a duplicate. True: it has waited, and has released `lock` for that.
+// meet a duplicate or be killed. True: it has waited, and has released `lock` for that.
 Result<bool> WaitForRival(const Deps& deps, const catalog::TableInfo& table,
                           const sql::CreateIndex& s, std::unique_lock<catalog::DdlLock>* lock,
                           const StopToken& stop) {
-  const catalog::IndexInfo* const rival = s.index.primary   ? table.PrimaryIndex()
+  const bool vector = s.index.method == IndexMethod::kVector;
+  const catalog::IndexInfo* const rival = s.index.primary ? table.PrimaryIndex()
+                                          : vector        ? table.VectorIndexOf(s.index.columns[0])
                                           : s.if_not_exists ? table.FindIndex(s.index.name)
                                                             : nullptr;
-  if (rival == nullptr || !rival->unique || !rival->building ||
+  if (rival == nullptr || !(rival->unique || vector) || !rival->building ||
       deps.committer->HasMadeIndex(table.id, *rival)) {
     return false;
   }
@@ -270,12 +272,12 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
     const bool vector = s.index.method == IndexMethod::kVector;
     if (table->kind == TableKind::kStream && !vector) return StreamsHaveNoIndexes();
+    KDB_ASSIGN_OR_RETURN(const bool waited, WaitForRival(deps, *table, s, &lock, stop));
+    if (waited) return MakeIndex(deps, scope, s, stop, own);
     if (const auto* const there = vector ? table->VectorIndexOf(s.index.columns[0]) : nullptr) {
       KDB_RETURN_IF_ERROR(ChangeMetric(deps, scope, table, *there, s.index.metric));
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
-    KDB_ASSIGN_OR_RETURN(const bool waited, WaitForRival(deps, *table, s, &lock, stop));
-    if (waited) return MakeIndex(deps, scope, s, stop, own);
     if (s.if_not_exists) {
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
