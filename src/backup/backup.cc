@@ -61,6 +61,7 @@ class Backup {
         copied.ok() ? PrepareMark(directory_, {copy_.filename(), server}, stop_) : copied;
     if (bytes.ok() && !may_complete()) bytes = InvalidOperation("the backup was cancelled");
     if (!bytes.ok()) {
+      DiscardPreparedMark(directory_);
       (void)RemoveCopy(copy_);  // else the next backup does it
       return bytes;
     }
@@ -106,9 +107,7 @@ class Backup {
         return InvalidOperation(fmt::format("'{}' is within another backup", directory_.string()));
       }
     }
-    if (!source_.data.InAnyPart(directory_)) return {};
-    return InvalidOperation(
-        fmt::format("'{}' is in a directory that the server itself changes", directory_.string()));
+    return CheckIsOutside(source_.data, directory_);
   }
 
   // The numbers of the copies. An error if the directory holds anything else.

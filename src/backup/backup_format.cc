@@ -105,6 +105,12 @@ Result<DirectoryLock> LockDirectoryToRead(const fs::path& directory) {
   return Lock(std::move(lock), LOCK_SH, directory);
 }
 
+Status CheckIsOutside(const storage::DataDirectory& data, const fs::path& directory) {
+  if (!data.InAnyPart(directory)) return {};
+  return InvalidOperation(
+      fmt::format("'{}' is in a directory that the server itself changes", directory.string()));
+}
+
 Status CheckIsNoBackup(const fs::path& directory) {
   std::error_code error;
   const fs::path real = fs::canonical(directory, error);
@@ -150,6 +156,11 @@ Result<uint64_t> PrepareMark(const fs::path& directory, const BackupMark& mark,
   if (!file) return StorageError(fmt::format("cannot write {}", fresh.string()));
   KDB_RETURN_IF_ERROR(SyncFileSystem(directory));
   return bytes;
+}
+
+void DiscardPreparedMark(const fs::path& directory) {
+  std::error_code ignored;  // the next backup overwrites the file
+  fs::remove(directory / kFreshMark, ignored);
 }
 
 Status PublishMark(const fs::path& directory) {

@@ -22,6 +22,7 @@
 #include "base/local_files.h"
 #include "base/status.h"
 #include "base/stop_token.h"
+#include "storage/data_directory.h"
 
 namespace kalamdb::backup {
 
@@ -39,6 +40,9 @@ Result<DirectoryLock> LockDirectory(const std::filesystem::path& directory);
 // no lock.
 Result<DirectoryLock> LockDirectoryToRead(const std::filesystem::path& directory);
 
+// kInvalidOperation if the server would change or delete a backup in `directory`.
+Status CheckIsOutside(const storage::DataDirectory& data, const std::filesystem::path& directory);
+
 inline constexpr char kPartOfBackup[] = "PART_OF_BACKUP";
 // kInvalidOperation if `directory` is a backup or its copy. The copy looks like a data directory,
 // but a server would miss its Parquet files there, and would spoil the backup.
@@ -55,6 +59,8 @@ Result<BackupMark> ReadMark(const std::filesystem::path& directory);
 // mark stays in force. Returns the size of the copy in bytes.
 Result<uint64_t> PrepareMark(const std::filesystem::path& directory, const BackupMark& mark,
                              const StopToken& stop);
+// Deletes what PrepareMark has written, also after its failure.
+void DiscardPreparedMark(const std::filesystem::path& directory);
 // Makes that copy the backup, durably.
 Status PublishMark(const std::filesystem::path& directory);
 

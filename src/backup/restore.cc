@@ -36,6 +36,42 @@ DataDirectory Staged(const DataDirectory& data) {
   return DataDirectory(data.Path(part::kStagedRestore));
 }
 
+Status MoveIfThere(const fs::path& from, const fs::path& to) {
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
+  if (!exists) return {};
+  std::error_code error;
+  fs::rename(from, to, error);
+  return error ? FileError("move", from, error) : Status();
+}
+
+// The marks tell at every moment that the rest is the server's own, and is not complete.
+Status RemoveStaged(const DataDirectory& staged) {
+  const fs::path begun = BegunMark(staged);
+  KDB_ASSIGN_OR_RETURN(const bool complete, FileExists(staged.CompleteMark()));
+  if (complete) {
+    KDB_RETURN_IF_ERROR(MoveIfThere(staged.CompleteMark(), begun));
+    KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
+  }
+  KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(staged.root()));
+  for (const fs::path& entry : entries) {
+    if (entry.filename() != begun.filename()) KDB_RETURN_IF_ERROR(RemoveTree(entry, nullptr));
+  }
+  return RemoveTree(staged.root(), nullptr);
+}
+
+// Removes an earlier staged copy, but no files of an operator.
+Status ClearPlace(const DataDirectory& staged) {
+  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(staged.root()));
+  if (!exists) return {};
+  KDB_ASSIGN_OR_RETURN(const auto entries, ListDirectory(staged.root()));
+  KDB_ASSIGN_OR_RETURN(const bool begun, FileExists(BegunMark(staged)));
+  KDB_ASSIGN_OR_RETURN(const bool complete, FileExists(staged.CompleteMark()));
+  if (entries.empty() || begun || complete) return RemoveStaged(staged);
+  return InvalidOperation(fmt::format(
+      "a restore needs '{}' for its copy, but other files are there; move or delete them",
+      staged.root()));
+}
+
 // The next start would fail halfway, because a mount point cannot be renamed.
 Status CheckNoMountPoint(const DataDirectory& data) {
   std::vector<DataPart> moved = part::AllWith(&DataPart::restored);
@@ -51,14 +87,6 @@ Status CheckNoMountPoint(const DataDirectory& data) {
     }
   }
   return {};
-}
-
-Status MoveIfThere(const fs::path& from, const fs::path& to) {
-  KDB_ASSIGN_OR_RETURN(const bool exists, FileExists(from));
-  if (!exists) return {};
-  std::error_code error;
-  fs::rename(from, to, error);
-  return error ? FileError("move", from, error) : Status();
 }
 
 Status CopyBackup(const DataDirectory& from, const DataDirectory& staged, int64_t now_seconds,
@@ -103,23 +131,15 @@ Status CheckBackup(const std::string& directory) {
 Status StageBackup(const std::string& directory, const DataDirectory& data, int64_t now_seconds,
                    const StopToken& stop, const std::function<bool()>& may_complete) {
   KDB_RETURN_IF_ERROR(CheckNoMountPoint(data));
+  KDB_RETURN_IF_ERROR(CheckIsOutside(data, directory));
   KDB_ASSIGN_OR_RETURN(const DirectoryLock lock, LockDirectoryToRead(directory));
   KDB_ASSIGN_OR_RETURN(const fs::path copy, CheckedCopy(directory, stop));
   KDB_RETURN_IF_ERROR(storage::ReadFormat(DataDirectory(copy)).status());
   const DataDirectory staged = Staged(data);
-  std::error_code error;
-  // Delete the completion marker first, so that a partly deleted copy does not look complete.
-  fs::remove(staged.CompleteMark(), error);
-  if (!error && fs::exists(staged.root(), error))
-    KDB_RETURN_IF_ERROR(SyncFileSystem(staged.root()));
-  if (!error) fs::remove_all(staged.root(), error);
-  if (error) return FileError("delete", staged.root(), error);
+  KDB_RETURN_IF_ERROR(ClearPlace(staged));
   const Status copied = CopyBackup(DataDirectory(copy), staged, now_seconds, stop, may_complete);
-  if (!copied.ok()) {
-    // The next start must not adopt it, and the disk may be full.
-    fs::remove(staged.CompleteMark(), error);
-    fs::remove_all(staged.root(), error);
-  }
+  // The next start must not adopt it, and the disk may be full.
+  if (!copied.ok()) (void)RemoveStaged(staged);
   return copied;
 }
 
@@ -129,7 +149,7 @@ Result<bool> IsRestoreStaged(const DataDirectory& data) {
 
 Status RemovePartialRestore(const DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const bool begun, FileExists(BegunMark(Staged(data))));
-  return begun ? RemoveTree(Staged(data).root(), nullptr) : Status();
+  return begun ? RemoveStaged(Staged(data)) : Status();
 }
 
 Status AdoptRestored(const DataDirectory& data) {
@@ -172,10 +192,8 @@ Status AdoptRestored(const DataDirectory& data) {
 }
 
 Status FinishRestore(const DataDirectory& data) {
-  const std::string staged = Staged(data).root();
-  std::error_code error;
-  fs::remove_all(staged, error);
-  return error ? FileError("delete", staged, error) : SyncFileSystem(data.root());
+  KDB_RETURN_IF_ERROR(RemoveStaged(Staged(data)));
+  return SyncFileSystem(data.root());
 }
 
 Result<std::string> KeepData(const DataDirectory& data, const std::string& name) {

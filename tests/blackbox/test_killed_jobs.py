@@ -2,7 +2,10 @@
 import contextlib
 import glob
 import os
+import shutil
+import subprocess
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from kalamdb import GENEROUS, PASSWORD, Server
 from test_jobs import ended, job, job_of, wait_for
@@ -55,6 +58,7 @@ class KilledJobs(unittest.TestCase):
             former = glob.glob(place + "/copy-*")
             killed = self.kill_late("BACKUP DATABASE TO '%s'" % place, place + "/BACKUP.new")
             self.assertEqual(glob.glob(place + "/copy-*") == former, killed)
+            self.assertFalse(os.path.exists(place + "/BACKUP.new"))
 
     def test_a_cancelled_export_keeps_the_former_archive(self):
         place = self.server.directory + "/data/exports/root/"
@@ -77,6 +81,28 @@ class KilledJobs(unittest.TestCase):
         os.rename(self.server.directory + "/backup", self.server.directory + "/data/restore")
         self.server.start()
         self.assertTrue(os.path.exists(self.server.directory + "/data/restore/BACKUP"), "an operator's files stay")
+
+    def test_a_restore_deletes_no_files_of_an_operator(self):
+        backup, staged = self.server.directory + "/backup", self.server.directory + "/data/restore"
+        self.complete("BACKUP DATABASE TO '%s'" % backup)
+        shutil.copytree(backup, staged)
+        for source, reason in ((staged, "that the server itself changes"), (backup, "other files are there")):
+            self.assertIn(reason, ended(self.root, self.begin("RESTORE DATABASE FROM '%s'" % source))["message"])
+            self.assertEqual(subprocess.run(["diff", "-r", backup, staged]).returncode, 0)
+
+    def test_a_second_vector_index_waits_for_the_first_and_takes_its_place(self):
+        self.root.sql("ALTER TABLE t ADD COLUMN e EMBEDDING(2)")
+        create = "ALTER TABLE t CREATE VECTOR INDEX e USING L2"
+        with ThreadPoolExecutor() as pool:
+            with self.worker_taken():
+                first = pool.submit(self.root.clone().error, create)
+                build = wait_for(lambda: self.root.rows("SELECT job_id FROM system.jobs WHERE job_type = 'index'"))[0][0]
+                second = pool.submit(self.root.clone().sql, create)
+                self.assertRaises(TimeoutError, second.result, 0.3)
+                self.assertTrue(kills(self.root, build))
+                self.assertIn("was killed", first.result().message)
+            second.result()
+        self.assertEqual(self.root.value("SELECT COUNT(*) FROM system.jobs WHERE job_type = 'index' AND status = 'completed'"), "1")
 
     def test_a_crash_does_not_let_an_erasure_be_killed_halfway(self):
         rows = 40000
