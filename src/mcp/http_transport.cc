@@ -32,6 +32,7 @@ constexpr seconds kRequestTime{10};            // from its first byte to its las
 constexpr seconds kIdleTime{30};               // between requests of a caller who has shown a token
 constexpr seconds kWriteTime{10};
 constexpr seconds kStreamSilence{15};
+constexpr seconds kBetweenTokenChecks{10};  // of a stream
 constexpr seconds kBetweenSweeps{60};
 
 // What all connections share.
@@ -62,6 +63,10 @@ std::string_view Reason(int status) {
     if (code == status) return reason;
   }
   return "Service Unavailable";
+}
+
+bool IsRefusal(const client::HttpResponse& answer) {
+  return answer.status == 401 || answer.status == 403;
 }
 
 // Without a session, the status tells of errors of the protocol too.
@@ -245,28 +250,45 @@ class Connection {
       return {ErrorCode::kTooMany, "Too many tokens from your address were refused."};
     }
     forwarded_ = caller.loopback() ? "" : fmt::format("X-Forwarded-For: {}\r\n", caller.ToString());
-    client::HttpRequest ask;
-    ask.headers = forwarded_;
-    ask.path = "/v1/api/auth/me";
-    ask.bearer = token_;
-    ask.idempotent = true;
-    KDB_ASSIGN_OR_RETURN(const client::HttpResponse answer,
-                         shared_.service.Send(ask, shared_.stop));
+    KDB_ASSIGN_OR_RETURN(const client::HttpResponse answer, AskWhoCalls());
     const Result<boost::json::value> document = client::ParseJson(answer.body);
     const boost::json::object* user = answer.status == 200 && document.ok() && document->is_object()
                                           ? client::ObjectMember(document->get_object(), "user")
                                           : nullptr;
     if (answer.status == 429) return {ErrorCode::kTooMany, client::ErrorText(answer.body)};
     if (user == nullptr) {
-      const bool refused = answer.status == 401 || answer.status == 403;
       if (answer.status < 500) shared_.throttle.CountRefusal(network);
-      return {refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
+      return {IsRefusal(answer) ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
               client::ErrorText(answer.body)};
     }
     // A new account with the name of a dropped one is somebody else.
     user_ = fmt::format("{} {}", client::StringMember(*user, "id"),
                         client::StringMember(*user, "created_at"));
     return {};
+  }
+
+  Result<client::HttpResponse> AskWhoCalls() {
+    client::HttpRequest ask;
+    ask.headers = forwarded_;
+    ask.path = "/v1/api/auth/me";
+    ask.bearer = token_;
+    ask.idempotent = true;
+    return shared_.service.Send(ask, shared_.stop);
+  }
+
+  // Sends events until the database refuses the token of this request. It asks again when the
+  // session has got another token, because the subscriptions then go on without this one.
+  Sender EventsWhileValid(const Account* account) {
+    return [this, account, beside = token_,
+            due = client::In(kBetweenTokenChecks)](std::string_view message) mutable {
+      if (std::string now = account->token(); now != beside || client::Clock::now() >= due) {
+        const Result<client::HttpResponse> answer = AskWhoCalls();
+        if (answer.ok() && IsRefusal(*answer)) return false;
+        if (answer.ok() && answer->status == 200) beside = std::move(now);
+        due = client::In(kBetweenTokenChecks);
+      }
+      return Event(message);
+    };
   }
 
   [[nodiscard]] Result<std::shared_ptr<HttpSession>> NewSession() const {
@@ -337,7 +359,7 @@ class Connection {
       headers_ += fmt::format("Mcp-Session-Id: {}\r\n", id);
     }
     const Reply reply =
-        session->peer->Respond(message, running, [this](std::string_view m) { return Event(m); });
+        session->peer->Respond(message, running, EventsWhileValid(session->peer->account()));
     if (streaming_) {
       Event(reply.text);
     } else {
@@ -356,7 +378,7 @@ class Connection {
       session->stream = end;
     }
     if (Event({})) {
-      session->peer->Deliver([this](std::string_view m) { return Event(m); }, end->fd());
+      session->peer->Deliver(EventsWhileValid(session->peer->account()), end->fd());
     }
     return {};
   }

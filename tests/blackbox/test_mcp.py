@@ -1,4 +1,5 @@
 """`kalam mcp` with messages that are written by hand: rights, bounds, refusals, and a server that goes away."""
+import itertools
 import json
 import os
 import re
@@ -342,9 +343,22 @@ class TestMcpHttp(McpCase):
         eve = self.server.login("eve", USER_PASSWORD)
         insert(eve, [2])
         self.assertEqual(self.post(eve, session)[0], 200)
-        self.assertEqual(self.next_uri(stream), NOTES_URI)
+        self.assertEqual(stream.read().strip(), b"", "it was opened with the old token")
+        self.assertEqual(self.next_uri(self.stream(eve, session)), NOTES_URI)
         self.mcp.process.terminate()
         self.assertEqual(self.mcp.process.wait(10), 0)
+
+    def test_a_stream_without_subscriptions_ends_with_its_token(self):
+        mia = self.new_user("mia")
+        meta = {"io.modelcontextprotocol/protocolVersion": "2026-07-28"}
+        connection = self.mcp.connect()
+        connection.request("POST", "/mcp", json.dumps({"jsonrpc": "2.0", "id": 1, "method": "subscriptions/listen", "params": {"notifications": {}, "_meta": meta}}),
+                           self.headers(mia, **{"Content-Type": "application/json", "Mcp-Protocol-Version": "2026-07-28", "Mcp-Method": "subscriptions/listen"}))
+        streams = [self.enterContext(connection.getresponse()), self.stream(mia, self.open(mia))]
+        self.root.sql("DROP USER mia")
+        for stream in streams:
+            self.assertEqual(stream.status, 200)
+            self.assertLess(len(list(itertools.islice(stream, 7))), 7)  # lines; each keep-alive has two
 
     def test_pages_of_other_origins_are_refused(self):
         for origin in ("https://evil.example", "null", "http://127.0.0.1:%d" % self.mcp.port, ""):
