@@ -1,5 +1,6 @@
 #include "engine/file_service.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
 #include "binder/binder.h"
@@ -35,6 +36,19 @@ Result<catalog::TablePtr> FileService::FindTable(std::string_view ns, std::strin
   return table;
 }
 
+Result<sql::Statement> FileService::Parse(const SqlRequest& request, std::string_view text,
+                                          MemoryClaim* memory) const {
+  const bool queues = text.size() > workers::Workers::kLongText && !IsTrusted(request.role);
+  if (queues && !long_texts_.try_acquire()) {
+    return Status(ErrorCode::kUnavailable,
+                  "Too many uploads with long statements at once; try again");
+  }
+  const absl::Cleanup leave = [&] {
+    if (queues) long_texts_.release();
+  };
+  return ParseAndTranslate(deps_, request, text, {request.params, request.declared}, memory);
+}
+
 Result<FileService::Target> FileService::FindTarget(
     const SqlRequest& request, std::span<const sql::FilePlaceholder> placeholders) const {
   KDB_ASSIGN_OR_RETURN(const std::string text,
@@ -43,9 +57,7 @@ Result<FileService::Target> FileService::FindTarget(
   KDB_ASSIGN_OR_RETURN(const std::vector<std::string_view> texts, sql::SplitBatch(text));
   if (texts.size() != 1) return BadFileRequest("File uploads require a single SQL statement");
   MemoryClaim memory(deps_.sources.syntax_memory);
-  KDB_ASSIGN_OR_RETURN(
-      const sql::Statement statement,
-      ParseAndTranslate(deps_, request, texts[0], {request.params, request.declared}, &memory));
+  KDB_ASSIGN_OR_RETURN(const sql::Statement statement, Parse(request, texts[0], &memory));
   sql::TableName name;
   if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {
     name = {insert->schema, insert->table};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <semaphore>
 #include <span>
 #include <string>
 
@@ -10,6 +11,8 @@
 #include "engine/deps.h"
 #include "engine/sql_service.h"
 #include "sql/file_placeholders.h"
+#include "sql/statement.h"
+#include "workers/workers.h"
 
 namespace kalamdb::engine {
 
@@ -61,12 +64,16 @@ class FileService {
     catalog::TablePtr table;
     std::string user;  // whom the statement runs as
   };
+  Result<sql::Statement> Parse(const SqlRequest& request, std::string_view text,
+                               MemoryClaim* memory) const;
   Result<Target> FindTarget(const SqlRequest& request,
                             std::span<const sql::FilePlaceholder> placeholders) const;
   Result<catalog::TablePtr> FindTable(std::string_view ns, std::string_view name,
                                       std::string_view what) const;
 
   const EngineDeps deps_;
+  // Long texts are parsed one at a time. Half of the threads for uploads may wait for that.
+  mutable std::counting_semaphore<> long_texts_{workers::kUploadThreads / 2};
 };
 
 }  // namespace kalamdb::engine

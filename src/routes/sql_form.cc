@@ -181,15 +181,17 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
   }
 
   // If the statement comes before its files, this checks the right to write before any file is
-  // kept.
+  // kept. A long statement is not worth one more parse.
   Status CheckAhead() {
-    if (fields_.sql.empty()) return {};
+    if (fields_.sql.empty() || fields_.sql.size() > workers::Workers::kLongText) return {};
     engine::SqlRequest request = request_;
-    KDB_RETURN_IF_ERROR(ParseFields({fields_.sql, std::nullopt, fields_.ns}, &request));
+    KDB_RETURN_IF_ERROR(ParseFields(fields_, &request));
     KDB_ASSIGN_OR_RETURN(const auto placeholders, sql::FindFilePlaceholders(request.sql));
     const Status status = service_->CheckUpload(request, placeholders);
-    // The table may be in a namespace that a later part names.
-    return status.code() == ErrorCode::kTableNotFound && !fields_.ns ? Status() : status;
+    // A later part may name the namespace, or the user of EXECUTE AS.
+    const bool open = (status.code() == ErrorCode::kTableNotFound && !fields_.ns) ||
+                      (status.code() == ErrorCode::kParameterBinding && !fields_.params);
+    return open ? Status() : status;
   }
 
   // --- the end

@@ -23,7 +23,6 @@ constexpr int kIdentityThreads = 4;
 // that are paused (kPausedByClients) have threads in addition to these.
 constexpr int kDownloads = 64;
 constexpr int kDownloadsOfAccount = 2;
-constexpr int kUploads = 16;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
 constexpr int kAnonymousForwards = 32;
@@ -106,7 +105,7 @@ PoolOptions DownloadPool(Logger* log) {
 
 PoolOptions UploadPool(Logger* log) {
   PoolOptions o = Pool("uploads", kStatementNiceness, log);
-  o.max_threads = kUploads;
+  o.max_threads = kUploadThreads;
   o.share = kUploadsOfAccount;
   o.max_queued_of_account = kQueuedOfAccount;
   return o;

@@ -47,6 +47,8 @@ struct Workers {
   std::array<WorkerPool*, 13> All();
 };
 
+inline constexpr int kUploadThreads = 16;
+
 // How many jobs of one account may be paused for clients that do not read, and for commits.
 inline constexpr int kPausedByClients = 4;
 inline constexpr int kPausedByCommits = 14;

@@ -7,7 +7,7 @@ import unittest
 
 import uploads
 from clusters import until
-from kalamdb import Server
+from kalamdb import PASSWORD, Server
 
 
 @contextlib.contextmanager
@@ -27,6 +27,22 @@ def slow_commits(server, millis):
 
 
 class FileRaces(unittest.TestCase):
+    def test_forms_with_long_statements_leave_threads_for_other_uploads(self):
+        server = self.enterContext(Server())
+        root = server.login()
+        root.sql("CREATE USER TABLE t (id INT PRIMARY KEY, f FILE)")
+        form = uploads.part("sql", 'INSERT INTO t VALUES (1, FILE("a"))' + ",(1,a+b)" * 40000) + uploads.part("file:a", "x") + uploads.END
+        sockets = []
+        for i in range(8):
+            root.sql("CREATE USER user%d WITH PASSWORD '%s' ROLE user" % (i, PASSWORD))
+            user = server.login("user%d" % i)
+            sockets += [self.enterContext(uploads.begin_form(user, len(form))) for _ in range(2)]
+        for piece in (form[:-20], form[-20:]):
+            for socket in sockets:
+                socket.sendall(piece)
+        uploads.insert(root, "t", 1)
+        self.assertIn(b"HTTP/1.1 503", [socket.recv(12) for socket in sockets])
+
     def test_a_long_write_that_waits_keeps_the_files_that_it_copies(self):
         """Short commands overtake long ones: the DELETE of the file's only row, and the commit of the cleanup."""
         server = self.enterContext(Server())

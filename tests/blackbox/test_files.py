@@ -319,6 +319,9 @@ class Rights(FilesCase):
         upload(self.service, "EXECUTE AS USER 'ben' (UPDATE app.own SET f = FILE(\"a\") WHERE id = 1)", b"for ben")
         self.assertEqual(download(self.ben, t, self.ben.value("SELECT f FROM app.own"))[2], b"for ben")
         self.assertEqual(download(self.ann, t, ref)[2], b"hello")
+        sql, params, a = part("sql", 'EXECUTE AS USER $1 (UPDATE app.own SET f = FILE("a") WHERE id = 1)'), part("params", '["ben"]'), part("file:a", "x")
+        for form in (sql + params + a, sql + a + params):
+            self.assertEqual(post_form(self.service, form + END)[0]["row_count"], 1)
 
     def test_access_levels(self):
         t, mine = self.table("levels", "TYPE = 'SHARED', ACCESS_LEVEL = 'private'"), self.table("mine")
