@@ -26,8 +26,8 @@ target_link_options(kdb_sql INTERFACE -Wl,--wrap=palloc -Wl,--wrap=pstrdup -Wl,-
 
 # ---- DuckDB
 if(KDB_ANALYTICS)
-  # The library takes these from the program: see src/analytics/duckdb_memory.cc and replaced_functions.h.
+  # The library takes these from the program: see src/libduckdb/duckdb_memory.cc and replaced_functions.h.
   foreach(symbols duckdb_je_malloc_conf_2_conf_harder _ZN6duckdb* _ZNK6duckdb*)
-    target_link_options(kdb_analytics INTERFACE -Wl,--export-dynamic-symbol=${symbols})
+    target_link_options(kdb_libduckdb INTERFACE -Wl,--export-dynamic-symbol=${symbols})
   endforeach()
 endif()

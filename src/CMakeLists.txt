@@ -30,7 +30,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml analytics system ddl admin engine assembly cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml libduckdb analytics system ddl admin engine assembly cli)
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
@@ -90,10 +90,13 @@ kdb_room(engine DEPS admin workers SELDOM describe explain file_service statemen
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
-  kdb_room(analytics DEPS query SELDOM "write_.*" "duckdb_(database|engine|errors|library|registration|spelling)" "aggregate_.*" cold_scan explain
+  kdb_room(libduckdb DEPS base)
+  kdb_room(analytics DEPS query libduckdb SELDOM "write_.*" "duckdb_(database|engine|spelling)" "aggregate_.*" cold_scan explain
            interval_arithmetic limit_parameters repeated_operands run_watch scope semi_joins vector_search)
   # The C API's header only: the library is opened at run time, never linked.
-  target_include_directories(kdb_analytics SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
+  foreach(room libduckdb analytics)
+    target_include_directories(kdb_${room} SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
+  endforeach()
   list(APPEND server_rooms analytics)
 endif()
 if(KDB_LIVE)

@@ -15,7 +15,7 @@ if(TARGET kdb_analytics)
   target_compile_definitions(test_query PRIVATE
     KDB_DUCKDB_LIBRARY="${CMAKE_SOURCE_DIR}/build/deps/duckdb/libduckdb.so")
   target_include_directories(test_query SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
-  add_library(failing_allocator MODULE sql/failing_allocator.cc ${CMAKE_SOURCE_DIR}/src/analytics/unwinding.cc)
+  add_library(failing_allocator MODULE sql/failing_allocator.cc ${CMAKE_SOURCE_DIR}/src/libduckdb/unwinding.cc)
   target_include_directories(failing_allocator PRIVATE ${CMAKE_SOURCE_DIR}/src)
   target_compile_options(failing_allocator PRIVATE -fPIC)
   set_target_properties(failing_allocator PROPERTIES EXCLUDE_FROM_ALL ON LINK_OPTIONS "")

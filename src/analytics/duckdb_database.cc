@@ -7,9 +7,9 @@
 #include <thread>
 #include <utility>
 
-#include "analytics/duckdb_callback.h"
 #include "analytics/scope.h"
 #include "base/thread_priority.h"
+#include "libduckdb/duckdb_callback.h"
 
 namespace kalamdb::analytics {
 namespace {

@@ -13,8 +13,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "analytics/duckdb_library.h"
 #include "analytics/statement.h"
+#include "libduckdb/duckdb_library.h"
 
 namespace kalamdb::analytics {
 

@@ -6,11 +6,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "analytics/duckdb_callback.h"
-#include "analytics/duckdb_errors.h"
 #include "analytics/plan.h"
 #include "analytics/sql_writer.h"
 #include "base/process_memory.h"
+#include "libduckdb/duckdb_callback.h"
+#include "libduckdb/duckdb_errors.h"
 
 namespace kalamdb::analytics {
 namespace {

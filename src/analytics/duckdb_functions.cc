@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/superseded_filter.h"
 #include "binder/binder.h"
 #include "expr/expr.h"
 #include "expr/functions.h"
+#include "libduckdb/duckdb_errors.h"
 #include "types/convert.h"
 #include "types/json_cell.h"
 #include "types/type_marks.h"

@@ -1,8 +1,9 @@
 // Making scalar functions of ours known to a DuckDB connection. Internal to the analytical engine.
 #pragma once
 
-#include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_database.h"
+#include "libduckdb/duckdb_callback.h"
+#include "libduckdb/function_stability.h"
 
 namespace kalamdb::analytics {
 
@@ -27,11 +28,6 @@ void AnswerForRun(duckdb_function_info info, const Body& body) noexcept {
 // duckdb_functions.cc: the run of the connection becomes the function's bind data. Its extra info
 // is the DuckDbDatabase.
 void BindRun(duckdb_bind_info info);
-
-// DuckDB takes a function of the C API for one that cannot fail. It would compute it for the whole
-// dictionary of a Parquet column, also for values of rows that were filtered out or deleted. It
-// does not do that for a function that is consistent only within a query, like now().
-void MarkConsistentWithinQuery(const DuckDbApi& api, duckdb_scalar_function function);
 
 // One function under construction.
 class Registration {

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/duckdb_callback.h"
 #include "analytics/duckdb_database.h"
-#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
+#include "libduckdb/duckdb_callback.h"
+#include "libduckdb/duckdb_errors.h"
 #include "scan/scan_cursor.h"
 
 namespace kalamdb::analytics {

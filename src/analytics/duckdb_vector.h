@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "analytics/duckdb_library.h"
 #include "binder/context.h"
+#include "libduckdb/duckdb_library.h"
 #include "types/datum.h"
 
 namespace kalamdb::analytics {

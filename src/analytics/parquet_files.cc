@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/duckdb_callback.h"
-#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_spelling.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"
+#include "libduckdb/duckdb_callback.h"
+#include "libduckdb/duckdb_errors.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {

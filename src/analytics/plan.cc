@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "analytics/cold_scan.h"
-#include "analytics/duckdb_callback.h"
-#include "analytics/duckdb_errors.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/limit_parameters.h"
-#include "analytics/planning_guard.h"
 #include "analytics/semi_joins.h"
 #include "expr/placeholder.h"
+#include "libduckdb/duckdb_callback.h"
+#include "libduckdb/duckdb_errors.h"
+#include "libduckdb/planning_guard.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {

@@ -10,8 +10,8 @@
 #include <mutex>
 #include <thread>
 
-#include "analytics/duckdb_library.h"
 #include "base/stop_token.h"
+#include "libduckdb/duckdb_library.h"
 
 namespace kalamdb::analytics {
 

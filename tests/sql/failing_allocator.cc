@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "analytics/unwinding.h"
+#include "libduckdb/unwinding.h"
 
 namespace {
 

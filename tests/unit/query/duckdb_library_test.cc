@@ -1,5 +1,5 @@
 // Exceptions between DuckDB and us: its C API throws some, and none may pass a callback.
-#include "analytics/duckdb_library.h"
+#include "libduckdb/duckdb_library.h"
 
 #include <gtest/gtest.h>
 

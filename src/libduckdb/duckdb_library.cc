@@ -1,5 +1,5 @@
 // dlopen, and the pages of a library that is resting.
-#include "analytics/duckdb_library.h"
+#include "libduckdb/duckdb_library.h"
 
 #include <cxxabi.h>
 #include <dlfcn.h>
@@ -11,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/planning_guard.h"
-#include "analytics/replaced_functions.h"
+#include "libduckdb/planning_guard.h"
+#include "libduckdb/replaced_functions.h"
 
 namespace kalamdb::analytics {
 namespace {
 
 constexpr const char* kFileName = "libduckdb.so";
-// Exactly this one: replaced_functions.cc and duckdb_registration.cc rely on its private layout.
+// Exactly this one: replaced_functions.cc and function_stability.cc rely on its private layout.
 constexpr std::string_view kVersion = "v1.4.4";
 
 std::vector<std::string> Candidates(const std::string& path) {

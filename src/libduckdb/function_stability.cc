@@ -1,4 +1,4 @@
-#include "analytics/duckdb_registration.h"
+#include "libduckdb/function_stability.h"
 
 #include <algorithm>
 #include <array>

@@ -1,5 +1,5 @@
 // See planning_guard.h.
-#include "analytics/planning_guard.h"
+#include "libduckdb/planning_guard.h"
 
 #include <dlfcn.h>
 #include <link.h>
@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "analytics/unwinding.h"
+#include "libduckdb/unwinding.h"
 
 namespace kalamdb::analytics {
 namespace {

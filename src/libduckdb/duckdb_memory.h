@@ -3,13 +3,13 @@
 // DuckDB's own limit counts the blocks of its buffers, not the texts and lists in its vectors. Its
 // allocator (jemalloc) takes both from the system in extents, and calls our hooks for each. Beyond
 // the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. They grant
-// what DuckDB could not survive losing (unwinding.h). Internal to the analytical engine.
+// what DuckDB could not survive losing (unwinding.h).
 #pragma once
 
 #include <atomic>
 #include <cstddef>
 
-#include "analytics/unwinding.h"
+#include "libduckdb/unwinding.h"
 
 namespace kalamdb::analytics {
 

@@ -1,4 +1,4 @@
-// Turns DuckDB's error messages into our errors. Internal to the analytical engine.
+// Turns DuckDB's error messages into our errors.
 #pragma once
 
 #include <string_view>

@@ -6,7 +6,7 @@
 //   byte     encoding of the ranges
 //   number   bytes of the ranges
 //   ranges   four numbers each: offset in the function, length, landing pad, action
-#include "analytics/unwinding.h"
+#include "libduckdb/unwinding.h"
 
 #include <dlfcn.h>
 #include <unwind.h>

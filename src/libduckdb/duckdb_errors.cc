@@ -1,4 +1,4 @@
-#include "analytics/duckdb_errors.h"
+#include "libduckdb/duckdb_errors.h"
 
 #include <cctype>
 #include <span>

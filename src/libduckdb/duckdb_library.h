@@ -1,5 +1,5 @@
 // libduckdb.so, opened with dlopen when it is first needed, as a table of the functions of its C
-// API that we call. Internal to the analytical engine.
+// API that we call.
 //
 // The library is never closed again (that returns no memory and its thread-local destructors may
 // still run); instead its read-only pages are given back with ReleasePages and come back from the
@@ -13,9 +13,9 @@
 #include <string>
 #include <type_traits>
 
-#include "analytics/duckdb_errors.h"
-#include "analytics/duckdb_memory.h"
 #include "base/status.h"
+#include "libduckdb/duckdb_errors.h"
+#include "libduckdb/duckdb_memory.h"
 
 namespace kalamdb::analytics {
 

@@ -1,5 +1,5 @@
 // Tells whether an allocation of DuckDB may fail at this point of the stack
-// (docs/decisions/069-destructors-are-not-refused.md). Internal to the analytical engine.
+// (docs/decisions/069-destructors-are-not-refused.md).
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
 // See replaced_functions.h.
-#include "analytics/replaced_functions.h"
+#include "libduckdb/replaced_functions.h"
 
 #include <dlfcn.h>
 
@@ -7,9 +7,9 @@
 #include <atomic>
 #include <cstdint>
 
-#include "analytics/duckdb_library.h"
-#include "analytics/planning_guard.h"
-#include "analytics/unwinding.h"
+#include "libduckdb/duckdb_library.h"
+#include "libduckdb/planning_guard.h"
+#include "libduckdb/unwinding.h"
 
 // Declares a member function of DuckDB by its mangled name, with the object as first parameter.
 #define KDB_REPLACES(name) asm(name) __attribute__((visibility("default")))

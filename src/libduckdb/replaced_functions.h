@@ -1,5 +1,5 @@
 // Functions of DuckDB 1.4.4 that we replace, because a client can make them hang or crash
-// (docs/decisions/070-duckdb-functions-are-replaced.md). Internal to the analytical engine.
+// (docs/decisions/070-duckdb-functions-are-replaced.md).
 //
 // The program exports functions of the same names (cmake/library-hooks.cmake), and the dynamic linker
 // prefers them to the library's own.

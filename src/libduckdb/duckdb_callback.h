@@ -1,12 +1,11 @@
 // Our callbacks report errors to DuckDB as values: an exception must not unwind through its frames.
-// Internal to the analytical engine.
 #pragma once
 
 #include <exception>
 #include <new>
 
-#include "analytics/duckdb_errors.h"
 #include "base/status.h"
+#include "libduckdb/duckdb_errors.h"
 
 namespace kalamdb::analytics {
 

@@ -1,5 +1,5 @@
 // Ends a DuckDB call that does not check for interrupts; the planner never checks
-// (docs/decisions/039-planning-can-be-ended.md). Internal to the analytical engine.
+// (docs/decisions/039-planning-can-be-ended.md).
 //
 // The library's calls of operator new go through a function of ours. A thread that goes on
 // allocating long after its run was interrupted gets one std::bad_alloc, which DuckDB turns into

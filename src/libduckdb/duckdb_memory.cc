@@ -1,5 +1,5 @@
 // jemalloc's extent hooks; see "arena.<i>.extent_hooks" in jemalloc(3).
-#include "analytics/duckdb_memory.h"
+#include "libduckdb/duckdb_memory.h"
 
 #include <dlfcn.h>
 #include <fmt/format.h>
