@@ -52,6 +52,7 @@ Status Assembly::Impl::Open(Succession* before) {
   KDB_RETURN_IF_ERROR(runtime.Open([this] { ShedCaches(); }));
   KDB_RETURN_IF_ERROR(data.Open(std::move(before->store), this));
   KDB_RETURN_IF_ERROR(services.Open());
+  services.authenticator->issuers().Adopt(before->issuer_keys);
   KDB_RETURN_IF_ERROR(sql.Open());
   services.users->set_on_rights_changed([this](std::string_view user) {
     sql.OnRightsChanged(user);
@@ -119,6 +120,7 @@ void Assembly::StopForNext(Succession* next) {
   impl_->data.store->set_cold_rows(nullptr);
   impl_->data.store->Resume();
   next->store = std::move(impl_->data.store);
+  next->issuer_keys = impl_->services.authenticator->issuers().cache();
 }
 
 std::string Assembly::Unfinished() const {

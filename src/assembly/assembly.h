@@ -11,6 +11,7 @@
 #include <memory>
 #include <string>
 
+#include "auth/issuers.h"
 #include "base/activity.h"
 #include "base/logging.h"
 #include "base/status.h"
@@ -25,6 +26,7 @@ namespace kalamdb::server {
 struct Succession {
   std::unique_ptr<storage::HotStore> store;
   OpenSockets sockets;
+  auth::Issuers::Cache issuer_keys;
   int64_t started_micros = 0;  // of the process, by the monotonic clock
 };
 

@@ -156,7 +156,9 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       return StorageError("this node had to leave the cluster; the log says why");
     }
     if (next != cluster::Duty::kCopy) continue;
-    succession = {.started_micros = started_micros};  // a copy takes long: clients go elsewhere
+    // A copy takes long: clients go elsewhere.
+    succession = {.issuer_keys = std::move(succession.issuer_keys),
+                  .started_micros = started_micros};
     node.reset();
     KDB_ASSIGN_OR_RETURN(node, cluster::EnterAgain(membership, signals, &clock, log));
   }

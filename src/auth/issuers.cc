@@ -96,6 +96,21 @@ Issuers::Issuer* Issuers::Find(std::string_view url) const {
   return nullptr;
 }
 
+Issuers::Cache Issuers::cache() const {
+  Cache cache;
+  for (const auto& issuer : issuers_) {
+    const std::lock_guard lock(issuer->mutex);
+    cache[issuer->trusted.url] = issuer->published;
+  }
+  return cache;
+}
+
+void Issuers::Adopt(const Cache& cache) {
+  for (const auto& [url, published] : cache) {
+    if (Issuer* const issuer = Find(url)) issuer->published = published;
+  }
+}
+
 bool Issuers::Trusts(std::string_view issuer) const { return Find(issuer) != nullptr; }
 
 Result<Issuers::Published> Issuers::Fetch(const std::string& issuer, int seconds) const {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -33,12 +34,22 @@ enum class Patience : uint8_t { kNone, kSome };
 
 // Thread-safe.
 class Issuers {
+  struct Published;
+  using PublishedPtr = std::shared_ptr<const Published>;
+
  public:
+  // What the issuers have published, by their address.
+  using Cache = std::map<std::string, PublishedPtr>;
+
   // `clock` and `log` outlive it; `log` may be null.
   Issuers(const std::vector<TrustedIssuer>& trusted, const Clock* clock, Logger* log);
   ~Issuers();
   // Requests to issuers end once `*stopping` is set. Call this before the first request.
   void set_stopping(const std::atomic<bool>* stopping) { stopping_ = stopping; }
+  // For the next server of this process, whose issuers may be unreachable when it starts.
+  [[nodiscard]] Cache cache() const;
+  // Call this before the first request.
+  void Adopt(const Cache& cache);
 
   [[nodiscard]] bool Trusts(std::string_view issuer) const;
   // Returns the token's claims if its issuer signed it for us; the caller has to check the times.
@@ -53,9 +64,7 @@ class Issuers {
                                 const LoginCode& code);
 
  private:
-  struct Published;
   struct Issuer;
-  using PublishedPtr = std::shared_ptr<const Published>;
 
   [[nodiscard]] Issuer* Find(std::string_view url) const;
   // With the key of that id, if the issuer has it; any, when none is named.

@@ -84,6 +84,17 @@ class OpenId(unittest.TestCase):
             until(lambda: root.rows("SELECT target FROM system.audit_log WHERE action = 'SIGN_UP' ORDER BY 1") == [["user:ann"], ["user:bob"]],
                   "both accounts are in the audit log")
 
+    def test_the_keys_of_an_issuer_that_is_away_outlast_a_change_of_the_leader(self):
+        with Provider() as provider, Cluster(2, GENEROUS + provider.config(auto_provision=True)) as cluster:
+            cluster.settle()
+            follower = next(node for node in cluster.nodes if node is not cluster.leader())
+            token = provider.token("ann")
+            Client(follower, "ann", token).sql("SELECT 1")
+            provider.stop()
+            cluster.hand_to(follower)
+            for node in cluster.nodes:
+                Client(node, "ann", token).sql("SELECT 1")
+
     def test_a_follower_forwards_in_the_name_of_the_account(self):
         """Requests without an account share the threads that forward logins. A follower knows the account only with the issuer's keys."""
         with Provider() as provider, Cluster(2, GENEROUS + provider.config(auto_provision=True)) as cluster:
