@@ -126,7 +126,7 @@ kdb_room(postgres DEPS engine sql
          SELDOM catalog_words column_labels errors group_keys repeated_argument "session_(commands|copy|statements)" settings translation)
 list(APPEND server_rooms postgres)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page postgres_login telemetry)
-kdb_room(routes DEPS server SELDOM auth auth_answers export files live media_types metrics oidc routers setup signup sql_form web)
+kdb_room(routes DEPS server SELDOM auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup sql_form web)
 add_dependencies(kdb_routes page)
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)

@@ -190,7 +190,7 @@ Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows)
   for (const jobs::JobRecord& job : newest) {
     const auto exported = backup::ExportOfJob(job);
     std::string url;
-    if (!backup::ExportPath(deps.data, *exported).empty()) {
+    if (backup::FindExport(deps.data, *exported)) {
       url = deps.config->server.public_origin + "/v1/exports/";
       AppendPercentEncoded(exported->user, false, &url);
       url += '/';

@@ -177,7 +177,7 @@ Result<std::string> Export(const ExportSource& source, const ExportOfUser& expor
   KDB_RETURN_IF_ERROR(SyncFile(source.data.root(), name));
   if (source.replicas != nullptr) {
     if (Status copied = source.replicas->Copy({&name, 1}, true, &stop); !copied.ok()) {
-      // The other nodes may have a part of it, which nobody should download.
+      // The other nodes may have a part of it.
       (void)DeleteFiles(source.data, source.replicas, {path});
       return copied;
     }
@@ -279,12 +279,11 @@ std::optional<ExportOfUser> ExportOfJob(const jobs::JobRecord& job) {
   return ExportOfUser{user.Take(), id.Take()};
 }
 
-std::string ExportPath(const storage::DataDirectory& data, const ExportOfUser& exported) {
+std::optional<WholeZip> FindExport(const storage::DataDirectory& data,
+                                   const ExportOfUser& exported) {
   const std::string name = FileNameOf(exported);
-  if (name.empty()) return {};
-  std::string path = ExportsOf(data, exported.user) + "/" + name;
-  std::error_code error;
-  return fs::is_regular_file(path, error) ? path : std::string();
+  if (name.empty()) return std::nullopt;
+  return FindWholeZip(ExportsOf(data, exported.user) + "/" + name);
 }
 
 Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* replicas,

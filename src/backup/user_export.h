@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "backup/zip_file.h"
 #include "base/clock.h"
 #include "catalog/catalog.h"
 #include "cold/file_replicas.h"
@@ -40,8 +41,10 @@ struct ExportOfUser {
 // Whose export a job is; nothing when it is another kind of job.
 std::optional<ExportOfUser> ExportOfJob(const jobs::JobRecord& job);
 
-// The archive; empty when there is none (any more). `id` may be any text.
-std::string ExportPath(const storage::DataDirectory& data, const ExportOfUser& exported);
+// Nothing when there is no archive (any more), or only the part of it that a former leader has sent.
+// `id` may be any text.
+std::optional<WholeZip> FindExport(const storage::DataDirectory& data,
+                                   const ExportOfUser& exported);
 // Deletes the archive of an account.
 Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* replicas,
                     std::string_view user);

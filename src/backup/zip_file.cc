@@ -6,7 +6,9 @@
 #include <ctime>
 #include <filesystem>
 
+#include "base/bytes.h"
 #include "base/local_files.h"
+#include "base/sha256.h"
 
 namespace kalamdb::backup {
 namespace {
@@ -55,6 +57,26 @@ Status ZipFile::Finish() {
   return zipClose(archive_.release(), nullptr) == ZIP_OK
              ? Status()
              : StorageError(fmt::format("cannot write {}", path_));
+}
+
+std::optional<WholeZip> FindWholeZip(const std::string& path) {
+  // The archive ends with the checksums of its files, and a record of fixed size.
+  constexpr uint64_t kTailBytes = 64 << 10, kEndRecordBytes = 22;
+  constexpr std::string_view kEndSignature = "PK\5\6";
+  std::error_code error;
+  const uint64_t size = std::filesystem::file_size(path, error);
+  if (error) return std::nullopt;
+  std::string tail;
+  const Status read =
+      ReadInPieces(path, size - std::min(size, kTailBytes), [&](std::string_view piece) {
+        tail += piece;
+        return tail.size() <= kTailBytes ? Status() : StorageError("the file grows");
+      });
+  if (!read.ok() || tail.size() < kEndRecordBytes ||
+      !std::string_view(tail).substr(tail.size() - kEndRecordBytes).starts_with(kEndSignature)) {
+    return std::nullopt;
+  }
+  return WholeZip{path, size, HexEncode(AsBytes(Sha256(tail)))};
 }
 
 }  // namespace kalamdb::backup

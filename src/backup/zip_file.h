@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/status.h"
@@ -27,5 +28,13 @@ class ZipFile {
   std::unique_ptr<void, Close> archive_;
   std::string path_;
 };
+
+struct WholeZip {
+  std::string path;
+  uint64_t size = 0;
+  std::string version;  // equal for all copies of the archive
+};
+// Nothing: there is no readable file, or it lacks the end that ZipFile::Finish writes.
+std::optional<WholeZip> FindWholeZip(const std::string& path);
 
 }  // namespace kalamdb::backup

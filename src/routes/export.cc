@@ -4,6 +4,7 @@
 #include "backup/user_export.h"
 #include "base/percent.h"
 #include "engine/file_service.h"
+#include "routes/download_conditions.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/reply_channel.h"
@@ -17,15 +18,17 @@ constexpr size_t kPieceBytes = 128 << 10;
 
 using File = std::unique_ptr<FILE, int (*)(FILE*)>;
 
-void Send(ReplyChannel* channel, File file, const std::string& name) {
-  Response head{200, "application/zip", {}, {}};
-  head.headers = fmt::format("content-disposition: attachment; filename=\"{}\"\r\n", name);
+void Send(ReplyChannel* channel, FILE* file, net::ByteRange part, Response head) {
+  head.length = part.length;
   if (!channel->Begin(std::move(head))) return;
-  std::string piece(kPieceBytes, '\0');
-  while (const size_t size = std::fread(piece.data(), 1, piece.size(), file.get())) {
-    if (!channel->Write(piece.substr(0, size))) return;
+  if (fseeko(file, static_cast<off_t>(part.offset), SEEK_SET) != 0) return channel->BreakOff();
+  for (uint64_t left = part.length; left != 0;) {
+    std::string piece(std::min<uint64_t>(left, kPieceBytes), '\0');
+    if (std::fread(piece.data(), piece.size(), 1, file) != 1) return channel->BreakOff();
+    left -= piece.size();
+    if (!channel->Write(std::move(piece))) return;
   }
-  std::ferror(file.get()) == 0 ? channel->End() : channel->BreakOff();
+  channel->End();
 }
 
 class ExportRoute final : public Route {
@@ -49,14 +52,24 @@ class ExportRoute final : public Route {
     if (*user != x->identity.user && !IsAdmin(x->identity.role))
       return x->Answer(Response(refusal));
     if (files_ == nullptr) return x->Answer(NotThere());
-    const std::string path = backup::ExportPath(x->context->data, {*user, *id});
     const engine::FileReader reader{x->identity, x->client.ToString()};
-    const auto send = [files = files_, path, name = *id, reader, owner = *user,
-                       refusal](const std::shared_ptr<ReplyChannel>& channel) {
-      if (!files->CheckMayActAs(reader, owner).ok()) return channel->Complete(Response(refusal));
-      File file(path.empty() ? nullptr : std::fopen(path.c_str(), "rbe"), std::fclose);
+    const auto send = [files = files_, data = x->context->data, reader, refusal,
+                       exported = backup::ExportOfUser{*user, *id},
+                       conditions = DownloadConditions(x->head)](
+                          const std::shared_ptr<ReplyChannel>& channel) {
+      if (!files->CheckMayActAs(reader, exported.user).ok())
+        return channel->Complete(Response(refusal));
+      const std::optional<backup::WholeZip> archive = backup::FindExport(data, exported);
+      const File file(archive ? std::fopen(archive->path.c_str(), "rbe") : nullptr, std::fclose);
       if (file == nullptr) return channel->Complete(NotThere());
-      Send(channel.get(), std::move(file), FileName(name));
+      Response head = Response::Empty(200);
+      head.headers = "cache-control: private, no-cache\r\n";
+      const auto part = conditions.Choose(archive->size, archive->version, &head);
+      if (!part) return channel->Complete(std::move(head));
+      head.content_type = "application/zip";
+      head.headers += fmt::format("content-disposition: attachment; filename=\"{}\"\r\n",
+                                  FileName(exported.id));
+      Send(channel.get(), file.get(), *part, std::move(head));
     };
     x->ExpectLongAnswer();
     x->DeferTo(&x->context->deps.workers->downloads, {x->identity.user, send});

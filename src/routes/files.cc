@@ -5,7 +5,7 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "engine/file_service.h"
-#include "net/byte_range.h"
+#include "routes/download_conditions.h"
 #include "routes/media_types.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
@@ -19,7 +19,7 @@ namespace {
 // An uploaded file must not run scripts, because the page for administrators has the same origin. A
 // browser must ask again before it uses a cached copy, because rights can change.
 constexpr std::string_view kFileHeaders =
-    "accept-ranges: bytes\r\ncache-control: private, no-cache\r\n"
+    "cache-control: private, no-cache\r\n"
     "content-security-policy: sandbox; default-src 'none'\r\nx-content-type-options: nosniff\r\n";
 
 // `path`: behind the prefix.
@@ -45,38 +45,21 @@ struct Download {
   Logger* log;
   engine::FileReader reader;
   engine::FileAddress address;
-  std::string range, if_none_match;
-  std::optional<std::string> if_range;
+  DownloadConditions conditions;
 
   void Answer(ReplyChannel* channel) const {
     const Result<cold::Upload> file = files->Find(reader, address);
     if (!file.ok()) return channel->Complete(Refusal(file.status()));
-    const std::string etag = fmt::format("\"{}\"", HexEncode(file->key.sha256));
     Response head = Response::Empty(200);
-    head.headers = fmt::format("etag: {}\r\n{}", etag, kFileHeaders);
-    if (if_none_match == "*" || net::ListHasToken(if_none_match, etag) ||
-        net::ListHasToken(if_none_match, "W/" + etag)) {
-      head.status = 304;
-      return channel->Complete(std::move(head));
-    }
-    const std::optional<net::ByteRange> part =
-        if_range.value_or(etag) == etag ? net::ParseByteRange(range, file->size) : std::nullopt;
-    if (part && part->length == 0) {
-      head.status = 416;
-      head.headers += fmt::format("content-range: bytes */{}\r\n", file->size);
-      return channel->Complete(std::move(head));
-    }
-    if (part) {
-      head.status = 206;
-      head.headers += fmt::format("content-range: bytes {}-{}/{}\r\n", part->offset,
-                                  part->offset + part->length - 1, file->size);
-    }
+    head.headers = kFileHeaders;
+    const auto part = conditions.Choose(file->size, HexEncode(file->key.sha256), &head);
+    if (!part) return channel->Complete(std::move(head));
     const std::string_view name = file->name().substr(file->name().find('/') + 1);
     const std::string_view type = HarmlessMediaType(name);
     head.content_type = type.empty() ? "application/octet-stream" : type;
     head.headers += fmt::format("content-disposition: {}; filename=\"{}\"\r\n",
                                 type.empty() ? "attachment" : "inline", name);
-    Send(*file, part.value_or(net::ByteRange{0, file->size}), std::move(head), channel);
+    Send(*file, *part, std::move(head), channel);
   }
 
   // The head is sent with the first bytes, so an earlier error can still get its own status.
@@ -135,10 +118,7 @@ class FileRoute final : public Route {
                       deps.log,
                       {x->identity, x->client.ToString()},
                       std::move(*address),
-                      std::string(head.value(net::Header::kRange)),
-                      std::string(head.value(net::Header::kIfNoneMatch)),
-                      std::nullopt};
-    if (head.has(net::Header::kIfRange)) download.if_range = head.value(net::Header::kIfRange);
+                      DownloadConditions(head)};
     x->ExpectLongAnswer();
     x->DeferTo(&deps.workers->downloads, {x->identity.user, [download](const auto& channel) {
                                             download.Answer(channel.get());

@@ -29,6 +29,16 @@ class Export(unittest.TestCase):
         self.assertEqual(headers["content-type"], "application/zip")
         return zipfile.ZipFile(io.BytesIO(body))
 
+    def test_a_part_of_an_archive_is_not_offered(self):
+        """A node has such a part if its leader was lost during the copy."""
+        self.root.sql("CREATE USER TABLE app.t (id INT PRIMARY KEY); INSERT INTO app.t VALUES (1)")
+        ended(self.root, job_of(self.root.sql("EXPORT USER DATA")))
+        url = self.root.dicts("SHOW EXPORT")[0]["download_url"]
+        [path] = glob.glob(self.server.directory + "/data/exports/root/*.zip")
+        for size in (os.path.getsize(path) - 1, 100, 0):
+            os.truncate(path, size)
+            self.assertEqual((self.root.dicts("SHOW EXPORT")[0]["download_url"], self.root.get(url)[0]), ("", 404))
+
     def test_the_rows_of_one_account_come_along(self):
         ann, ben = self.person("ann b&c"), self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY, text TEXT) WITH (TYPE = 'USER')")
@@ -53,6 +63,11 @@ class Export(unittest.TestCase):
         self.assertEqual(archive.namelist(), ["app/notes/notes.parquet"])
         table = read_parquet(io.BytesIO(archive.read("app/notes/notes.parquet")))
         self.assertEqual(sorted([a, b] for a, b in zip(table["id"], table["text"])), expected)
+
+        _, headers, whole = ann.get(url)
+        for version, answer in ((headers["etag"], (206, whole[100:])), ('"other"', (200, whole))):
+            rest = self.server.request("GET", url, headers={"Authorization": "Bearer " + ann.token, "Range": "bytes=100-", "If-Range": version})
+            self.assertEqual(rest[::2], answer)
 
         self.assertEqual(ben.dicts("SHOW EXPORT"), [])
         self.assertEqual(ben.get(url)[0], 403)
