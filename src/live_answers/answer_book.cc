@@ -25,7 +25,9 @@ struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
   AnswerPtr current;
   uint64_t next_change = 0;  // its key among the readers of its first feed, if it is one
   bool due = false;
-  bool busy = false;  // waits for its pause or for a worker, or runs
+  bool busy = false;             // waits for its pause or for a worker, or runs
+  uint64_t waiting_run = 0;      // its number, until a worker takes it
+  std::set<std::string> queues;  // the accounts in whose queues that run waits
   int64_t pause_end_micros = 0;
   int64_t alarm_millis = 0;  // when a timer will make it due; 0: none will
   std::string payer;         // the account that is charged for it
@@ -45,6 +47,8 @@ constexpr int64_t kRunIntervalMicros = 100'000;
 constexpr int64_t kPausePerRun = 4;
 // The pause after a run has failed for a temporary reason.
 constexpr int64_t kRetryPauseMicros = 1'000'000;
+// A run that waits for so long behind other runs of an account also enters the queue of another.
+constexpr int64_t kPatienceMillis = 250;
 // An answer for which more changes wait reads the table instead.
 constexpr size_t kMaxCommittedBytes = 2 << 20;
 // A timer cannot be cancelled, so none is set for longer than this.
@@ -326,20 +330,53 @@ void AnswerBook::MakeDue(SharedAnswer& shared) {
 
 // ---- runs
 
-// The run waits in this account's queue. So one subscriber's slow queries do not delay the answer
-// for the other subscribers.
-const std::string& AnswerBook::LeastBusyAccount(const SharedAnswer& shared) const {
-  const std::string* best = &shared.accounts.begin()->first;
+// Among the subscribers in whose queues the run does not wait yet. Null: there is none.
+const std::string* AnswerBook::LeastBusyAccount(const SharedAnswer& shared) const {
+  const std::string* best = nullptr;
   size_t fewest = SIZE_MAX;
   for (const auto& [account, subscribers] : shared.accounts) {
+    if (shared.queues.contains(account)) continue;
     const auto runs = runs_of_.find(account);
-    if (runs == runs_of_.end()) return account;
+    if (runs == runs_of_.end()) return &account;
     if (runs->second < fewest) {
       fewest = runs->second;
       best = &account;
     }
   }
-  return *best;
+  return best;
+}
+
+// One subscriber's slow queries must not delay the answer for the others, also not for those who
+// subscribe while the run waits. The first worker that reaches the run in any queue takes it.
+bool AnswerBook::Enqueue(SharedAnswer& shared) {
+  const std::string* const account = LeastBusyAccount(shared);
+  if (account == nullptr) return false;
+  const auto queue = shared.queues.insert(*account).first;
+  size_t& runs = runs_of_[*account];
+  if (!deps_.run_answer(*account, [this, weak = shared.weak_from_this(), run = shared.waiting_run,
+                                   owner = *account] { Work(weak.lock(), run, owner); })) {
+    if (runs == 0) runs_of_.erase(*account);
+    shared.queues.erase(queue);
+    return false;
+  }
+  if (++runs > 1) EnqueueAgainLater(shared);
+  return true;
+}
+
+void AnswerBook::EnqueueAgainLater(SharedAnswer& shared) {
+  if (!shared.question.user.empty()) return;  // it has no other subscribers
+  shared.home->CallAfter(kPatienceMillis,
+                         [this, weak = shared.weak_from_this(), run = shared.waiting_run] {
+                           const SharedAnswerPtr alive = weak.lock();
+                           const std::lock_guard lock(mutex_);
+                           if (alive == nullptr || alive->ended || alive->waiting_run != run)
+                             return;
+                           try {
+                             if (!Enqueue(*alive)) EnqueueAgainLater(*alive);
+                           } catch (const std::exception& e) {
+                             Abandon(*alive, e);
+                           }
+                         });
 }
 
 void AnswerBook::Schedule(SharedAnswer& shared) {
@@ -347,15 +384,10 @@ void AnswerBook::Schedule(SharedAnswer& shared) {
   if (shared.ended) return;
   int64_t wait_micros = shared.pause_end_micros - deps_.clock->MonotonicMicros();
   if (wait_micros <= 0) {
-    const std::string& account = LeastBusyAccount(shared);
-    size_t& runs = runs_of_[account];
-    shared.busy = deps_.run_answer(
-        account, [this, weak = shared.weak_from_this(), account] { Work(weak.lock(), account); });
-    if (shared.busy) {
-      ++runs;
-      return;
-    }
-    if (runs == 0) runs_of_.erase(account);
+    shared.waiting_run = ++last_id_;
+    shared.queues.clear();
+    shared.busy = Enqueue(shared);
+    if (shared.busy) return;
     wait_micros = kRetryPauseMicros;
   }
   shared.home->CallAfter(wait_micros / 1000 + 1, [this, weak = shared.weak_from_this()] {
@@ -412,11 +444,14 @@ Result<std::optional<AnswerRunner::Outcome>> AnswerBook::BindAndRun(SharedAnswer
 }
 
 // `shared` is null when the answer has ended while the run waited.
-void AnswerBook::Work(const SharedAnswerPtr& shared, const std::string& account) {
+void AnswerBook::Work(const SharedAnswerPtr& shared, uint64_t run, const std::string& account) {
   const int64_t began = deps_.clock->MonotonicMicros();
-  std::unique_lock lock(mutex_, std::defer_lock);
+  std::unique_lock lock(mutex_);
   try {
-    if (shared != nullptr) {
+    if (shared != nullptr && shared->waiting_run == run) {
+      shared->waiting_run = 0;
+      shared->queues.clear();
+      lock.unlock();
       if (deps_.on_activity) deps_.on_activity();
       auto outcome = BindAndRun(*shared);
       lock.lock();

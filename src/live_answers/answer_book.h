@@ -74,7 +74,7 @@ class AnswerBook {
 
   // --- On a worker, without the lock.
   // `account`: in whose queue the run has waited.
-  void Work(const SharedAnswerPtr& shared, const std::string& account);
+  void Work(const SharedAnswerPtr& shared, uint64_t run, const std::string& account);
   // Returns nothing when the answer has ended: it has no subscriber left, or it is personal.
   Result<std::optional<AnswerRunner::Outcome>> BindAndRun(SharedAnswer& shared);
 
@@ -83,7 +83,10 @@ class AnswerBook {
   // Submits a run that is due, as soon as its pause is over. After an exception the answer is not
   // busy.
   void Schedule(SharedAnswer& shared);
-  [[nodiscard]] const std::string& LeastBusyAccount(const SharedAnswer& shared) const;
+  // Puts the waiting run into one more queue. False: there is no other queue, or it is full.
+  bool Enqueue(SharedAnswer& shared);
+  void EnqueueAgainLater(SharedAnswer& shared);
+  [[nodiscard]] const std::string* LeastBusyAccount(const SharedAnswer& shared) const;
   void AfterRun(SharedAnswer& shared, int64_t began_micros,
                 Result<std::optional<AnswerRunner::Outcome>> outcome);
   void Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome);

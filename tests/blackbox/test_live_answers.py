@@ -297,6 +297,18 @@ class TestAnswers(unittest.TestCase):
         self.assertEqual((len(old.rows), old.next()["code"]), (3, "RESUME_TOO_OLD"))
         self.assertTrue(f.live.queue_of(f.id).empty())
 
+    def test_slow_queries_of_the_first_subscriber_do_not_hold_up_the_next(self):
+        t = self.table(",".join("(%d, 'a', 0)" % i for i in range(6000)))
+        own = self.table("", options="TYPE = 'USER'")
+        queries = ["SELECT id FROM %s ORDER BY id LIMIT 2" % name for name in (t, own)]
+        slow = ["SELECT COUNT(*) FROM {0} x, {0} y, {0} z WHERE x.id + y.id + z.id = -{1}".format(t, i) for i in range(1, 4)]
+        ann = self.live()
+        for i, sql in enumerate(slow + queries):
+            ann.send({"type": "subscribe", "subscription": {"id": str(i), "sql": sql}})
+        ann.subscribe("SELECT id FROM " + own)  # the server has read all of them
+        self.assertEqual([len(self.live(self.bob).subscribe(sql).rows) for sql in queries], [2, 0])
+        self.assertTrue(ann.queue_of("0").empty(), "her first query still runs")
+
     def test_what_is_refused(self):
         t = self.table(",".join("(%d, 'a', 0)" % i for i in range(101)))
         for sql, more, code in (("SELECT COUNT(*) FROM {t} WHERE NOW() > '2020-01-01'", {}, "INVALID_SQL"),
