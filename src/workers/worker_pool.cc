@@ -63,6 +63,8 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
   int idle = 0;
   bool stopping = false;
 
+  [[nodiscard]] bool Busy() const { return queued >= options.max_queued / 4 * 3; }
+
   [[nodiscard]] bool MayBegin(const Account& a) const {
     return !a.jobs.empty() && a.awaiting == 0 && a.running < options.share;
   }
@@ -214,9 +216,8 @@ WorkerPool::Admission WorkerPool::Submit(Job job) {
   }
   Impl::Entry* entry = &*p.accounts.try_emplace(job.account).first;
   Impl::Account& a = entry->second;
-  const bool busy = p.queued >= p.options.max_queued / 4 * 3;
   if (a.jobs.size() >= p.options.max_queued_of_account ||
-      (busy && a.jobs.size() >= p.options.max_queued_of_account_when_busy) ||
+      (p.Busy() && a.jobs.size() >= p.options.max_queued_of_account_when_busy) ||
       (!a.jobs.empty() && a.bytes + job.bytes > p.options.max_queued_bytes_of_account)) {
     return Admission::kAccountFull;
   }
@@ -244,7 +245,7 @@ bool WorkerPool::TryRun(std::string account, std::function<void()> run) {
 bool WorkerPool::WhenRoom(std::function<void()> f) {
   std::unique_lock lock(impl_->mutex);
   if (impl_->stopping || impl_->threads == 0) return false;
-  if (impl_->queued >= impl_->options.max_queued) {
+  if (impl_->queued > 0 && impl_->Busy()) {
     impl_->waiting_for_room.push_back(std::move(f));
   } else {
     lock.unlock();

@@ -18,6 +18,8 @@ constexpr int kPasswordNiceness = 2;
 constexpr int kAdminThreads = 8;
 constexpr int kLeastLiveThreads = 4;
 constexpr int kPagesOfAccount = 2;
+// The reads of closed subscriptions stay in the queue, so the limit on subscriptions does not bound it.
+constexpr size_t kQueuedLiveOfAccountWhenBusy = 16;
 constexpr int kIdentityThreads = 4;
 // A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads
 // that are paused (kPausedByClients) have threads in addition to these.
@@ -92,6 +94,7 @@ PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Lo
   o.max_threads = std::max(kLeastLiveThreads, StatementThreads(config));
   o.share = share;
   o.max_queued = o.max_queued_of_account * 5 / 4;  // so one account cannot fill the queue
+  o.max_queued_of_account_when_busy = kQueuedLiveOfAccountWhenBusy;
   return o;
 }
 
