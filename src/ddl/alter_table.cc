@@ -150,6 +150,11 @@ class Alteration {
     KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*fresh.schema));
     query::RunContext context{.user = scope_.user, .role = scope_.role};
     context.now_micros = deps_.clock->WallMillis() * 1000;
+    // All other DDL waits meanwhile.
+    constexpr uint64_t kMostUnits = 32 << 20;
+    WorkMeter work(nullptr, kMostUnits, ErrorCode::kLimit,
+                   "checking the default against its type takes too much work");
+    context.work = &work;
     Arena arena;
     expr::EvalFrame frame = query::MakeFrame(deps_.sources, context, &arena);
     const size_t ordinal = *fresh.schema->Find(name);

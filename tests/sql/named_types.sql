@@ -81,6 +81,16 @@ ALTER TABLE people ADD COLUMN other mood DEFAULT 'none'
 statement error violates
 ALTER TABLE people ADD COLUMN other age DEFAULT -1
 
+# The check runs while all other DDL waits.
+statement ok
+CREATE DOMAIN local_part AS TEXT CHECK (repeat(VALUE, 16000) ~ '[a-z]+(?=@)')
+
+statement error takes too much work
+ALTER TABLE people ADD COLUMN other local_part DEFAULT 'a'
+
+statement ok
+DROP DOMAIN local_part
+
 statement ok
 ALTER TABLE people ADD COLUMN other mood DEFAULT 'calm'
 
