@@ -1,6 +1,8 @@
 // wait_for_changes: a live query for assistants that only call tools. Nothing is kept between two
 // calls. The cursor is a _seq, from which the server resumes.
 
+#include <map>
+
 #include "base/whole_number.h"
 #include "client/json.h"
 #include "mcp/table_changes.h"
@@ -14,16 +16,25 @@ namespace {
 constexpr std::chrono::milliseconds kGathering{50};
 constexpr size_t kEnoughChanges = 100;
 
-void KeepKeysOnly(const std::vector<client::ReplyColumn>& columns, json::array* changes) {
-  for (json::value& value : *changes) {
-    json::object& change = value.get_object();
+// A cursor cannot point into a step, so its largest rows keep only their keys until it fits. False:
+// not even the keys fit.
+bool TakeShortened(const std::vector<client::ReplyColumn>& columns, json::array* changes,
+                   ResultRoom* room) {
+  std::multimap<size_t, json::object*, std::greater<>> by_size;
+  for (json::value& change : *changes)
+    by_size.emplace(client::CompactJson(change).size(), &change.get_object());
+  size_t bytes = client::CompactJson(*changes).size();
+  for (const auto& [before, change] : by_size) {
     // A row has its key also if the query does not select it.
-    json::object& row = change["row"].get_object();
+    json::object& row = (*change)["row"].get_object();
     for (const client::ReplyColumn& column : columns) {
       if (!column.key) row.erase(column.name);
     }
-    change["key_only"] = true;
+    (*change)["key_only"] = true;
+    bytes = bytes - before + client::CompactJson(*change).size();
+    if (room->Fits(bytes)) break;
   }
+  return room->Take(*changes);
 }
 
 Result<std::optional<int64_t>> CursorOf(const json::object& arguments) {
@@ -62,10 +73,7 @@ ToolResult WaitForChanges(const ToolCall& call) {
     Step& step = **next;
     const bool fits = !step.reload && room.Take(step.changes);
     if (!fits && !changes.empty()) break;  // the next call begins with it
-    if (!fits) {
-      KeepKeysOnly(table.columns(), &step.changes);
-      reload = step.reload || !room.Take(step.changes);
-    }
+    if (!fits) reload = step.reload || !TakeShortened(table.columns(), &step.changes, &room);
     if (changes.empty()) deadline = client::In(kGathering);
     if (!reload) changes.insert(changes.end(), step.changes.begin(), step.changes.end());
     cursor = step.position;

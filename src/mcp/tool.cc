@@ -170,9 +170,9 @@ std::string QuotedTable(std::string_view name) {
 }
 
 bool ResultRoom::Take(const json::value& value) {
-  const size_t bytes = client::CompactJson(value).size() + 1;
-  if (bytes > left_) return false;
-  left_ -= bytes;
+  const size_t bytes = client::CompactJson(value).size();
+  if (!Fits(bytes)) return false;
+  left_ -= bytes + 1;  // with a comma
   return true;
 }
 

@@ -45,6 +45,7 @@ class ResultRoom {
   explicit ResultRoom(const Settings& settings) : left_(settings.max_result_bytes - kFrameBytes) {}
   // False, and nothing is taken, when the JSON of `value` does not fit.
   bool Take(const boost::json::value& value);
+  [[nodiscard]] bool Fits(size_t json_bytes) const { return json_bytes < left_; }
 
  private:
   static constexpr size_t kFrameBytes = 512;  // for names of members, counts and a note

@@ -101,7 +101,9 @@ class TestMcpTools(McpCase):
         self.assertEqual(len(catch_up()), 260)
         self.assertEqual(rows, dict(self.ann.rows(NOTES)))
         insert(self.ann, [400], "z" * 20000)
-        self.assertEqual(catch_up(), [{"type": "written", "row": {"id": 400}, "key_only": True}])
+        insert(self.ann, [401], "small")
+        large, small = catch_up()
+        self.assertEqual((large, small["row"]["body"]), ({"type": "written", "row": {"id": 400}, "key_only": True}, "small"))
 
     def test_changes_have_their_key_although_it_is_not_selected(self):
         self.root.sql("CREATE TABLE app.pairs (a INT, b INT, body TEXT, PRIMARY KEY (a, b)) WITH (TYPE = 'USER')")
