@@ -97,6 +97,8 @@ class LineEditor::Editing {
   int Paste();
   // Readline has finished: with a line, or nullptr at the end of input.
   void Finish(char* line);
+  // The next byte for readline. After Ctrl+C it is NUL, which changes no text.
+  int ReadKey();
   void NeedsDrawing() { dirty_ = true; }
 
  private:
@@ -158,6 +160,7 @@ LineEditor::Editing* current = nullptr;
 // The callbacks, and which keys they are bound to.
 struct KeyBindings {
   static void Finished(char* line) { current->Finish(line); }
+  static int ReadKey(FILE*) { return current->ReadKey(); }
   static void Redisplay() {
     if (current != nullptr) current->NeedsDrawing();
   }
@@ -272,6 +275,17 @@ LineEditor::Editing::Event LineEditor::Editing::Wait(int timeout_ms) {
       return Event::kRedraw;
     }
     if (entries[0].revents != 0) return Event::kInput;
+  }
+}
+
+int LineEditor::Editing::ReadKey() {
+  for (;;) {
+    char byte = 0;
+    const ssize_t n = ReadWaitingByte(&byte);
+    if (n == 1) return static_cast<unsigned char>(byte);
+    if (n == 0 || errno != EAGAIN) return n != 0 && RL_ISSTATE(RL_STATE_READCMD) ? READERR : EOF;
+    pollfd entries[2] = {{STDIN_FILENO, POLLIN, 0}, {editor_->interrupt_->fd(), POLLIN, 0}};
+    if (poll(entries, 2, -1) > 0 && entries[1].revents != 0) return 0;
   }
 }
 
@@ -453,6 +467,7 @@ int LineEditor::Editing::Paste() {
       if (event == Event::kRedraw || (event == Event::kInput && InputIsWaiting())) continue;
       break;
     }
+    const UnblockedInput unblocked;
     // Byte by byte: what follows the end belongs to the keys.
     for (; waiting > 0 && !ended; --waiting) {
       char byte = 0;
@@ -500,7 +515,7 @@ void LineEditor::Editing::RunMenu() {
       key = decoder.Flush();
     } else {
       char byte = 0;
-      if (read(STDIN_FILENO, &byte, 1) == 1) {
+      if (ReadWaitingByte(&byte) == 1) {
         key = decoder.Feed(byte);
       } else {
         state = HistoryMenu::State::kCancelled;
@@ -533,6 +548,7 @@ LineEditor::LineEditor(History* history, const NameCatalog* names, InterruptSign
   rl_initialize();
   rl_variable_bind("enable-bracketed-paste", "on");
   rl_variable_bind("horizontal-scroll-mode", "off");
+  rl_getc_function = KeyBindings::ReadKey;
   rl_redisplay_function = KeyBindings::Redisplay;
   KeyBindings::Bind();
   using_history();

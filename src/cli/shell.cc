@@ -266,7 +266,8 @@ bool ReadPlainLine(std::string_view prompt, InterruptSignal* interrupt, std::str
     }
     if (entries[0].revents == 0) continue;
     char byte = 0;
-    const ssize_t n = read(STDIN_FILENO, &byte, 1);
+    const ssize_t n = ReadWaitingByte(&byte);
+    if (n < 0 && errno == EAGAIN) continue;
     if (n <= 0) return !line->empty();
     if (byte == '\n') return true;
     if (line->size() < kMaxPending) *line += byte;

@@ -91,7 +91,7 @@ class Interruption {
     epoll_event event{};
     char key = 0;
     if (!keys_.active() || epoll_wait(fd_, &event, 1, 0) != 1) return false;
-    return read(STDIN_FILENO, &key, 1) != 1 || key == 'q' || key == 'Q';
+    return ReadWaitingByte(&key) != 1 || key == 'q' || key == 'Q';
   }
 
  private:

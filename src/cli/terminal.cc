@@ -1,6 +1,7 @@
 // termios, the window size and signalfd.
 #include "cli/terminal.h"
 
+#include <fcntl.h>
 #include <sys/ioctl.h>
 #include <sys/signalfd.h>
 #include <termios.h>
@@ -124,6 +125,19 @@ int SignalQueue::Take() {
   signalfd_siginfo info;
   if (fd_ < 0 || read(fd_, &info, sizeof info) != static_cast<ssize_t>(sizeof info)) return 0;
   return static_cast<int>(info.ssi_signo);
+}
+
+UnblockedInput::UnblockedInput() : flags_(fcntl(STDIN_FILENO, F_GETFL)) {
+  if (flags_ >= 0) fcntl(STDIN_FILENO, F_SETFL, flags_ | O_NONBLOCK);
+}
+
+UnblockedInput::~UnblockedInput() {
+  if (flags_ >= 0) fcntl(STDIN_FILENO, F_SETFL, flags_);
+}
+
+ssize_t ReadWaitingByte(char* byte) {
+  const UnblockedInput unblocked;
+  return read(STDIN_FILENO, byte, 1);
 }
 
 bool InterruptSignal::Take() {

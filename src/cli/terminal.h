@@ -1,6 +1,8 @@
 // Properties of the terminal, and prompts for the user.
 #pragma once
 
+#include <sys/types.h>
+
 #include <csignal>
 #include <cstddef>
 #include <initializer_list>
@@ -63,6 +65,21 @@ class InterruptSignal {
  private:
   SignalQueue queue_;
 };
+
+// While it lives, a read of standard input fails with EAGAIN instead of waiting. Ctrl+C discards
+// the input that poll() has just reported, and a waiting read would not notice the interrupt.
+class UnblockedInput {
+ public:
+  UnblockedInput();
+  ~UnblockedInput();
+  UnblockedInput(const UnblockedInput&) = delete;
+  UnblockedInput& operator=(const UnblockedInput&) = delete;
+
+ private:
+  const int flags_;
+};
+// One such read.
+ssize_t ReadWaitingByte(char* byte);
 
 // Single keys instead of lines from standard input, without echo, while it lives; does nothing when
 // that is no terminal.

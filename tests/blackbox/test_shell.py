@@ -254,6 +254,16 @@ class TestShellEditing(ShellCase):
         t.send(CTRL_C)
         t.wait_for("Command cancelled")
 
+    def test_ctrl_c_is_noticed_although_it_discards_keys_that_were_about_to_be_read(self):
+        t = self.shell()
+        for i in range(300):
+            t.send("x%d" % i)
+            t.wait_line("x%d" % i)
+            seen = len(t.raw)
+            t.send(UP * (i % 20))
+            t.send(CTRL_C)
+            t.wait(lambda t: b"Command cancelled" in t.raw[seen:] or b"to exit" in t.raw[seen:], "the answer to Ctrl+C")
+
     def test_long_lines_typed_without_bracketed_paste_run_too(self):
         t = self.shell()
         t.send("SELECT '" + "x" * 3000 + "' AS w;" + ENTER)
