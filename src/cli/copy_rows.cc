@@ -418,10 +418,24 @@ std::string FileText(const client::SqlResult& result, FileFormat format) {
   return array + "\n]\n";
 }
 
+bool MayChangeRows(std::string_view sql) {
+  if (client::IsReadOnlyText(sql)) return false;
+  for (SqlScanner scanner(sql); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (IsOneOf(AsciiLower(token.In(sql)), {"insert", "update", "delete"})) return true;
+  }
+  return false;
+}
+
 Status CopyIntoFile(Context* context, const CopyRequest& request) {
   const bool query = request.subject.front() == '(';
   const std::string sql = query ? request.subject.substr(1, request.subject.size() - 2)
                                 : fmt::format("SELECT * FROM {}", request.subject);
+  // The change would be committed also if its rows never reach the file.
+  if (MayChangeRows(sql)) {
+    context->FailTransaction();
+    return Wrong("\\copy takes a query, not a statement that changes rows");
+  }
   KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql));
   KDB_RETURN_IF_ERROR(reply.ToStatus());
   client::HideSystemColumns(sql, &reply);
@@ -441,15 +455,8 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
     }
   }
   const std::string text = FileText(result, request.format);
-  // Opening the path would truncate what is there already.
   if (request.path == kStandardOutput) return WriteStandardOutput(text);
-  std::ofstream file(request.path, std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
-  if (!file) {
-    return Wrong(
-        fmt::format("File error: Failed to write {}: {}", request.path, std::strerror(errno)));
-  }
+  KDB_RETURN_IF_ERROR(OverwriteFile(request.path, text));
   context->output.PrintNote(fmt::format("{} rows copied", result.row_count));
   return Status::Ok();
 }

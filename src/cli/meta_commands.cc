@@ -197,7 +197,10 @@ Status DescribeEverything(Context* context, std::string_view rest) {
 Status As(Context* context, std::string_view rest) {
   const std::string_view user = WithoutQuotes(TakeWord(&rest));
   const std::string_view sql = WithoutSemicolon(rest);
-  if (user.empty() || sql.empty()) return ParseError("\\as requires a user and a SQL statement");
+  if (user.empty() || sql.empty()) {
+    if (context->piped) context->FailTransaction();  // as an unknown command does
+    return ParseError("\\as requires a user and a SQL statement");
+  }
   return RunSql(context, fmt::format("EXECUTE AS USER {} ({}\n)", client::QuoteLiteral(user), sql));
 }
 
@@ -211,7 +214,8 @@ Status Format(Context* context, std::string_view rest) {
     return Output::Reported();
   }
   context->output.set_format(*format);
-  PrintLine(fmt::format("Output format set to: {}", name));
+  const std::string line = fmt::format("Output format set to: {}", name);
+  context->piped ? context->output.PrintNote(line) : PrintLine(line);
   return Status::Ok();
 }
 

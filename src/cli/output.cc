@@ -1,13 +1,17 @@
 // Standard output is for answers, standard error for what went wrong.
 #include "cli/output.h"
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 
 #include "base/characters.h"
+#include "base/whole_number.h"
 #include "cli/external_program.h"
 #include "cli/terminal.h"
 #include "client/json.h"
@@ -28,15 +32,53 @@ Status WriteFailed(std::string_view where) {
                       errno == 0 ? "some of it is lost" : std::strerror(errno))};
 }
 
+// Opening such a path would empty the file that the caller has redirected it to.
+std::optional<int> DescriptorNamedBy(std::string_view path) {
+  constexpr std::string_view kDescriptors = "/dev/fd/";
+  if (path == "/dev/stdout") return STDOUT_FILENO;
+  if (path == "/dev/stderr") return STDERR_FILENO;
+  if (!path.starts_with(kDescriptors)) return std::nullopt;
+  return ParseWhole<int>(path.substr(kDescriptors.size()));
+}
+
+// Keeps the former content if the disk has no room for `bytes`.
+bool MakeEmpty(int fd, size_t bytes) {
+  struct stat about {};
+  if (fstat(fd, &about) != 0) return false;
+  if (!S_ISREG(about.st_mode)) return true;
+  if (bytes != 0 && fallocate(fd, 0, 0, static_cast<off_t>(bytes)) != 0 &&
+      (errno == ENOSPC || errno == EDQUOT || errno == EFBIG)) {
+    const int refusal = errno;
+    if (ftruncate(fd, about.st_size) == 0) errno = refusal;
+    return false;
+  }
+  return ftruncate(fd, 0) == 0;
+}
+
+Result<std::shared_ptr<FILE>> OpenEmptied(const std::string& path, size_t bytes) {
+  const std::optional<int> given = DescriptorNamedBy(path);
+  const int fd = given ? fcntl(*given, F_DUPFD_CLOEXEC, 0)
+                       : open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  if (fd < 0) return WriteFailed(path);
+  FILE* const file = given || MakeEmpty(fd, bytes) ? fdopen(fd, "w") : nullptr;
+  if (file != nullptr) return std::shared_ptr<FILE>(file, std::fclose);
+  Status failed = WriteFailed(path);
+  close(fd);
+  return failed;
+}
+
 }  // namespace
 
 Status Output::WriteTo(const std::string& path) {
   file_.reset();
   if (path.empty()) return Status::Ok();
-  FILE* file = std::fopen(path.c_str(), "we");
-  if (file == nullptr) return WriteFailed(path);
-  file_ = std::shared_ptr<FILE>(file, std::fclose);
+  KDB_ASSIGN_OR_RETURN(file_, OpenEmptied(path, 0));
   return Status::Ok();
+}
+
+Status OverwriteFile(const std::string& path, std::string_view text) {
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FILE> file, OpenEmptied(path, text.size()));
+  return Write(file.get(), text) ? Status::Ok() : WriteFailed(path);
 }
 
 Status Output::WriteAnswer(std::string_view text) const {

@@ -63,6 +63,8 @@ class Output {
   client::TimestampFormat timestamps_;
 };
 
+// If the disk has no room for `text`, the file stays as it was, where its file system can tell so.
+Status OverwriteFile(const std::string& path, std::string_view text);
 // Writes and flushes. It also fails if an earlier write to standard output has failed.
 Status WriteStandardOutput(std::string_view text);
 // A line for people on standard output. The program reports a failure when it ends.

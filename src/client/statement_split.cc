@@ -20,7 +20,7 @@ std::vector<std::string> SplitStatements(std::string_view text) {
   bool content = false;
   while (!scanner.AtEnd()) {
     const SqlToken token = scanner.Next();
-    if (IsContent(token)) content = true;
+    if (IsContent(token) || scanner.open()) content = true;
     if (token.symbol != ';') continue;
     if (content) statements.emplace_back(Trim(text.substr(begin, token.offset - begin)));
     begin = token.end();

@@ -99,7 +99,8 @@ Result<std::optional<ScriptStatement>> ScriptReader::Next() {
         closed = true;
         last = token.end();
       } else if (first == std::string_view::npos) {
-        if (!token.is_blank_or_comment()) {
+        // The server refuses a comment without an end, which may have swallowed statements.
+        if (!token.is_blank_or_comment() || (ended_ && scanner.open())) {
           first = token.offset;
         } else if (!scanner.AtEnd()) {  // a token at the end of the block may go on behind it
           settled = token.end();

@@ -2,6 +2,7 @@
 import json
 import os
 import random
+import subprocess
 
 from kalamcli import ServedCase
 from kalamdb import GENEROUS, Server
@@ -35,6 +36,17 @@ class TestCopy(ServedCase):
             self.assertEqual(self.ok("-c", "\\copy origin TO %s" % path), "3 rows copied\n")
             self.assertEqual(self.ok("-c", "\\copy default.copy FROM '~/%s';" % name), "3 rows copied\n")
             self.assertEqual(self.rows("copy"), self.rows("origin"), name)
+
+    def test_what_a_file_held_is_not_lost_by_accident(self):
+        path = self.write("former.csv", "former\n")
+        copy = self.command("-c", "\\copy (SELECT repeat('x', 100000)) TO " + path)
+        small_disk = subprocess.run(["bash", "-c", 'trap "" XFSZ; ulimit -f 8; "$@"', "-", *copy], capture_output=True, text=True, env=self.environment())
+        self.assertIn("File too large", small_disk.stderr)
+        with open(path, "a") as log:
+            script = "\\format csv\n\\o /dev/stdout\nSELECT 1 AS a;\n\\copy (SELECT 2 AS b) TO /dev/fd/1 csv\n"
+            subprocess.run(self.command(), input=script, text=True, stdout=log, stderr=subprocess.DEVNULL, env=self.environment(), check=True)
+        with open(path) as log:
+            self.assertEqual(log.read().split(), ["former", "a", "1", "b", "2"])
 
     def test_identities_and_far_dates_come_back(self):
         self.root.sql("CREATE TABLE order_seq (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, d DATE);"

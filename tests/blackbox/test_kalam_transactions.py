@@ -11,6 +11,7 @@ from kalamdb import Server
 
 ROWS = [[1, "x"], [2, "y"]]
 EMPTY = "DELETE FROM default.t WHERE true;\n"
+OPEN_COMMENT = "/* loads data/*.csv */\nINSERT INTO default.t VALUES (3, 'z');\n"  # comments nest
 
 
 class TestKalamTransactions(KalamCase):
@@ -29,12 +30,20 @@ class TestKalamTransactions(KalamCase):
         refused = self.write("refused.sql", "BEGIN ISOLATION LEVEL SERIALIZABLE;")
         for text in ("BEGIN;\n" + EMPTY + "\\i %s\nCOMMIT;\n" % long,
                      "BEGIN;\n" + EMPTY + "\\i\nCOMMIT;\n",
+                     "BEGIN;\n" + EMPTY + "\\as root\nCOMMIT;\n",
+                     "BEGIN;\n\\i %s\nCOMMIT;\n" % self.write("open.sql", EMPTY + OPEN_COMMENT),
+                     "\\copy (DELETE FROM default.t WHERE true RETURNING *) TO /no/such.csv\n",
                      "BEGIN;\n" + EMPTY + "\\cpy default.t from rows.csv\nCOMMIT;\n",
                      "\\i %s\n" % refused + EMPTY + "ROLLBACK;\n",
                      "INSERT INTO default.t VALUES (1, 'twice'); BEGIN;\n" + EMPTY + "ROLLBACK;\n",
                      "\ufeffBEGIN;\n" + EMPTY + "ROLLBACK;\n"):
             self.kalam(text=text)
             self.assertEqual(self.rows(), ROWS, text)
+
+    def test_a_comment_without_an_end_is_an_error(self):
+        script = "SELECT 1;\n" + OPEN_COMMENT
+        self.assertIn("Unterminated block comment", self.fails("-f", self.write("open.sql", script)))
+        self.assertIn("Unterminated block comment", self.kalam(text=script).stderr)
 
     def test_a_rollback_that_is_refused_is_not_forgotten(self):
         text = b"BEGIN;\n" + EMPTY.encode() + b"ROLLBACK; -- annul\xe9\nCOMMIT;\n"
