@@ -41,6 +41,7 @@ TEST(StatementSplit, KeepsAnOpenQuoteInOnePiece) {
   EXPECT_EQ(SplitStatements("SELECT 'a; b"), Statements{"SELECT 'a; b"});
   EXPECT_EQ(SplitStatements("SELECT E'a\\"), Statements{"SELECT E'a\\"});
   EXPECT_EQ(SplitStatements("SELECT $x$ a; $y$"), Statements{"SELECT $x$ a; $y$"});
+  EXPECT_EQ(SplitStatements("X; /* a /* b */ Y;"), (Statements{"X", "/* a /* b */ Y;"}));
 }
 
 TEST(StatementEnd, KnowsWhenATypedTextIsComplete) {
