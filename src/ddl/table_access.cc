@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <boost/json.hpp>
+#include <set>
 
 #include "binder/own_rows.h"
 #include "sql/names.h"
@@ -70,6 +71,25 @@ Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInf
   const bool grows = old == nullptr || wanted.full_bytes() > old->full_bytes();
   return grows && deps.checks_actor && !IsTrusted(scope.role) ? wanted.charge.CheckSize()
                                                               : Status();
+}
+
+Status CheckReferredSize(const Deps& deps, const Scope& scope, const catalog::TableInfo& table) {
+  constexpr size_t kMostBytes = 4 << 20;
+  if (!deps.checks_actor || IsTrusted(scope.role)) return {};
+  std::set<TableId> seen;
+  size_t bytes = 0;
+  for (const catalog::ReferenceInfo& reference : table.references) {
+    if (reference.table == 0 || !seen.insert(reference.table).second) continue;
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr referred,
+                         deps.sources.catalog->FindTableOrNull(reference.table));
+    bytes += referred == nullptr ? 0 : referred->full_bytes();
+    if (bytes <= kMostBytes || seen.size() == 1) continue;
+    return LimitExceeded(fmt::format(
+        "the definitions of the tables that {} refers to have more than {} KiB together; add or "
+        "drop its foreign keys one at a time",
+        table.qualified(), kMostBytes >> 10));
+  }
+  return {};
 }
 
 Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted) {

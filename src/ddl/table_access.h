@@ -36,6 +36,9 @@ Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::T
 // catalog has prepared; `old` is null for a new one. It never refuses an undo.
 Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInfo* old,
                    const catalog::TableInfo& wanted);
+// Call it before `table` is created or dropped. That writes the definitions of all tables
+// that it refers to in one commit. kLimit: they are too large together for an ordinary account.
+Status CheckReferredSize(const Deps& deps, const Scope& scope, const catalog::TableInfo& table);
 
 // Whether the account may bring the namespace to its tables in the catalog and `more` new ones.
 // Each table takes memory and disk as long as it is there.

@@ -149,6 +149,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   for (const catalog::CheckInfo& check : table.checks) {
     if (check.type.empty()) KDB_RETURN_IF_ERROR(CheckNewCondition(check.text));
   }
+  KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, table));
   catalog::TablePtr created;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
                        catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
@@ -202,6 +203,7 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
                        ReferrersOf(deps, scope.role, *table));
   if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
+  KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, *table));
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
   KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, is_gone, &change));
   jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);

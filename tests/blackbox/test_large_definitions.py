@@ -28,6 +28,22 @@ class LargeDefinitions(unittest.TestCase):
             self.assertEqual(root.rows("SELECT table_name FROM information_schema.tables WHERE table_name = 'w799'"), [["w799"]])
             self.assertLess(server.peak_mebibytes(), 45)
 
+    def test_one_statement_does_not_write_many_large_definitions(self):
+        with Server() as server:
+            server.login().sql("CREATE NAMESPACE a; CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+            ann = server.login("ann")
+            columns = ", ".join("c%d TEXT DEFAULT '%s'" % (i, "x" * 16000) for i in range(15))
+            for parent in "pq":
+                ann.sql("CREATE USER TABLE a.%s (id INT PRIMARY KEY, k INT, %s)" % (parent, columns))
+            create = "CREATE USER TABLE a.%s (id INT PRIMARY KEY, p INT REFERENCES a.p, q INT REFERENCES a.q)"
+            ann.sql(create % "early")
+            for parent in "pq":
+                for version in range(10):
+                    ann.sql("ALTER TABLE a.%s ALTER k SET DEFAULT %d" % (parent, version))
+            for sql in (create % "late", "DROP TABLE a.early"):
+                self.assertIn("one at a time", ann.error(sql).message)
+            ann.sql("ALTER TABLE a.early DROP CONSTRAINT early_p_fkey; DROP TABLE a.early")
+
     def test_types_do_not_change_for_ever(self):
         with Server() as server:
             root = server.login()
