@@ -28,6 +28,7 @@ struct SharedAnswer : std::enable_shared_from_this<SharedAnswer> {
   bool busy = false;             // waits for its pause or for a worker, or runs
   uint64_t waiting_run = 0;      // its number, until a worker takes it
   std::set<std::string> queues;  // the accounts in whose queues that run waits
+  int runs_without_memory = 0;
   int64_t pause_end_micros = 0;
   int64_t alarm_millis = 0;  // when a timer will make it due; 0: none will
   std::string payer;         // the account that is charged for it
@@ -47,6 +48,9 @@ constexpr int64_t kRunIntervalMicros = 100'000;
 constexpr int64_t kPausePerRun = 4;
 // The pause after a run has failed for a temporary reason.
 constexpr int64_t kRetryPauseMicros = 1'000'000;
+// The analytical engine refuses memory to whichever query asks next, also if another one has taken it.
+// An answer that has had enough before ends only after so many such refusals in a row.
+constexpr int kMostRunsWithoutMemory = 10;
 // A run that waits for so long behind other runs of an account also enters the queue of another.
 constexpr int64_t kPatienceMillis = 250;
 // An answer for which more changes wait reads the table instead.
@@ -472,11 +476,15 @@ void AnswerBook::AfterRun(SharedAnswer& shared, int64_t began_micros,
   // not.
   const int64_t pause = shared.current == nullptr ? 0 : (now - began_micros) * kPausePerRun;
   shared.pause_end_micros = std::max(began_micros + kRunIntervalMicros, now + pause);
+  const bool lacks_memory =
+      outcome.status().reason() == Reason::kQueryMemory && shared.current != nullptr;
+  shared.runs_without_memory = lacks_memory ? shared.runs_without_memory + 1 : 0;
   if (outcome.ok()) {
     Finish(shared, std::move(**outcome));
   } else if (outcome.code() == ErrorCode::kRetry) {
     shared.due = true;
-  } else if (outcome.code() == ErrorCode::kUnavailable) {
+  } else if (outcome.code() == ErrorCode::kUnavailable ||
+             (lacks_memory && shared.runs_without_memory < kMostRunsWithoutMemory)) {
     shared.due = true;
     shared.pause_end_micros = std::max(shared.pause_end_micros, now + kRetryPauseMicros);
   } else {

@@ -309,6 +309,17 @@ class TestAnswers(unittest.TestCase):
         self.assertEqual([len(self.live(self.bob).subscribe(sql).rows) for sql in queries], [2, 0])
         self.assertTrue(ann.queue_of("0").empty(), "her first query still runs")
 
+    def test_an_answer_outlasts_a_run_that_gets_no_memory(self):
+        t = self.table("(1, 'a', 1)")
+        sql = "SELECT length(string_agg(repeat('x', x.n), '')) AS bytes FROM %s x, generate_series(1, 400)" % t
+        answer = self.live().subscribe(sql)
+        runs = lambda: self.root.value("SELECT metric_value FROM system.stats WHERE metric_name = 'live_answer_runs'")
+        before = int(runs())
+        self.root.sql("UPDATE %s SET n = 1000000 WHERE id = 1" % t)
+        until(lambda: int(runs()) >= before + 2, "it tries again")
+        self.root.sql("UPDATE %s SET n = 2 WHERE id = 1" % t)
+        self.assertEqual([int(row["bytes"]) for row in answer.next()["rows"]], [800])
+
     def test_what_is_refused(self):
         t = self.table(",".join("(%d, 'a', 0)" % i for i in range(101)))
         for sql, more, code in (("SELECT COUNT(*) FROM {t} WHERE NOW() > '2020-01-01'", {}, "INVALID_SQL"),
