@@ -18,8 +18,8 @@ constexpr int64_t kStatsPeriodMicros = 30'000'000;
 // Each layer is made from those before it, and is destroyed before them. A layer reaches those
 // above it only through this class, through their listeners, or through Runtime::serving.
 struct Assembly::Impl final : shard::CommitObserver {
-  Impl(ServerConfig config, Logger* log, cluster::Node* node, bool follows, int64_t started_micros)
-      : runtime{std::move(config), log, node, follows, started_micros} {}
+  Impl(ServerConfig config, Logger* log, ProcessParts* parts, cluster::Node* node, bool follows)
+      : process(*parts), runtime{std::move(config), log, node, follows, parts->started_micros} {}
   // Threads run through all layers, so they end before any layer does, also after a failed Open.
   ~Impl() override { Stop(); }
 
@@ -35,6 +35,7 @@ struct Assembly::Impl final : shard::CommitObserver {
     sql.OnDecided(due);
   }
 
+  ProcessParts& process;
   Runtime runtime;
   DataLayer data{&runtime};
   ServiceLayer services{&runtime, &data};
@@ -52,7 +53,7 @@ Status Assembly::Impl::Open(Succession* before) {
   KDB_RETURN_IF_ERROR(runtime.Open([this] { ShedCaches(); }));
   KDB_RETURN_IF_ERROR(data.Open(std::move(before->store), this));
   KDB_RETURN_IF_ERROR(services.Open());
-  services.authenticator->issuers().Adopt(before->issuer_keys);
+  services.authenticator->issuers().Adopt(process.issuer_keys);
   KDB_RETURN_IF_ERROR(sql.Open());
   services.users->set_on_rights_changed([this](std::string_view user) {
     sql.OnRightsChanged(user);
@@ -60,7 +61,7 @@ Status Assembly::Impl::Open(Succession* before) {
   });
   if (!runtime.follows) KDB_RETURN_IF_ERROR(services.EnsureRecords());
   data.StartFollowing();
-  KDB_RETURN_IF_ERROR(network.Open(&before->sockets));
+  KDB_RETURN_IF_ERROR(network.Open(&process, &before->sockets));
   services.StartWork();
   return {};
 }
@@ -68,9 +69,10 @@ Status Assembly::Impl::Open(Succession* before) {
 Assembly::Assembly(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 
 Result<std::unique_ptr<Assembly>> Assembly::Open(ServerConfig config, Logger* log,
-                                                 cluster::Node* node, Succession* before) {
+                                                 ProcessParts* process, cluster::Node* node,
+                                                 Succession* before) {
   const bool follows = node != nullptr && node->Begin() != cluster::Duty::kLead;
-  auto impl = std::make_unique<Impl>(std::move(config), log, node, follows, before->started_micros);
+  auto impl = std::make_unique<Impl>(std::move(config), log, process, node, follows);
   KDB_RETURN_IF_ERROR(impl->Open(before));
   if (node != nullptr) node->OnServing();
   return std::unique_ptr<Assembly>(new Assembly(std::move(impl)));
@@ -120,7 +122,7 @@ void Assembly::StopForNext(Succession* next) {
   impl_->data.store->set_cold_rows(nullptr);
   impl_->data.store->Resume();
   next->store = std::move(impl_->data.store);
-  next->issuer_keys = impl_->services.authenticator->issuers().cache();
+  impl_->process.issuer_keys = impl_->services.authenticator->issuers().cache();
 }
 
 std::string Assembly::Unfinished() const {

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string>
 
-#include "auth/issuers.h"
+#include "assembly/process_parts.h"
 #include "base/activity.h"
 #include "base/logging.h"
 #include "base/status.h"
@@ -22,21 +22,20 @@
 
 namespace kalamdb::server {
 
-// What a cluster node's server hands over to its successor. The first server gets only the time.
+// What a cluster node's server hands over to its successor.
 struct Succession {
   std::unique_ptr<storage::HotStore> store;
   OpenSockets sockets;
-  auth::Issuers::Cache issuer_keys;
-  int64_t started_micros = 0;  // of the process, by the monotonic clock
 };
 
 class Assembly {
  public:
-  // `config` is kept; `log` outlives the server, and so does `node`, which is null without a
+  // `config` is kept; `log` and `process` outlive the server, and so does `node`, which is null without a
   // cluster. Serves from the moment it returns. Errors: data directory of another format or in use,
   // address taken, ... It takes what it needs out of `before`.
   static Result<std::unique_ptr<Assembly>> Open(ServerConfig config, Logger* log,
-                                                cluster::Node* node, Succession* before);
+                                                ProcessParts* process, cluster::Node* node,
+                                                Succession* before);
   // Stops if Stop was not called, and closes the store.
   ~Assembly();
 

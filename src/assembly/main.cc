@@ -103,8 +103,7 @@ bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
 // One server after the other, each for a duty of this node; a server without a cluster has one.
 Status Serve(const ServerConfig& config, const CommandLine& options, int signals, Ending* ending,
              Logger* log) {
-  SystemClock clock;
-  const int64_t started_micros = clock.MonotonicMicros();
+  ProcessParts process;
   std::unique_ptr<cluster::Node> node;
   const cluster::NodeOptions membership =
       config.cluster.enabled ? NodeOptionsOf(config) : cluster::NodeOptions();
@@ -115,15 +114,15 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       return InvalidOperation(
           "a backup waits to take the place of the data: start once without [cluster]");
     }
-    KDB_ASSIGN_OR_RETURN(node,
-                         cluster::Enter(membership, options.first_node, signals, &clock, log));
+    KDB_ASSIGN_OR_RETURN(
+        node, cluster::Enter(membership, options.first_node, signals, &process.clock, log));
   } else {
     KDB_RETURN_IF_ERROR(
         cluster::PrepareToRunAlone(storage::DataDirectory(config.storage.data_path)));
   }
-  Succession succession{.started_micros = started_micros};
+  Succession succession;
   for (bool ready = false;;) {
-    auto server = Assembly::Open(config, log, node.get(), &succession);
+    auto server = Assembly::Open(config, log, &process, node.get(), &succession);
     if (!server.ok()) {
       // The node was told to do something else meanwhile.
       if (node == nullptr || !IsReadable(node->alarm())) return server.status();
@@ -156,11 +155,9 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       return StorageError("this node had to leave the cluster; the log says why");
     }
     if (next != cluster::Duty::kCopy) continue;
-    // A copy takes long: clients go elsewhere.
-    succession = {.issuer_keys = std::move(succession.issuer_keys),
-                  .started_micros = started_micros};
+    succession = {};  // a copy takes long: clients go elsewhere
     node.reset();
-    KDB_ASSIGN_OR_RETURN(node, cluster::EnterAgain(membership, signals, &clock, log));
+    KDB_ASSIGN_OR_RETURN(node, cluster::EnterAgain(membership, signals, &process.clock, log));
   }
 }
 

@@ -34,14 +34,21 @@ RouteDeps NetworkLayer::MakeRouteDeps() const {
   return deps;
 }
 
-Status NetworkLayer::Open(OpenSockets* sockets) {
-  if (runtime_.config.logging.otlp.enabled) {
-    telemetry =
-        std::make_unique<Telemetry>(runtime_.config.logging.otlp, &runtime_.clock, runtime_.log);
+Status NetworkLayer::Open(ProcessParts* process, OpenSockets* sockets) {
+  const ServerConfig& config = runtime_.config;
+  if (config.logging.otlp.enabled && process->telemetry == nullptr) {
+    process->telemetry =
+        std::make_unique<Telemetry>(config.logging.otlp, &process->clock, runtime_.log);
+  }
+  if (!config.server.tls_cert.empty() && process->tls == nullptr) {
+    KDB_ASSIGN_OR_RETURN(process->tls,
+                         net::TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key,
+                                                &process->clock, runtime_.log));
   }
   ServerDeps deps;
   deps.config = &runtime_.config;
-  deps.telemetry = telemetry.get();
+  deps.telemetry = process->telemetry.get();
+  deps.tls = process->tls.get();
   deps.clock = &runtime_.clock;
   deps.log = runtime_.log;
   deps.authenticator = services_.authenticator.get();

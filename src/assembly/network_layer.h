@@ -3,11 +3,11 @@
 
 #include <memory>
 
+#include "assembly/process_parts.h"
 #include "assembly/sql_layer.h"
 #include "routes/forwarder.h"
 #include "routes/route_deps.h"
 #include "server/http_server.h"
-#include "server/telemetry.h"
 
 namespace kalamdb::server {
 
@@ -17,11 +17,10 @@ class NetworkLayer {
       : runtime_(*runtime), data_(*data), services_(*services), sql_(*sql) {}
 
   // Serves from now on. `sockets`: those that the node's previous server has left open.
-  Status Open(OpenSockets* sockets);
+  Status Open(ProcessParts* process, OpenSockets* sockets);
   // `kept` gets the sockets for the node's next server; null: there is none.
   void Stop(OpenSockets* kept);
 
-  std::unique_ptr<Telemetry> telemetry;  // null: not configured
   std::unique_ptr<Forwarder> forwarder;  // null: this server is alone
   std::unique_ptr<HttpServer> http;
 

@@ -198,11 +198,6 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
   const ServerConfig& config = *deps.config;
   KDB_ASSIGN_OR_RETURN(context.proxies,
                        net::ProxyRules::Parse(config.security.trusted_proxy_ranges));
-  if (!config.server.tls_cert.empty()) {
-    KDB_ASSIGN_OR_RETURN(context.tls,
-                         net::TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key,
-                                                deps.clock, deps.log));
-  }
   OpenSockets sockets = inherited == nullptr ? OpenSockets() : std::move(*inherited);
   if (!sockets.http.open()) {
     KDB_ASSIGN_OR_RETURN(
@@ -288,7 +283,7 @@ ServerStats HttpServer::stats() const {
   s.websockets = c.websockets.load();
   s.websockets_peak = c.websockets_peak.load();
   s.slow_clients_closed = c.slow_clients_closed.load();
-  if (c.tls) s.certificate_expires_seconds = c.tls->expires_seconds();
+  if (c.deps.tls) s.certificate_expires_seconds = c.deps.tls->expires_seconds();
   s.connection_bytes =
       (s.connections - std::min(s.connections, s.websockets)) * sizeof(HttpConnection) +
       s.websockets * sizeof(WsConnection);

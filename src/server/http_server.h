@@ -22,6 +22,7 @@
 #include "config/config.h"
 #include "engine/sql_service.h"
 #include "live/session.h"
+#include "net/tls.h"
 #include "server/open_sockets.h"
 #include "workers/workers.h"
 
@@ -49,6 +50,7 @@ struct ServerDeps {
   cluster::Gate* cluster = nullptr;
   bool follows = false;                          // another node decides
   Telemetry* telemetry = nullptr;                // may be null
+  net::TlsEndpoint* tls = nullptr;               // null: connections are not encrypted
   ActivityMonitor* activity = nullptr;           // may be null; touched by every request
   std::shared_ptr<MemoryBudget> request_memory;  // of all bodies; null: one by the configuration
   SendMemory* send_memory = nullptr;             // counts the queues of live queries; may be null

@@ -315,7 +315,7 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   if (wire == Wire::kPostgres)
     return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, crowded);
   std::unique_ptr<net::TlsSession> tls;
-  if (context_->tls && !(tls = context_->tls->Accept(fd))) return;
+  if (context_->deps.tls && !(tls = context_->deps.tls->Accept(fd))) return;
   net::Transport transport(std::move(socket), std::move(tls));
   if (context_->has_successor) return Park({std::move(transport), peer});
   if (crowded) {

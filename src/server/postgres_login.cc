@@ -40,7 +40,7 @@ void PostgresConnection::OnGreeting(std::string_view body) {
       return;
     case Kind::kEncrypt: {
       std::unique_ptr<net::TlsSession> tls =
-          context.tls == nullptr || encrypted() ? nullptr : context.tls->Accept(fd());
+          context.deps.tls == nullptr || encrypted() ? nullptr : context.deps.tls->Accept(fd());
       if (tls == nullptr) {
         loop_->answers() += 'N';
         return;
@@ -65,7 +65,7 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
     message.Int32(kMajor << 16).Int32(static_cast<int64_t>(start.unknown_options.size()));
     for (const std::string& option : start.unknown_options) message.Text(option);
   }
-  if (context.tls != nullptr && !has_private_line()) {
+  if (context.deps.tls != nullptr && !has_private_line()) {
     return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
   }
   if (context.deps.follows) {

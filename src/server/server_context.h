@@ -59,7 +59,6 @@ struct ServerContext {
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
   const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
-  std::unique_ptr<net::TlsEndpoint> tls;         // null: connections are not encrypted
   const storage::DataDirectory data{config.storage.data_path};
   const std::string temp_directory = data.Path(storage::part::kTemporary);
   std::string api_address;  // host:port, as clients reach it

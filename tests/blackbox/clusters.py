@@ -49,6 +49,8 @@ class Cluster:
             peers = [(j, other) for j, other in enumerate(self.nodes) if j != i]
             node.extra += SECTION % (i + 1, node.host, node.port) + (settings[i] if settings else "")
             node.extra += "".join(PEER % (j + 1, other.host, other.port) for j, other in peers)
+            if more.get("tls"):
+                node.extra = node.extra.replace('api_addr = "http:', 'api_addr = "https:')
 
     def __enter__(self):
         self.nodes[0].options = ["--first-node"]

@@ -15,6 +15,7 @@ import threading
 import time
 import unittest
 
+from clusters import Cluster
 from kalamdb import GENEROUS, Live, Server
 from tlsproxy import Authority, openssl
 from wsloop import raise_file_limit
@@ -222,6 +223,16 @@ class TestTls(unittest.TestCase):
                 self.assertLess(time.monotonic(), deadline)
                 self.assertEqual(self.subject(server), "first")
             self.assertEqual(self.subject(server), "first")
+
+    def test_the_certificate_in_use_outlasts_a_change_of_the_leader(self):
+        files = [shutil.copy(source, os.path.join(self.directory, "shared" + source[-4:])) for source in self.first]
+        with Cluster(2, tls=(*files, self.authority.file), env={"SSL_CERT_FILE": self.authority.file}) as cluster:
+            cluster.settle()
+            shutil.copy(self.second[0], files[0])  # without its key
+            cluster.hand_to(next(node for node in cluster.nodes if node is not cluster.leader()))
+            for node in cluster.nodes:
+                node.login().sql("SELECT 1")
+                self.assertEqual(self.subject(node), "first")
 
     def test_silent_connections_are_small(self):
         raise_file_limit(CONNECTIONS + 1000)
