@@ -93,7 +93,7 @@ PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Lo
   PoolOptions o = Pool(name, kStatementNiceness, log);
   o.max_threads = std::max(kLeastLiveThreads, StatementThreads(config));
   o.share = share;
-  o.max_queued = o.max_queued_of_account * 5 / 4;  // so one account cannot fill the queue
+  o.max_queued = o.max_queued_of_account * 3 / 2;  // so one account cannot make the pool busy
   o.max_queued_of_account_when_busy = kQueuedLiveOfAccountWhenBusy;
   return o;
 }

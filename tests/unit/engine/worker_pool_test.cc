@@ -11,6 +11,8 @@
 #include <stdexcept>
 #include <thread>
 
+#include "workers/workers.h"
+
 namespace kalamdb::workers {
 namespace {
 
@@ -292,6 +294,21 @@ TEST(WorkerPool, TellsWhatRuns) {
   go.count_down();
   pool.Stop();
   EXPECT_TRUE(pool.Running().empty());
+}
+
+TEST(Workers, AFewAccountsCannotFillTheQueueOfLivePages) {
+  std::latch go(1);
+  Workers workers(ServerConfig(), 1, nullptr);
+  const auto fill = [&](const std::string& account) {
+    size_t taken = 0;
+    while (workers.pages.TryRun(account, [&] { go.wait(); })) ++taken;
+    return taken;
+  };
+  fill("ann");
+  EXPECT_GT(fill("bob"), 400u);
+  for (int i = 0; i < 20; ++i) EXPECT_GE(fill(std::to_string(i)), 16u);
+  go.count_down();
+  workers.Stop();
 }
 
 TEST(WorkerPool, WhoWasRefusedIsToldOnceThereIsRoom) {
