@@ -127,7 +127,7 @@ void NoteNotRun(Context* context, std::string_view sql) {
   context->FailTransaction();
 }
 
-Result<client::SqlReply> Send(Context* context, std::string_view sql) {
+Result<client::SqlReply> Send(Context* context, std::string_view sql, bool read_only = false) {
   if (context->transaction.empty()) context->transaction_failed = false;
   if (context->transaction_failed && client::FirstWord(sql) != "rollback") {
     if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) {
@@ -141,9 +141,9 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   if (context->transaction == kNotBegun &&
       client::TransactionEndIn(sql) == client::TransactionEnd::kRollback) {
     context->transaction.clear();
-    return Send(context, fmt::format("BEGIN; {}", sql));
+    return Send(context, fmt::format("BEGIN; {}", sql), read_only);
   }
-  if (AsciiLower(sql).find("file(") != std::string_view::npos) {
+  if (!read_only && AsciiLower(sql).find("file(") != std::string_view::npos) {
     const Result<client::FileCalls> files = client::TakeFileCalls(sql);
     if (!files.ok() || (!files->calls.empty() && !context->transaction.empty())) {
       context->FailTransaction();
@@ -162,7 +162,7 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
   const std::string transaction = opens ? "begin" : context->transaction;
   for (int64_t attempt = 0;; ++attempt) {
     Result<client::SqlReply> reply =
-        context->session->Execute(sql, {}, context->namespace_id, transaction);
+        context->session->Execute(sql, {}, context->namespace_id, transaction, read_only);
     NoteTransaction(context, sql, reply);
     AddExcerpt(sql, &reply);
     if (!client::IsNetworkError(reply.code())) return reply;
@@ -176,8 +176,8 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql) {
 
 }  // namespace
 
-Result<client::SqlReply> Execute(Context* context, std::string_view sql) {
-  Result<client::SqlReply> reply = Send(context, sql);
+Result<client::SqlReply> Execute(Context* context, std::string_view sql, bool read_only) {
+  Result<client::SqlReply> reply = Send(context, sql, read_only);
   Statistics& statistics = context->statistics;
   ++statistics.requests;
   if (!reply.ok() || !reply->ok()) ++statistics.failures;

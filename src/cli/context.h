@@ -51,7 +51,8 @@ struct Context {
 // as often as configured.
 // Files that it names by file('path') go along.
 Status RunSql(Context* context, std::string_view sql);
-Result<client::SqlReply> Execute(Context* context, std::string_view sql);
+// `read_only`: as in client::Session::Execute.
+Result<client::SqlReply> Execute(Context* context, std::string_view sql, bool read_only = false);
 // Execute for the user's own statements: if they do not reach the server, their transaction fails.
 Result<client::SqlReply> ExecuteGiven(Context* context, std::string_view sql);
 // Call it when the program ends. If a transaction is open, tries to roll it back and returns an

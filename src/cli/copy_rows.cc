@@ -418,25 +418,12 @@ std::string FileText(const client::SqlResult& result, FileFormat format) {
   return array + "\n]\n";
 }
 
-bool MayChangeRows(std::string_view sql) {
-  if (client::IsReadOnlyText(sql)) return false;
-  for (SqlScanner scanner(sql); !scanner.AtEnd();) {
-    const SqlToken token = scanner.Next();
-    if (IsOneOf(AsciiLower(token.In(sql)), {"insert", "update", "delete"})) return true;
-  }
-  return false;
-}
-
 Status CopyIntoFile(Context* context, const CopyRequest& request) {
   const bool query = request.subject.front() == '(';
   const std::string sql = query ? request.subject.substr(1, request.subject.size() - 2)
                                 : fmt::format("SELECT * FROM {}", request.subject);
-  // The change would be committed also if its rows never reach the file.
-  if (MayChangeRows(sql)) {
-    context->FailTransaction();
-    return Wrong("\\copy takes a query, not a statement that changes rows");
-  }
-  KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql));
+  // A change would be committed also if its rows never reach the file.
+  KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql, /*read_only=*/true));
   KDB_RETURN_IF_ERROR(reply.ToStatus());
   client::HideSystemColumns(sql, &reply);
   if (reply.results.size() != 1 || reply.results[0].columns.empty()) {

@@ -34,11 +34,19 @@ Status WriteFailed(std::string_view where) {
 
 // Opening such a path would empty the file that the caller has redirected it to.
 std::optional<int> DescriptorNamedBy(std::string_view path) {
-  constexpr std::string_view kDescriptors = "/dev/fd/";
   if (path == "/dev/stdout") return STDOUT_FILENO;
   if (path == "/dev/stderr") return STDERR_FILENO;
-  if (!path.starts_with(kDescriptors)) return std::nullopt;
-  return ParseWhole<int>(path.substr(kDescriptors.size()));
+  for (const std::string_view directory : {"/dev/fd/", "/proc/self/fd/"}) {
+    if (path.starts_with(directory)) return ParseWhole<int>(path.substr(directory.size()));
+  }
+  return std::nullopt;
+}
+
+// Only the descriptors that the program has inherited lack FD_CLOEXEC. The others are its own.
+int DuplicateInherited(int fd) {
+  if (fcntl(fd, F_GETFD) == 0) return fcntl(fd, F_DUPFD_CLOEXEC, 0);
+  errno = EBADF;
+  return -1;
 }
 
 // Keeps the former content if the disk has no room for `bytes`.
@@ -57,8 +65,8 @@ bool MakeEmpty(int fd, size_t bytes) {
 
 Result<std::shared_ptr<FILE>> OpenEmptied(const std::string& path, size_t bytes) {
   const std::optional<int> given = DescriptorNamedBy(path);
-  const int fd = given ? fcntl(*given, F_DUPFD_CLOEXEC, 0)
-                       : open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+  const int fd =
+      given ? DuplicateInherited(*given) : open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
   if (fd < 0) return WriteFailed(path);
   FILE* const file = given || MakeEmpty(fd, bytes) ? fdopen(fd, "w") : nullptr;
   if (file != nullptr) return std::shared_ptr<FILE>(file, std::fclose);

@@ -199,7 +199,8 @@ Result<bool> Session::NeedsSetup() {
 }
 
 Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array& params,
-                                  std::string_view namespace_id, std::string_view transaction) {
+                                  std::string_view namespace_id, std::string_view transaction,
+                                  bool read_only) {
   const auto is_valid = [](const boost::json::value& v) {
     return !v.is_string() || IsValidUtf8(v.get_string());
   };
@@ -216,6 +217,7 @@ Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array
   }
   if (!namespace_id.empty()) request.body += "," + Member("namespace_id", namespace_id);
   if (!transaction.empty()) request.body += "," + Member("transaction", transaction);
+  if (read_only) request.body += R"(,"read_only":true)";
   request.body += '}';
   request.idempotent = IsReadOnlyText(sql);
   return PostSql(std::move(request));

@@ -50,9 +50,11 @@ class Session {
   // Runs one or more statements. A refusal of the server is a reply with `error`; only the network
   // and answers that are no SQL reply are errors here. An expired token is renewed once.
   // Statements that only read are sent again when a kept connection turns out
-  // to be closed. `transaction`: "begin", or the id of an open one.
+  // to be closed. `transaction`: "begin", or the id of an open one. `read_only`: the server refuses
+  // whatever would change something.
   Result<SqlReply> Execute(std::string_view sql, const boost::json::array& params = {},
-                           std::string_view namespace_id = {}, std::string_view transaction = {});
+                           std::string_view namespace_id = {}, std::string_view transaction = {},
+                           bool read_only = false);
   // Runs one statement whose FILE("...") placeholders are the parts of `form`. An answer that names
   // another server as the leader is followed once. `progress` as in HttpRequest.
   Result<SqlReply> ExecuteForm(Form form, std::function<void(size_t)> progress = {});

@@ -42,6 +42,7 @@ class TestCopy(ServedCase):
         copy = self.command("-c", "\\copy (SELECT repeat('x', 100000)) TO " + path)
         small_disk = subprocess.run(["bash", "-c", 'trap "" XFSZ; ulimit -f 8; "$@"', "-", *copy], capture_output=True, text=True, env=self.environment())
         self.assertIn("File too large", small_disk.stderr)
+        self.assertIn("Bad file descriptor", self.fails("-c", "\\copy (SELECT 1) TO /dev/fd/3 csv"))
         with open(path, "a") as log:
             script = "\\format csv\n\\o /dev/stdout\nSELECT 1 AS a;\n\\copy (SELECT 2 AS b) TO /dev/fd/1 csv\n"
             subprocess.run(self.command(), input=script, text=True, stdout=log, stderr=subprocess.DEVNULL, env=self.environment(), check=True)

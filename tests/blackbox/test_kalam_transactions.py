@@ -10,7 +10,7 @@ from kalamcli import KalamCase
 from kalamdb import Server
 
 ROWS = [[1, "x"], [2, "y"]]
-EMPTY = "DELETE FROM default.t WHERE true;\n"
+EMPTY = "DELETE FROM default.t WHERE 1 = 1;\n"
 OPEN_COMMENT = "/* loads data/*.csv */\nINSERT INTO default.t VALUES (3, 'z');\n"  # comments nest
 
 
@@ -32,13 +32,16 @@ class TestKalamTransactions(KalamCase):
                      "BEGIN;\n" + EMPTY + "\\i\nCOMMIT;\n",
                      "BEGIN;\n" + EMPTY + "\\as root\nCOMMIT;\n",
                      "BEGIN;\n\\i %s\nCOMMIT;\n" % self.write("open.sql", EMPTY + OPEN_COMMENT),
-                     "\\copy (DELETE FROM default.t WHERE true RETURNING *) TO /no/such.csv\n",
+                     "\\copy (DELETE FROM default.t WHERE 1 = 1 RETURNING *) TO /no/such.csv\n",
                      "BEGIN;\n" + EMPTY + "\\cpy default.t from rows.csv\nCOMMIT;\n",
+                     "\\copy (SELECT 1; TRUNCATE default.t) TO stdout csv\n",
                      "\\i %s\n" % refused + EMPTY + "ROLLBACK;\n",
                      "INSERT INTO default.t VALUES (1, 'twice'); BEGIN;\n" + EMPTY + "ROLLBACK;\n",
                      "\ufeffBEGIN;\n" + EMPTY + "ROLLBACK;\n"):
             self.kalam(text=text)
             self.assertEqual(self.rows(), ROWS, text)
+        self.kalam(text="BEGIN;\n" + EMPTY + "\\copy default.t TO stdout csv\nCOMMIT;\n")
+        self.assertEqual(self.rows(), [])
 
     def test_a_comment_without_an_end_is_an_error(self):
         script = "SELECT 1;\n" + OPEN_COMMENT
