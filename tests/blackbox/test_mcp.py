@@ -345,7 +345,7 @@ class TestMcpHttp(McpCase):
         eve = self.server.login("eve", USER_PASSWORD)
         insert(eve, [2])
         self.assertEqual(self.post(eve, session)[0], 200)
-        self.assertEqual(stream.read().strip(), b"", "it was opened with the old token")
+        self.assertEqual(stream.read(64).strip(), b"", "it was opened with the old token")
         self.assertEqual(self.next_uri(self.stream(eve, session)), NOTES_URI)
         self.mcp.process.terminate()
         self.assertEqual(self.mcp.process.wait(10), 0)
