@@ -245,7 +245,9 @@ bool WorkerPool::TryRun(std::string account, std::function<void()> run) {
 bool WorkerPool::WhenRoom(std::function<void()> f) {
   std::unique_lock lock(impl_->mutex);
   if (impl_->stopping || impl_->threads == 0) return false;
-  if (impl_->queued > 0 && impl_->Busy()) {
+  // Otherwise a caller whose account is full would be refused and called again without a pause.
+  const bool may_refuse = impl_->Busy() || impl_->queued >= impl_->options.max_queued_of_account;
+  if (impl_->queued > 0 && may_refuse) {
     impl_->waiting_for_room.push_back(std::move(f));
   } else {
     lock.unlock();

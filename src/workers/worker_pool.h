@@ -66,8 +66,9 @@ class WorkerPool {
   Admission Submit(Job job);
   // Submits `run` for `account`; whether it was taken.
   [[nodiscard]] bool TryRun(std::string account, std::function<void()> run);
-  // For use after a refusal: calls `f` once when the queue has more room, on a worker or on this thread. False: no worker is left to call it. Each caller may have one `f` pending, and `f`
-  // must neither block nor throw.
+  // For use after a refusal: calls `f` once when the queue has more room, on a worker or on this
+  // thread. False: no worker is left to call it. Each caller may have one `f` pending, and `f` must
+  // neither block nor throw.
   [[nodiscard]] bool WhenRoom(std::function<void()> f);
 
   // While a Pause lives, the job of this thread waits without using a processor, and the next job

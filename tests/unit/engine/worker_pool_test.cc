@@ -311,6 +311,24 @@ TEST(Workers, AFewAccountsCannotFillTheQueueOfLivePages) {
   workers.Stop();
 }
 
+TEST(WorkerPool, AnAccountThatIsFullWaitsForRoomToo) {
+  std::latch go(1), started(1), told(1);
+  PoolOptions options = Options(1, 100);
+  options.max_queued_of_account = 1;
+  WorkerPool pool(options);
+  Submit(pool, [&] {
+    started.count_down();
+    go.wait();
+  });
+  started.wait();
+  EXPECT_EQ(Submit(pool, [] {}), Admission::kTaken);
+  EXPECT_EQ(Submit(pool, [] {}), Admission::kAccountFull);
+  EXPECT_TRUE(pool.WhenRoom([&] { told.count_down(); }));
+  EXPECT_FALSE(told.try_wait());
+  go.count_down();
+  told.wait();
+}
+
 TEST(WorkerPool, WhoWasRefusedIsToldOnceThereIsRoom) {
   std::latch go(1), started(1), told(1);
   std::atomic<int> calls{0};
