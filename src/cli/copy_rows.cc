@@ -22,6 +22,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "client/json.h"
+#include "client/statement_split.h"
 #include "client/system_columns.h"
 #include "client/text.h"
 #include "console/csv_reader.h"
@@ -422,13 +423,13 @@ Status CopyIntoFile(Context* context, const CopyRequest& request) {
   const bool query = request.subject.front() == '(';
   const std::string sql = query ? request.subject.substr(1, request.subject.size() - 2)
                                 : fmt::format("SELECT * FROM {}", request.subject);
+  const Status not_one = Wrong("\\copy writes the rows of one query");
+  if (client::SplitStatements(sql).size() != 1) return not_one;
   // A change would be committed also if its rows never reach the file.
   KDB_ASSIGN_OR_RETURN(client::SqlReply reply, Execute(context, sql, /*read_only=*/true));
   KDB_RETURN_IF_ERROR(reply.ToStatus());
   client::HideSystemColumns(sql, &reply);
-  if (reply.results.size() != 1 || reply.results[0].columns.empty()) {
-    return Wrong("\\copy writes the rows of one query");
-  }
+  if (reply.results.size() != 1 || reply.results[0].columns.empty()) return not_one;
   const client::SqlResult& result = reply.results[0];
   if (result.truncated) {
     return Wrong(

@@ -34,7 +34,8 @@ class TestKalamTransactions(KalamCase):
                      "BEGIN;\n\\i %s\nCOMMIT;\n" % self.write("open.sql", EMPTY + OPEN_COMMENT),
                      "\\copy (DELETE FROM default.t WHERE 1 = 1 RETURNING *) TO /no/such.csv\n",
                      "BEGIN;\n" + EMPTY + "\\cpy default.t from rows.csv\nCOMMIT;\n",
-                     "\\copy (SELECT 1; TRUNCATE default.t) TO stdout csv\n",
+                     "\\copy (TRUNCATE default.t) TO stdout csv\n",
+                     "BEGIN;\n\\copy (SELECT 1; ROLLBACK) TO stdout csv\n" + EMPTY + "ROLLBACK;\n",
                      "\\i %s\n" % refused + EMPTY + "ROLLBACK;\n",
                      "INSERT INTO default.t VALUES (1, 'twice'); BEGIN;\n" + EMPTY + "ROLLBACK;\n",
                      "\ufeffBEGIN;\n" + EMPTY + "ROLLBACK;\n"):
