@@ -363,7 +363,11 @@ bool AnswerBook::Enqueue(SharedAnswer& shared) {
     shared.queues.erase(queue);
     return false;
   }
-  if (++runs > 1) EnqueueAgainLater(shared);
+  try {
+    if (++runs > 1) EnqueueAgainLater(shared);
+  } catch (const std::bad_alloc&) {
+    // The run is queued, so the caller must count the answer as busy.
+  }
   return true;
 }
 
