@@ -31,8 +31,8 @@ struct Succession {
 class Assembly {
  public:
   // `config` is kept; `log` and `process` outlive the server, and so does `node`, which is null
-  // without a cluster. Serves from the moment it returns. Errors: data directory of another format or in use,
-  // address taken, ... It takes what it needs out of `before`.
+  // without a cluster. Serves from the moment it returns. Errors: data directory of another format
+  // or in use, address taken, ... It takes what it needs out of `before`.
   static Result<std::unique_ptr<Assembly>> Open(ServerConfig config, Logger* log,
                                                 ProcessParts* process, cluster::Node* node,
                                                 Succession* before);
