@@ -309,21 +309,29 @@ void AnswerBook::OnDefinitionChanged(const AnswerLoop* home) {
   }
 }
 
+template <typename Step>
+void AnswerBook::CallAfter(SharedAnswer& shared, int64_t millis, Step step) {
+  shared.home->CallAfter(millis, [this, weak = shared.weak_from_this(), step] {
+    const SharedAnswerPtr alive = weak.lock();
+    if (alive == nullptr) return;
+    const std::lock_guard lock(mutex_);
+    try {
+      step(*alive);
+    } catch (const std::exception& e) {
+      Abandon(*alive, e);
+    }
+  });
+}
+
 void AnswerBook::DueAt(SharedAnswer& shared, int64_t unix_millis) {
   const int64_t now = deps_.clock->WallMillis();
   const int64_t wait = std::clamp<int64_t>(unix_millis - now, 1, kLongestAlarmMillis);
   if (shared.alarm_millis != 0 && shared.alarm_millis <= now + wait) return;
   shared.alarm_millis = now + wait;
-  shared.home->CallAfter(wait, [this, weak = shared.weak_from_this(), at = now + wait] {
-    const SharedAnswerPtr alive = weak.lock();
-    const std::lock_guard lock(mutex_);
-    if (alive == nullptr || alive->alarm_millis != at) return;
-    alive->alarm_millis = 0;
-    try {
-      MakeDue(*alive);
-    } catch (const std::exception& e) {
-      Abandon(*alive, e);
-    }
+  CallAfter(shared, wait, [this, at = now + wait](SharedAnswer& alive) {
+    if (alive.alarm_millis != at) return;
+    alive.alarm_millis = 0;
+    MakeDue(alive);
   });
 }
 
@@ -373,18 +381,9 @@ bool AnswerBook::Enqueue(SharedAnswer& shared) {
 
 void AnswerBook::EnqueueAgainLater(SharedAnswer& shared) {
   if (!shared.question.user.empty()) return;  // it has no other subscribers
-  shared.home->CallAfter(kPatienceMillis,
-                         [this, weak = shared.weak_from_this(), run = shared.waiting_run] {
-                           const SharedAnswerPtr alive = weak.lock();
-                           const std::lock_guard lock(mutex_);
-                           if (alive == nullptr || alive->ended || alive->waiting_run != run)
-                             return;
-                           try {
-                             if (!Enqueue(*alive)) EnqueueAgainLater(*alive);
-                           } catch (const std::exception& e) {
-                             Abandon(*alive, e);
-                           }
-                         });
+  CallAfter(shared, kPatienceMillis, [this, run = shared.waiting_run](SharedAnswer& alive) {
+    if (!alive.ended && alive.waiting_run == run && !Enqueue(alive)) EnqueueAgainLater(alive);
+  });
 }
 
 void AnswerBook::Schedule(SharedAnswer& shared) {
@@ -398,16 +397,9 @@ void AnswerBook::Schedule(SharedAnswer& shared) {
     if (shared.busy) return;
     wait_micros = kRetryPauseMicros;
   }
-  shared.home->CallAfter(wait_micros / 1000 + 1, [this, weak = shared.weak_from_this()] {
-    const SharedAnswerPtr alive = weak.lock();
-    if (alive == nullptr) return;
-    const std::lock_guard lock(mutex_);
-    alive->pause_end_micros = 0;
-    try {
-      Schedule(*alive);
-    } catch (const std::exception& e) {
-      Abandon(*alive, e);
-    }
+  CallAfter(shared, wait_micros / 1000 + 1, [this](SharedAnswer& alive) {
+    alive.pause_end_micros = 0;
+    Schedule(alive);
   });
   shared.busy = true;
 }

@@ -90,6 +90,10 @@ class AnswerBook {
   void AfterRun(SharedAnswer& shared, int64_t began_micros,
                 Result<std::optional<AnswerRunner::Outcome>> outcome);
   void Finish(SharedAnswer& shared, AnswerRunner::Outcome outcome);
+  // Calls `step(shared)` later, on the home loop and with the lock, if the answer still exists. An
+  // exception abandons the answer.
+  template <typename Step>
+  void CallAfter(SharedAnswer& shared, int64_t millis, Step step);
   void DueAt(SharedAnswer& shared, int64_t unix_millis);
   void Publish(const SharedAnswer& shared, AnswerNews news) const;
   void Fail(SharedAnswer& shared, const Status& why);
