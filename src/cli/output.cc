@@ -63,13 +63,14 @@ bool MakeEmpty(int fd, size_t bytes) {
   return ftruncate(fd, 0) == 0;
 }
 
-Result<std::shared_ptr<FILE>> OpenEmptied(const std::string& path, size_t bytes) {
+// The caller closes the file.
+Result<FILE*> OpenEmptied(const std::string& path, size_t bytes) {
   const std::optional<int> given = DescriptorNamedBy(path);
   const int fd =
       given ? DuplicateInherited(*given) : open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
   if (fd < 0) return WriteFailed(path);
   FILE* const file = given || MakeEmpty(fd, bytes) ? fdopen(fd, "w") : nullptr;
-  if (file != nullptr) return std::shared_ptr<FILE>(file, std::fclose);
+  if (file != nullptr) return file;
   Status failed = WriteFailed(path);
   close(fd);
   return failed;
@@ -80,13 +81,16 @@ Result<std::shared_ptr<FILE>> OpenEmptied(const std::string& path, size_t bytes)
 Status Output::WriteTo(const std::string& path) {
   file_.reset();
   if (path.empty()) return Status::Ok();
-  KDB_ASSIGN_OR_RETURN(file_, OpenEmptied(path, 0));
+  KDB_ASSIGN_OR_RETURN(FILE* const file, OpenEmptied(path, 0));
+  file_.reset(file, std::fclose);
   return Status::Ok();
 }
 
 Status OverwriteFile(const std::string& path, std::string_view text) {
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FILE> file, OpenEmptied(path, text.size()));
-  return Write(file.get(), text) ? Status::Ok() : WriteFailed(path);
+  KDB_ASSIGN_OR_RETURN(FILE* const file, OpenEmptied(path, text.size()));
+  const Status written = Write(file, text) ? Status::Ok() : WriteFailed(path);
+  // A network file system may report a failed write only now.
+  return std::fclose(file) == 0 || !written.ok() ? written : WriteFailed(path);
 }
 
 Status Output::WriteAnswer(std::string_view text) const {
