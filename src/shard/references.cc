@@ -64,6 +64,21 @@ ParentKey KeyOfValues(const catalog::TableInfo& table, const catalog::ReferenceI
   return parent;
 }
 
+// `keys`: the references of the table, or its referrers.
+template <typename Key>
+Result<bool> ChangesColumnsOf(const std::vector<Key>& keys, const catalog::TableInfo& table,
+                              std::string_view before, std::string_view after) {
+  if (keys.empty()) return false;
+  StoredRow old_row(table), new_row(table);
+  KDB_RETURN_IF_ERROR(old_row.Set(before));
+  KDB_RETURN_IF_ERROR(new_row.Set(after));
+  return std::ranges::any_of(keys, [&](const Key& key) {
+    const auto old = ValuesOf(table, old_row, key.columns),
+               now = ValuesOf(table, new_row, key.columns);
+    return old && now ? !SameValues(*old, *now) : old.has_value() != now.has_value();
+  });
+}
+
 }  // namespace
 
 std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
@@ -76,14 +91,12 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
 
 Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
                               std::string_view after) {
-  if (table.references.empty()) return false;
-  StoredRow old_row(table), new_row(table);
-  KDB_RETURN_IF_ERROR(old_row.Set(before));
-  KDB_RETURN_IF_ERROR(new_row.Set(after));
-  return std::ranges::any_of(table.references, [&](const catalog::ReferenceInfo& r) {
-    const auto old = ValuesOf(table, old_row, r.columns), now = ValuesOf(table, new_row, r.columns);
-    return old && now ? !SameValues(*old, *now) : old.has_value() != now.has_value();
-  });
+  return ChangesColumnsOf(table.references, table, before, after);
+}
+
+Result<bool> ChangesReferredKey(const catalog::TableInfo& table, std::string_view before,
+                                std::string_view after) {
+  return ChangesColumnsOf(table.referrers, table, before, after);
 }
 
 Status MissingParent(std::string_view table, const std::string& constraint) {
@@ -105,7 +118,7 @@ Status References::Demand::Failure() const {
 }
 
 Status References::Change(const catalog::TableInfo& table, const IndexedRow& row,
-                          std::optional<int64_t> judged_at, bool all_references) {
+                          const ChangeOptions& options) {
   StoredRow before(table), after(table);
   if (!row.before.empty()) KDB_RETURN_IF_ERROR(before.Set(row.before));
   if (!row.after.empty()) KDB_RETURN_IF_ERROR(after.Set(row.after));
@@ -115,9 +128,9 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (!values) continue;
     const auto old = row.before.empty() ? std::nullopt : ValuesOf(table, before, r.columns);
     const bool stays = old && SameValues(*old, *values);
-    if (stays && !all_references) continue;
+    if (stays && !options.all_references) continue;
     demands_.push_back({KeyOfValues(table, r, row.owner, *values), {}, table.name, r.name});
-    if (!stays) demands_.back().judged_at = judged_at;
+    if (!stays) demands_.back().judged_at = options.judged_at;
   }
   if (!row.after.empty() && !table.owned() &&
       TakesKey(table, row.before.empty() ? nullptr : &before, after)) {
@@ -131,7 +144,7 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (now && SameValues(*now, *values)) continue;
     Demand demand;
     // The statement has dealt with the rows that it saw.
-    if (row.after.empty() && r.on_delete != OnDelete::kNothing) {
+    if (row.after.empty() && r.on_delete != OnDelete::kNothing && !options.deletes_other_key) {
       demand.code = ErrorCode::kRetry;
     }
     demand.table = table.name;

@@ -28,6 +28,9 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
 // Whether two versions of a row differ in the columns of a FOREIGN KEY.
 Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
                               std::string_view after);
+// The same for the columns that FOREIGN KEYs refer to.
+Result<bool> ChangesReferredKey(const catalog::TableInfo& table, std::string_view before,
+                                std::string_view after);
 // The error for a row whose parent is not there.
 Status MissingParent(std::string_view table, const std::string& constraint);
 
@@ -38,11 +41,15 @@ class References {
   References(const storage::HotStore* store, const BatchOverlay* overlay, IndexEntries* entries)
       : store_(store), overlay_(overlay), entries_(entries) {}
 
+  struct ChangeOptions {
+    std::optional<int64_t> judged_at;  // as in RowCommand
+    bool all_references = false;       // the keys must exist even if the row named them before
+    bool deletes_other_key = false;    // as in RowWrite
+  };
   // Notes what must hold after a change: the keys that the new row names exist, and no row names a
-  // key that is gone. `judged_at`: as in RowCommand. With `all_references`, the keys must exist even
-  // if the row named them before.
+  // key that is gone.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
-                std::optional<int64_t> judged_at = {}, bool all_references = false);
+                const ChangeOptions& options);
   // Before each command. Its own rows in SHARED tables get a higher _seq than `last_shared_seq`.
   void Begin(int64_t last_shared_seq) { own_after_ = last_shared_seq; }
   // At the end of each command. kConstraintViolation; kRetry when a row has come

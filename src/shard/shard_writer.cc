@@ -296,7 +296,7 @@ Status ShardWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowV
     if (IsColdHeader(row)) {
       return {ErrorCode::kConflict, "a row changed and went to a segment meanwhile; retry"};
     }
-    KDB_RETURN_IF_ERROR(references_.Change(*to.table, {to.owner, w.key, {}, row}));
+    KDB_RETURN_IF_ERROR(references_.Change(*to.table, {to.owner, w.key, {}, row}, {}));
   }
   if (!is_newest) return {};
   return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row, 0, w.words},
@@ -366,8 +366,11 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
     row.before = RowBefore(w, newest);
     row.before_seq = newest->seq();
   }
-  KDB_RETURN_IF_ERROR(references_.Change(*to.table, row, to.judged_at,
-                                         to.proves_references || w.proves_references));
+  KDB_RETURN_IF_ERROR(
+      references_.Change(*to.table, row,
+                         {.judged_at = to.judged_at,
+                          .all_references = to.proves_references || w.proves_references,
+                          .deletes_other_key = w.deletes_other_key}));
   return index_entries_.Change(*to.table, row, {}, &record_.writes());
 }
 

@@ -44,6 +44,16 @@ class TestReferences(unittest.TestCase):
         refused = self.root.error("BEGIN; DELETE FROM f.p1 WHERE id = 1; UPDATE f.c1 SET p = 1 WHERE id = 1; COMMIT")
         self.assertRegex(refused.message, 'violates foreign key constraint "c1_p_fkey"$')
 
+    def test_a_parent_that_changes_its_key_and_goes_is_a_violation_and_no_conflict(self):
+        self.root.sql("CREATE TABLE f.teams (id INT PRIMARY KEY, code INT UNIQUE, name TEXT);"
+                      "CREATE TABLE f.members (id INT PRIMARY KEY, team INT REFERENCES f.teams (code) ON DELETE CASCADE);"
+                      "INSERT INTO f.teams VALUES (1, 1, 'a'); INSERT INTO f.members VALUES (1, 1)")
+        change = "BEGIN; UPDATE f.teams SET %s WHERE id = 1; DELETE FROM f.teams WHERE id = 1; COMMIT"
+        for code in ("2", "NULL"):
+            self.assertRegex(self.root.error(change % ("code = " + code)).message, "rows refer to it$")
+        self.root.sql(change % "name = 'b'")
+        self.assertEqual(self.root.rows("SELECT id FROM f.members"), [])
+
     def test_updates_that_keep_a_reference_do_not_read_the_parent(self):
         with Server(extra=GENEROUS + "[execution]\nmax_write_bytes = 1048576\n") as server:
             root = server.login()
