@@ -15,6 +15,9 @@ constexpr int64_t kRecurringPauseMillis = 3'600'000;
 constexpr int64_t kRecurringRetryMillis = 60'000;
 // The pause when no worker thread was available, or a record could not be written.
 constexpr int64_t kBlockedPauseMillis = 10'000;
+// How often the oldest job gives its turn to other accounts. Younger jobs of the server wait behind
+// it, so there has to be a bound.
+constexpr int kMostTurnsGiven = 4;
 constexpr int64_t kDayMillis = 86'400'000;
 constexpr int64_t kMaxWaitMillis = 30 * kDayMillis;
 
@@ -90,9 +93,11 @@ int64_t Jobs::Impl::BeginWhatIsDue() {
   for (const auto& [order, entry] : open) {
     if (entry->account.empty() && may_begin(*entry)) Launch(entry);
     while (accounts_may && !entry->account.empty() && may_begin(*entry)) {
-      const EntryPtr next = NextOfAccounts(may_begin);
+      const EntryPtr next = NextOfAccounts(entry, may_begin);
       accounts_may = next != nullptr;
-      if (accounts_may) Launch(next);
+      if (!accounts_may) break;
+      if (next->account != entry->account) ++entry->turns_given;
+      Launch(next);
     }
   }
   for (const auto& [order, entry] : open) {
@@ -107,7 +112,7 @@ int64_t Jobs::Impl::BeginWhatIsDue() {
 // account with the fewest running jobs goes first, then that with the fewest open ones, so that
 // nobody waits behind the backlog of others.
 Jobs::Impl::EntryPtr Jobs::Impl::NextOfAccounts(
-    const std::function<bool(const Entry&)>& may_begin) const {
+    const EntryPtr& oldest, const std::function<bool(const Entry&)>& may_begin) const {
   struct Load {
     size_t running = 0, open = 0;
     auto operator<=>(const Load&) const = default;
@@ -123,6 +128,9 @@ Jobs::Impl::EntryPtr Jobs::Impl::NextOfAccounts(
     taken += runs;
   }
   if (taken >= std::max(1U, deps.max_concurrent / 2)) return nullptr;
+  if (oldest->turns_given >= kMostTurnsGiven &&
+      loads[oldest->account].running < kMaxRunningJobsOfAccount)
+    return oldest;
   EntryPtr next;
   Load least;
   for (const auto& [order, entry] : open) {

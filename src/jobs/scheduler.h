@@ -45,6 +45,7 @@ struct Jobs::Impl {
     std::atomic<bool> stopped{false};  // asked to end
     bool polls = false;  // its last run ended in JobOutcome::Again with a pause; under `mutex`
     bool needs_files = false;  // the next run begins with the FileLease; under `mutex`
+    int turns_given = 0;       // to jobs of other accounts; under `mutex`
   };
   using EntryPtr = std::shared_ptr<Entry>;
 
@@ -107,8 +108,9 @@ struct Jobs::Impl {
   [[nodiscard]] bool FilesAreFree() const { return !files_taken && statements_waiting == 0; }
   void Dispatch() noexcept;
   int64_t BeginWhatIsDue();
-  // The job of an ordinary account that is to run next; null: none.
-  EntryPtr NextOfAccounts(const std::function<bool(const Entry&)>& may_begin) const;
+  // The job of an ordinary account that runs in the turn of `oldest`; null: none.
+  EntryPtr NextOfAccounts(const EntryPtr& oldest,
+                          const std::function<bool(const Entry&)>& may_begin) const;
   void Begin(Recurring* work);
   void Launch(const EntryPtr& entry);
   void Pause(Entry* entry, int64_t millis) const;

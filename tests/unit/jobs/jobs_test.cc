@@ -2,110 +2,11 @@
 
 #include <fmt/format.h>
 
-#include <deque>
-#include <map>
-
-#include "../shard/shard_fixture.h"
 #include "../storage/unsynced_env.h"
+#include "jobs_fixture.h"
 
 namespace kalamdb::jobs {
 namespace {
-
-constexpr int64_t kHour = 3'600'000;
-constexpr int64_t kStart = 1'800'000'000'000;  // a full minute
-
-// Throws in place of the next `throws` commands.
-struct ThrowingExecutor final : shard::CommandExecutor {
-  void Submit(shard::Command command) override {
-    if (throws == 0) return below->Submit(std::move(command));
-    --throws;
-    throw std::bad_alloc();
-  }
-  void AddMetaListener(catalog::MetaListener* listener) override {
-    below->AddMetaListener(listener);
-  }
-  shard::CommandExecutor* below = nullptr;
-  int throws = 0;
-};
-
-// Workers run when the test says so, and time passes when it does.
-class JobsTest : public shard::ShardFixture {
- protected:
-  void TearDown() override {
-    jobs_.reset();
-    ShardFixture::TearDown();
-  }
-  void OpenJobs() {
-    workers_.clear();
-    JobsDeps deps;
-    deps.store = store_.get();
-    failing_.below = executor_.get();
-    deps.executor = &failing_;
-    deps.clock = &time_;
-    deps.log = jobs_log_.get();
-    deps.run_on_worker = [this](std::string_view, std::function<void()> run) {
-      if (std::exchange(launch_throws_, false)) throw std::bad_alloc();
-      if (has_workers_) workers_.push_back(std::move(run));
-      return has_workers_;
-    };
-    deps.set_timer = [this](int64_t micros) { timer_ = micros; };
-    deps.max_concurrent = 2;
-    auto jobs = Jobs::Open(deps);
-    ASSERT_TRUE(jobs.ok()) << jobs.status().message();
-    jobs_ = jobs.Take();
-  }
-  void Restart() {
-    jobs_->Stop();
-    jobs_.reset();
-    OpenJobs();
-  }
-  void RunWorkers() {
-    while (!workers_.empty()) {
-      const auto run = std::move(workers_.front());
-      workers_.pop_front();
-      run();
-    }
-  }
-  // Until the timer rings, which it does.
-  void PassTime() {
-    ASSERT_GE(timer_, 0);
-    time_.Advance(timer_);
-    jobs_->OnTimer();
-  }
-  void Register(std::string_view name, std::function<Result<JobOutcome>(JobContext&)> run,
-                bool resumes = true) {
-    JobType type;
-    type.name = name;
-    type.prefix = "TT";
-    type.run = std::move(run);
-    type.resumes = resumes;
-    jobs_->Register(std::move(type));
-  }
-  std::string Submit(std::string_view type, std::string key = {}) {
-    auto id = jobs_->Submit({type, "{}", std::move(key)});
-    EXPECT_TRUE(id.ok()) << id.status().message();
-    return id.ok() ? *id : std::string();
-  }
-  std::map<std::string, JobRecord> All() {
-    std::map<std::string, JobRecord> all;
-    EXPECT_TRUE(jobs_
-                    ->ForEach([&](const JobRecord& job) {
-                      EXPECT_TRUE(all.emplace(job.id, job).second) << job.id << " twice";
-                      return true;
-                    })
-                    .ok());
-    return all;
-  }
-
-  std::unique_ptr<Logger> jobs_log_ = Logger::Open({.console = false}).Take();
-  ManualClock time_{kStart * 1000};
-  std::deque<std::function<void()>> workers_;
-  bool has_workers_ = true;
-  bool launch_throws_ = false;
-  ThrowingExecutor failing_;
-  int64_t timer_ = -1;
-  std::unique_ptr<Jobs> jobs_;
-};
 
 TEST_F(JobsTest, AnExceptionOutsideOfTheHandlerTakesNoPlaceForGood) {
   OpenJobs();
@@ -123,8 +24,6 @@ TEST_F(JobsTest, AnExceptionOutsideOfTheHandlerTakesNoPlaceForGood) {
   RunWorkers();
   for (const std::string& id : {first, second}) EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
 }
-
-Result<JobOutcome> Succeed(JobContext&) { return JobOutcome::Completed("done"); }
 
 TEST_F(JobsTest, WhoeverSeesTheEndOfAJobCanUseItsKey) {
   OpenJobs();
@@ -404,50 +303,6 @@ TEST_F(JobsTest, NoMoreRunAtATimeThanAllowed) {
   ASSERT_TRUE(counts.ok());
   EXPECT_EQ(counts->total, 5U);
   EXPECT_EQ(counts->running + counts->queued + counts->failed, 0U);
-}
-
-TEST_F(JobsTest, OrdinaryAccountsLeaveWorkersToTheServer) {
-  OpenJobs();
-  Register("work", Succeed);
-  jobs_->Start();
-  for (const char* account : {"ann", "ann", "bob"}) {
-    ASSERT_TRUE(jobs_->Submit({"work", "{}", "", account}).ok());
-  }
-  EXPECT_EQ(workers_.size(), 1U);
-  Submit("work");
-  EXPECT_EQ(workers_.size(), 2U);
-  RunWorkers();
-  for (const auto& [id, job] : All()) EXPECT_EQ(job.status, JobStatus::kCompleted) << id;
-}
-
-TEST_F(JobsTest, AnAccountDoesNotWaitBehindTheBacklogOfOthers) {
-  OpenJobs();
-  std::string order;
-  Register("work", [&](JobContext& context) {
-    order += context.parameters;
-    return Succeed(context);
-  });
-  jobs_->Start();
-  for (const char* account : {"1", "1", "1", "2", "2", "2", "3"}) {
-    ASSERT_TRUE(jobs_->Submit({"work", account, "", account}).ok());
-  }
-  RunWorkers();
-  EXPECT_EQ(order.substr(0, 2), "13");
-}
-
-TEST_F(JobsTest, LaterJobsOfAdministratorsDoNotOvertakeThoseOfAccounts) {
-  OpenJobs();
-  std::string order;
-  Register("work", [&](JobContext& context) {
-    order += context.parameters;
-    return Succeed(context);
-  });
-  jobs_->Start();
-  for (const char* account : {"", "", "1", "", ""}) {
-    ASSERT_TRUE(jobs_->Submit({"work", *account == '\0' ? "0" : account, "", account}).ok());
-  }
-  RunWorkers();
-  EXPECT_EQ(order, "00100");
 }
 
 TEST_F(JobsTest, RecurringWorkSleepsUntilSomethingIsDue) {
