@@ -49,7 +49,7 @@ class NodeRoute : public Route {
   // Runs `make` where it may wait for the disk.
   static void AnswerWithBytes(Exchange* x, std::function<Result<std::string>()> make) {
     constexpr const char* kQueue = "/cluster";  // the other queues are accounts, none with a slash
-    x->AnswerFrom(&x->context->deps.workers->downloads, kQueue, [make = std::move(make)] {
+    x->AnswerFrom(&x->context->deps.workers->trusted_downloads, kQueue, [make = std::move(make)] {
       Result<std::string> body = make();
       return body.ok() ? Response{200, kBytesType, body.Take(), {}} : Say(body.status());
     });

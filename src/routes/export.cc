@@ -72,7 +72,7 @@ class ExportRoute final : public Route {
       Send(channel.get(), file.get(), *part, std::move(head));
     };
     x->ExpectLongAnswer();
-    x->DeferTo(&x->context->deps.workers->downloads, {x->identity.user, send});
+    x->DeferTo(x->context->deps.workers->DownloadsOf(x->identity.role), {x->identity.user, send});
   }
 
  private:

@@ -120,9 +120,9 @@ class FileRoute final : public Route {
                       std::move(*address),
                       DownloadConditions(head)};
     x->ExpectLongAnswer();
-    x->DeferTo(&deps.workers->downloads, {x->identity.user, [download](const auto& channel) {
-                                            download.Answer(channel.get());
-                                          }});
+    x->DeferTo(
+        deps.workers->DownloadsOf(x->identity.role),
+        {x->identity.user, [download](const auto& channel) { download.Answer(channel.get()); }});
   }
 
  private:

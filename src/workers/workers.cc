@@ -98,8 +98,8 @@ PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Lo
   return o;
 }
 
-PoolOptions DownloadPool(Logger* log) {
-  PoolOptions o = Pool("downloads", kStatementNiceness, log);
+PoolOptions DownloadPool(const char* name, Logger* log) {
+  PoolOptions o = Pool(name, kStatementNiceness, log);
   o.max_threads = kDownloads;
   o.share = kDownloadsOfAccount;
   o.max_queued_of_account = kQueuedOfAccount;  // a page may show many pictures
@@ -144,16 +144,20 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       identities(IdentityPool(log)),
       pages(LivePool("live-pages", kPagesOfAccount, config, log)),
       answers(LivePool("live-answers", 1, config, log)),
-      downloads(DownloadPool(log)),
+      downloads(DownloadPool("downloads", log)),
+      trusted_downloads(DownloadPool("downloads-trust", log)),
       uploads(UploadPool(log)),
       forwards(ForwardPool("forwards", kForwards, log)),
       anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, log)),
       topics(TopicPool(topic_readers, log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 13> Workers::All() {
-  return {&statements, &admin,   &passwords, &known_passwords,    &identities, &pages, &answers,
-          &downloads,  &uploads, &forwards,  &anonymous_forwards, &topics,     &jobs};
+std::array<WorkerPool*, 14> Workers::All() {
+  return {&statements,      &admin,      &passwords,
+          &known_passwords, &identities, &pages,
+          &answers,         &downloads,  &trusted_downloads,
+          &uploads,         &forwards,   &anonymous_forwards,
+          &topics,          &jobs};
 }
 
 void Workers::Stop() {

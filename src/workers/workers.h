@@ -6,6 +6,7 @@
 #include <mutex>
 #include <vector>
 
+#include "base/ids.h"
 #include "config/config.h"
 #include "workers/worker_pool.h"
 
@@ -20,6 +21,7 @@ struct Workers {
   [[nodiscard]] std::vector<RunningJob> Unfinished() const;
   // Of all pools, idle ones included.
   [[nodiscard]] int threads();
+  WorkerPool* DownloadsOf(Role role) { return IsTrusted(role) ? &trusted_downloads : &downloads; }
 
   // Held while a long text is parsed: its tree takes over a hundred times as much memory.
   // Services and administrators do not wait for the texts of users.
@@ -36,15 +38,17 @@ struct Workers {
   WorkerPool pages;       // long pages of live queries, by account
   WorkerPool answers;     // runs of live queries that join, group or order, by account
   WorkerPool downloads;   // files for clients, which read as fast as they like, by account
-  WorkerPool uploads;     // forms and their files, piece by piece, by account
-  WorkerPool forwards;    // what the leader of the cluster answers, by account
+  // Likewise for services, administrators and other nodes: slow readers among the users cannot take these threads.
+  WorkerPool trusted_downloads;
+  WorkerPool uploads;   // forms and their files, piece by piece, by account
+  WorkerPool forwards;  // what the leader of the cluster answers, by account
   // Likewise without a good token, by client address: logins must not hold up statements.
   WorkerPool anonymous_forwards;
   WorkerPool topics;  // reads batches for consumers; the broker bounds how many at once
   WorkerPool jobs;    // what runs in the background
 
  private:
-  std::array<WorkerPool*, 13> All();
+  std::array<WorkerPool*, 14> All();
 };
 
 inline constexpr int kUploadThreads = 16;

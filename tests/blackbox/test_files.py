@@ -279,7 +279,15 @@ class Crowds(unittest.TestCase):
             self.assertRegex(s.recv(1000), b"^HTTP/1.1 408")
 
     def test_clients_that_do_not_read_delay_no_other_account(self):
-        people = self.start(10)
+        bystander, *people = self.start(11)
+        self.download_beside_stalled_ones(bystander, people, served=10)
+
+    def test_users_who_take_all_their_threads_delay_no_administrator(self):
+        people = self.start(40)
+        self.download_beside_stalled_ones(self.root, people, served=20)
+
+    def download_beside_stalled_ones(self, bystander, people, served):
+        """The first `served` of the people are sure to get a thread."""
         large, small = insert(self.root, "app.t", 1, LARGE * 3), insert(self.root, "app.t", 2)
         with contextlib.ExitStack() as sockets:
             for client in people:
@@ -291,8 +299,9 @@ class Crowds(unittest.TestCase):
                         own[i] = s = sockets.enter_context(self.server.tls.wrap_socket(s, server_hostname=self.server.host))
                     s.sendall(("GET %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n" % (address("app.t", large), client.token)).encode())
                 # The server closes stalled connections only after 10 seconds.
-                self.assertTrue(select.select(own, [], [], 5)[0], client.user)
-            headers = {"Authorization": "Bearer " + self.root.token}
+                if client in people[:served]:
+                    self.assertTrue(select.select(own, [], [], 5)[0], client.user)
+            headers = {"Authorization": "Bearer " + bystander.token}
             self.assertEqual(self.server.request("GET", address("app.t", small), headers=headers, timeout=5)[2], b"hello")
 
 
