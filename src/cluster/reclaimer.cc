@@ -124,6 +124,9 @@ Result<int64_t> Reclaimer::Attempt(const std::string& key, Progress* progress) {
     KDB_ASSIGN_OR_RETURN(const bool swept, deps_.has_swept_vectors(progress->deleted_by));
     if (!swept) return kShortPauseMillis;
     deps_.log->Info("cluster", "what job {} has erased is wiped from this node's disk", order.job);
+  } else if (order.request.closed && order.node != deps_.node->options().id) {
+    // Tables were dropped. The job removes their files only from the cache of its own node.
+    KDB_RETURN_IF_ERROR(deps_.storages->DropUnreadCopies());
   }
   // This write is not in the log: each node removes its own copy of the order.
   storage::WriteBatch done;

@@ -117,6 +117,11 @@ class TestReclaim(unittest.TestCase):
         self.sql("DROP USER ann CASCADE")
         until(lambda: not cached(), "the cache is wiped")
 
+    def test_a_former_leader_keeps_no_file_of_a_dropped_table(self):
+        cached = self.serve_with_a_cached_file(delay=3600)
+        self.sql("DROP TABLE notes")
+        until(lambda: not cached(), "the cache is wiped")
+
     def test_a_node_that_comes_back_by_a_copy_wipes_its_cache(self):
         cached = self.serve_with_a_cached_file(delay=0)
         self.cluster.nodes[0].stop()
