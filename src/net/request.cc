@@ -37,6 +37,17 @@ bool HasJsonBody(const RequestHead& head) {
           EqualsIgnoreCase(type.substr(type.size() - kSuffix.size()), kSuffix));
 }
 
+bool AcceptsGzip(const RequestHead& head) {
+  std::string_view coding = head.value(Header::kAcceptEncoding);
+  const size_t at = coding.find("gzip");
+  if (at == std::string_view::npos) return false;
+  coding = coding.substr(at, coding.find(',', at) - at);
+  // A weight of 0 is a refusal.
+  const size_t weight = coding.find('=');
+  return weight == std::string_view::npos ||
+         coding.find_first_of("123456789", weight) != std::string_view::npos;
+}
+
 bool ListHasToken(std::string_view list, std::string_view token) {
   while (!list.empty()) {
     const size_t comma = list.find(',');

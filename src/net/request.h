@@ -87,6 +87,7 @@ std::string_view TrimBlanks(std::string_view text);
 // Whether Content-Type says so.
 bool HasJsonBody(const RequestHead& head);
 bool HasFormBody(const RequestHead& head);
+bool AcceptsGzip(const RequestHead& head);
 // Whether a comma-separated header value names `token`, in any case.
 bool ListHasToken(std::string_view list, std::string_view token);
 

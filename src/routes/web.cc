@@ -95,7 +95,7 @@ class AssetRoute final : public WebRoute {
         page ? PageHeaders() : std::string());
     if (net::ListHasToken(x->head.value(net::Header::kIfNoneMatch), asset->etag)) {
       response.status = 304;
-    } else if (x->head.value(net::Header::kAcceptEncoding).find("gzip") != std::string_view::npos) {
+    } else if (net::AcceptsGzip(x->head)) {
       response.headers += "content-encoding: gzip\r\n";
       response.shared_body = bodies_->Packed(asset->gzip);
     } else {

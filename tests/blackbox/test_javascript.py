@@ -79,6 +79,11 @@ class Javascript(unittest.TestCase):
         self.assertIn(b"connect", gzip.decompress(packed))
         self.assertLessEqual(len(packed), 6 << 10)
 
+    def test_the_library_is_packed_only_for_those_who_accept_that(self):
+        for accepted, packed in (("br, gzip;q=0.5", True), ("gzip, br;q=0", True), ("gzip;q=0, br;q=1", False), ("gzip; q=0.000", False)):
+            body = self.server.request("GET", "/kalam.js", headers={"Accept-Encoding": accepted})[2]
+            self.assertEqual(body.startswith(b"\x1f\x8b"), packed, accepted)
+
     def test_files(self):
         self.root.sql("CREATE USER TABLE js.photos (id INT PRIMARY KEY, image FILE)")
         self.assertEqual(self.run_script("files.mjs"), ["meow", "ow", "A form cannot be part of a transaction", "FILE_NOT_FOUND: File not found",
