@@ -15,7 +15,7 @@ namespace kalamdb::admin {
 namespace {
 
 Status CheckUserId(std::string_view id) {
-  const std::string_view reason = BadIdReason(id);
+  const std::string_view reason = auth::BadNewNameReason(id);
   if (reason.empty()) return {};
   return InvalidOperation(fmt::format("Invalid user id: {}", reason));
 }
@@ -97,6 +97,8 @@ Result<uint32_t> CheckFormerPassword(const Deps& deps, const Scope& scope,
     return Unauthorized(
         fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
   }
+  if (login.failure == auth::AuthFailure::kBackend)
+    return Status(ErrorCode::kUnavailable, "the old password could not be checked; retry");
   if (login.failure == auth::AuthFailure::kInvalid)
     auth::LoginReporter(deps.audit, deps.log).WrongPassword(login, scope.client_ip);
   if (login.failure != auth::AuthFailure::kNone) return Unauthorized("The old password is wrong");

@@ -13,7 +13,6 @@ Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role, int c
   KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password, cost));
   user.role = role;
   user.email = applicant.email;
-  user.storage_id = catalog::kLocalStorage;
   return user;
 }
 
@@ -34,6 +33,7 @@ Result<User> Enrollment::SetUp(const Applicant& admin, std::string_view root_pas
   KDB_ASSIGN_OR_RETURN(const std::string root_hash,
                        authenticator_->HashPassword(root_password, cost));
   KDB_ASSIGN_OR_RETURN(User user, NewAccount(admin, Role::kDba, cost));
+  user.storage_id = catalog::kLocalStorage;
   catalog::MetaChange with = Audited("SETUP", admin);
   const auto set_up = [&](User* root) -> Status {
     if (!root->password_hash.empty()) return {ErrorCode::kConflict, "the server is set up"};

@@ -62,8 +62,17 @@ Status NotFoundUser(std::string_view id) {
 }  // namespace
 
 Status CheckEmail(const std::optional<std::string>& email) {
-  if (!email || email->size() <= kMaxEmailBytes) return {};
+  if (!email) return {};
+  // A back end may put the address into the header of a mail.
+  if (std::ranges::any_of(*email, [](unsigned char c) { return c < ' ' || c == 0x7f; }))
+    return InvalidOperation("An e-mail address must not contain control characters");
+  if (email->size() <= kMaxEmailBytes) return {};
   return InvalidOperation(fmt::format("An e-mail address may have {} bytes", kMaxEmailBytes));
+}
+
+std::string_view BadNewNameReason(std::string_view id) {
+  const std::string_view reason = BadIdReason(id);
+  return reason.empty() && IsBlank(id) ? "must not be blank" : reason;
 }
 
 bool IsOperatorsName(std::string_view id) {

@@ -98,6 +98,8 @@ inline constexpr size_t kMaxEmailBytes = 512;
 // kInvalidOperation: no account may have this address.
 Status CheckEmail(const std::optional<std::string>& email);
 
+// Why no new account may have this name; empty: one may.
+std::string_view BadNewNameReason(std::string_view id);
 // Whether people could mistake an account with this name for an operator of the server.
 bool IsOperatorsName(std::string_view id);
 

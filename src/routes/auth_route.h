@@ -17,8 +17,7 @@ inline auth::Enrollment EnrollmentOf(const ServerDeps& deps) {
 
 // The refusal of a name that no new account may have; nothing if it is fine.
 inline std::optional<Response> BadNewName(std::string_view user) {
-  if (IsBlank(user)) return AuthError(400, "invalid_user", "User id must not be blank");
-  const std::string_view why = BadIdReason(user);
+  const std::string_view why = auth::BadNewNameReason(user);
   if (why.empty()) return std::nullopt;
   return AuthError(400, "invalid_user", fmt::format("Invalid user id: {}", why));
 }

@@ -76,7 +76,9 @@ class SignupRoute final : public AuthRoute {
     if (!WithinRate(*x)) return x->Answer(RateLimited());
 
     if (auto bad = BadNewName(account.user)) return x->Answer(std::move(*bad));
-    if (allowed == "open") {
+    const std::string* const ticket = fields->Find("ticket");
+    const bool by_invitation = allowed == "invite" || (ticket != nullptr && !ticket->empty());
+    if (!by_invitation) {
       if (const std::string_view why = BadChoiceReason(account.user); !why.empty()) {
         return x->Answer(AuthError(400, "invalid_user", why));
       }
@@ -85,8 +87,7 @@ class SignupRoute final : public AuthRoute {
       return x->Answer(std::move(*weak));
     const ServerDeps& deps = x->context->deps;
     std::optional<std::string> invitation;
-    if (allowed == "invite") {
-      const std::string* ticket = fields->Find("ticket");
+    if (by_invitation) {
       if (ticket == nullptr || !EnrollmentOf(deps).Invites(*ticket, account.user)) {
         return x->Answer(NotInvited());
       }

@@ -47,8 +47,11 @@ class Signup(unittest.TestCase):
                             ({"user": "bob", "password": "12345678"}, "weak_password"), ({"user": "a/b", "password": OTHER}, "invalid_user")):
             self.assertEqual(self.post(server, "signup", body)[1]["error"], error, body)
         self.assertEqual(self.post(server, "signup", {"user": "eve", "password": OTHER, "role": "dba"})[0], 400)
-        self.assertEqual(self.post(server, "signup", {"user": "eve", "password": OTHER, "email": "e" * 600})[0], 400)
+        for email in ("e" * 600, "eve@example.com\r\nBcc: ann@example.com"):
+            self.assertEqual(self.post(server, "signup", {"user": "eve", "password": OTHER, "email": email})[0], 400)
         root = server.login()
+        # Her files go to the storage of each table, as those of accounts from CREATE USER do.
+        self.assertEqual(root.rows("SELECT storage_id FROM system.users WHERE user_id = 'ann'"), [[None]])
         self.assertEqual(root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'SIGN_UP'"), "1")
         answers = [self.post(server, "signup", {"user": "u%d" % i, "password": OTHER})[0] for i in range(3)]
         self.assertIn(429, answers)
@@ -77,6 +80,18 @@ class Signup(unittest.TestCase):
         # A ticket is no token, and who has the lowest role gets none.
         self.assertEqual(Client(server, "ann", ticket).post({"sql": "SELECT 1"})[0], 401)
         self.assertEqual(self.post(server, "ticket", {"user": "eve", "for": "signup"}, answer["access_token"])[0], 403)
+
+    def test_an_invitation_counts_while_sign_up_is_open(self):
+        server = self.server("open")
+        root = server.login()
+        ticket = self.post(server, "ticket", {"user": "Ann", "for": "signup"}, root.token)[1]["ticket"]
+        self.assertEqual(self.post(server, "signup", {"user": "bob", "password": PASSWORD, "ticket": ticket})[0], 403)
+        self.assertEqual(self.post(server, "signup", {"user": "Ann", "password": PASSWORD, "ticket": ticket})[0], 200)
+
+    def test_no_way_makes_an_account_with_a_blank_name(self):
+        server = self.server("open")
+        self.assertIn("blank", self.post(server, "signup", {"user": " ", "password": PASSWORD})[1]["message"])
+        self.assertIn("blank", server.login().error("CREATE USER ' ' WITH PASSWORD '%s' ROLE user" % PASSWORD).message)
 
     def test_a_ticket_ends_with_the_tokens_of_who_asked_for_it(self):
         server = self.server("invite")
