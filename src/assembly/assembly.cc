@@ -85,7 +85,7 @@ Assembly::~Assembly() = default;
 // live queries). What a callback still hands to the loops or the pool is refused there, which is
 // why both outlive it.
 void Assembly::Impl::Stop() {
-  // Statements that run look at it, and answer while connections still wait.
+  // Running statements check this flag, and so answer before their connections close.
   runtime.stopping = true;
   const bool keeps_store = next != nullptr;
   if (services.reclaimer != nullptr) services.reclaimer->Stop();

@@ -131,8 +131,8 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
       if (!std::exchange(ready, true)) {
         log->Info("server", "KalamDB {} answers on port {}", kVersion, (*server)->port());
         WriteReadyFile(options.ready_file);
-        // A server that is asked at once may never become quiet, and would keep the code of its
-        // start.
+        // A server that is asked at once may never become quiet, and would keep its start-up code
+        // in memory.
         ReleaseIdleMemory();
       }
       const int duties = node == nullptr ? -1 : node->alarm();

@@ -103,10 +103,6 @@ ErrorReply TokenErrorReply(auth::AuthFailure failure) {
       return {401, "MISSING_AUTHORIZATION", "Authentication required", {}};
     case AuthFailure::kExpired:
       return {401, "TOKEN_EXPIRED", "Invalid credentials", {}};
-    case AuthFailure::kSetupRequired:
-      return {401, "SETUP_REQUIRED", "Server requires initial setup", {}};
-    case AuthFailure::kRemoteDenied:
-      return {403, "REMOTE_ACCESS_DENIED", "Access denied", {}};
     case AuthFailure::kIssuerGone:
       return {
           503, "AUTHENTICATION_ERROR", "The issuer of the token cannot be asked; try again", {}};

@@ -63,7 +63,7 @@ struct Exchange {
   // The answer may take hours, so a hand-over of the cluster's lead does not wait for it.
   void ExpectLongAnswer();
 
-  // Call exactly one of these four, once.
+  // Call exactly one of these, once.
   void Answer(Response response);
   [[nodiscard]] std::shared_ptr<ReplyChannel> Defer();
   // For what takes long or has to wait. If `work` throws, the answer is 500. If the pool is full,

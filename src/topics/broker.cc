@@ -266,7 +266,7 @@ void Broker::Work() {
         p.done(std::move(**batch));
       }
     } catch (const std::exception&) {
-      // What `done` holds tells its client when it ends. A claim expires by itself.
+      // The client gets an error when `done` is destroyed. Its claim expires by itself.
     }
   }
 }

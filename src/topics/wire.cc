@@ -178,6 +178,7 @@ WireError WireErrorOf(ErrorCode code) {
     case ErrorCode::kTooMany:
       return {429, "RATE_LIMIT_EXCEEDED"};
     case ErrorCode::kUnavailable:
+    case ErrorCode::kStorage:
       return {503, "INTERNAL_ERROR"};
     case ErrorCode::kOutcomeUnknown:
       return {500, "OUTCOME_UNKNOWN"};
