@@ -156,11 +156,12 @@ void MakeNewDirectoryPrivate(const StorageInfo& storage) {
 Result<std::string> UseOf(const Deps& deps, const std::string& id) {
   size_t tables = 0;
   bool follows_users = false;
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-    tables += table.needs_storage() && table.options.storage_id == id ? 1 : 0;
-    follows_users = follows_users || table.options.use_user_storage;
-    return true;
-  }));
+  KDB_RETURN_IF_ERROR(
+      deps.sources.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
+        tables += table.needs_storage() && table.options.storage_id == id ? 1 : 0;
+        follows_users = follows_users || table.options.use_user_storage;
+        return true;
+      }));
   if (tables != 0) return fmt::format("{} table(s) still using it", tables);
   size_t users = 0, dropped = 0;
   KDB_RETURN_IF_ERROR(deps.users->ForEach([&](const auth::User& user) {

@@ -101,11 +101,13 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
   KDB_RETURN_IF_ERROR(CheckAvailable(deps));
   const std::string& ns = s.ns ? *s.ns : scope.ns;
   std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& table) {
-    const bool has_segments = table.kind == TableKind::kUser || table.kind == TableKind::kShared;
-    if (has_segments && query::MayRead(table, scope.role)) ids.push_back(table.id);
-    return true;
-  }));
+  KDB_RETURN_IF_ERROR(
+      deps.sources.catalog->ForEachOutline(ns, [&](const catalog::TableOutline& table) {
+        const bool has_segments =
+            table.kind == TableKind::kUser || table.kind == TableKind::kShared;
+        if (has_segments && query::MayRead(table, scope.role)) ids.push_back(table.id);
+        return true;
+      }));
   std::vector<std::string> jobs;
   for (const TableId id : ids) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));

@@ -105,8 +105,8 @@ Result<std::vector<std::pair<TableId, std::string>>> TablesOfOwner(const ExportS
                                                                    const StopToken& stop) {
   WorkMeter work(&stop);
   std::vector<std::pair<TableId, std::string>> tables;
-  KDB_RETURN_IF_ERROR(source.catalog->ForEachTableAt(
-      *rows.snapshot, "", [&](const catalog::TableInfo& table) -> Result<bool> {
+  KDB_RETURN_IF_ERROR(source.catalog->ForEachOutlineAt(
+      *rows.snapshot, "", [&](const catalog::TableOutline& table) -> Result<bool> {
         if (table.kind != TableKind::kUser) return true;
         const std::string prefix = storage::OwnerPrefix(table.id, rows.owner);
         storage::RowWalk keys(*source.store, storage::RowsWithPrefix(prefix), rows.snapshot, &work);

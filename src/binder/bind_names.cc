@@ -184,7 +184,7 @@ Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
 
 namespace {
 
-Status SharedDenied(const catalog::TableInfo& table, Role role, std::string_view action) {
+Status SharedDenied(const catalog::TableOutline& table, Role role, std::string_view action) {
   return Denied(
       role, table.qualified(),
       fmt::format("Shared table {} denied (access_level={}). CREATE POLICY lets users read "
@@ -192,7 +192,7 @@ Status SharedDenied(const catalog::TableInfo& table, Role role, std::string_view
                   action, AccessLevelTitle(table.options.access_level)));
 }
 
-Status CheckReadStored(const catalog::TableInfo& info, Role role) {
+Status CheckReadStored(const catalog::TableOutline& info, Role role) {
   switch (info.kind) {
     case TableKind::kShared:
       if (SharedAllows(info.options.access_level, role, false)) return Status::Ok();
@@ -212,7 +212,7 @@ Status CheckReadStored(const catalog::TableInfo& info, Role role) {
 
 }  // namespace
 
-bool MayRead(const catalog::TableInfo& table, Role role) {
+bool MayRead(const catalog::TableOutline& table, Role role) {
   return CheckReadStored(table, role).ok();
 }
 

@@ -90,7 +90,7 @@ struct TableLookup {
 // Names are lower case. kTableNotFound: "Table not found: ns.t".
 Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
                                std::string_view table, std::string_view default_ns);
-bool MayRead(const catalog::TableInfo& table, Role role);
+bool MayRead(const catalog::TableOutline& table, Role role);
 // FindSource followed by CheckRead, for callers that reveal the table's columns. kLimit: see
 // catalog::DefinitionCharge::CheckShare.
 Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema,

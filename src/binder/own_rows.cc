@@ -7,7 +7,7 @@
 namespace kalamdb::query {
 
 Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
-                        const catalog::TableInfo& table, const storage::Snapshot* snapshot) {
+                        const catalog::TableOutline& table, const storage::Snapshot* snapshot) {
   const std::string all = storage::TablePrefix(table.id);
   const std::string own = storage::OwnerPrefix(table.id, user);
   storage::Iterator it =

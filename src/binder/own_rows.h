@@ -13,7 +13,7 @@ inline bool NeedsOnlyOwnRows(Role role) { return !IsTrusted(role); }
 // kPermissionDenied if others than `user` have rows in the table. Those of a SHARED table are not
 // the user's. A null `snapshot` means now.
 Status CheckOnlyOwnRows(const storage::HotStore& store, std::string_view user,
-                        const catalog::TableInfo& table,
+                        const catalog::TableOutline& table,
                         const storage::Snapshot* snapshot = nullptr);
 
 }  // namespace kalamdb::query

@@ -48,9 +48,8 @@ Result<catalog::SequenceInfo> Sequences::Find(const expr::EvalFrame& frame, std:
 // Moving a sequence changes what others can insert into the tables that use it. No rollback takes
 // that back, so a table counts even if the transaction has dropped it.
 Status Sequences::CheckOnlyOwnUse(const catalog::SequenceInfo& sequence) const {
-  return committed_->ForEachTable("", [&](const catalog::TableInfo& table) -> Result<bool> {
-    const auto uses = [&](const catalog::ColumnSequence& its) { return its.IsCopyOf(sequence); };
-    if (std::ranges::any_of(table.sequences, uses)) {
+  return committed_->ForEachOutline("", [&](const catalog::TableOutline& table) -> Result<bool> {
+    if (table.Uses(sequence)) {
       KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(*sources_.store, scope_.user, table));
     }
     return true;

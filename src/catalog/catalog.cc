@@ -12,6 +12,16 @@ namespace kalamdb::catalog {
 
 using storage::Family;
 
+namespace {
+
+Result<bool> VisitOutline(const Catalog::OutlineVisitor& visit, TableId id,
+                          std::string_view record) {
+  KDB_ASSIGN_OR_RETURN(const TableOutline outline, DecodeOutline(id, record));
+  return visit(outline);
+}
+
+}  // namespace
+
 Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
     : impl_(std::make_unique<Impl>(store, cache_bytes)) {}
 Catalog::Catalog(storage::HotStore* store, const Catalog& below) : Catalog(store) {
@@ -118,20 +128,39 @@ Result<TablePtr> Catalog::FindTableOrNull(TableId id) {
   return found;
 }
 
-Status Catalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
-  return ForEachTableAt(*impl_->store->GetSnapshot(), ns, visit);
+Status Catalog::ForEachOutline(std::string_view ns, const OutlineVisitor& visit) const {
+  return WalkTableRecords(ns, std::bind_front(VisitOutline, std::cref(visit)));
 }
 
-Status Catalog::ForEachTableAt(const storage::Snapshot& snapshot, std::string_view ns,
-                               const TableVisitor& visit) const {
+Status Catalog::ForEachOutlineAt(const storage::Snapshot& snapshot, std::string_view ns,
+                                 const OutlineVisitor& visit) const {
+  return WalkTableRecordsAt(snapshot, ns, std::bind_front(VisitOutline, std::cref(visit)));
+}
+
+Status Catalog::ForEachTable(std::string_view ns, const OutlinePredicate& wanted,
+                             const TableVisitor& visit) const {
+  return WalkTableRecords(ns, [&](TableId id, std::string_view record) -> Result<bool> {
+    KDB_ASSIGN_OR_RETURN(const TableOutline outline, DecodeOutline(id, record));
+    if (!wanted(outline)) return true;
+    KDB_ASSIGN_OR_RETURN(const auto table, DecodeTable(id, record, nullptr));
+    return visit(*table);
+  });
+}
+
+Status Catalog::WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const {
+  return WalkTableRecordsAt(*impl_->store->GetSnapshot(), ns, visit);
+}
+
+Status Catalog::WalkTableRecordsAt(const storage::Snapshot& snapshot, std::string_view ns,
+                                   const TableRecordVisitor& visit) const {
   const std::string prefix = TableNamePrefix(ns);
   storage::Iterator it =
       impl_->store->NewIterator(Family::kMeta, prefix, storage::PrefixEnd(prefix), &snapshot);
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     if (it.value().size() != sizeof(TableId)) return Corruption("table name entry is damaged");
-    KDB_ASSIGN_OR_RETURN(const TablePtr table,
-                         TableAt(LoadBigEndian32(it.value().data()), snapshot));
-    KDB_ASSIGN_OR_RETURN(const bool more, visit(*table));
+    const TableId id = LoadBigEndian32(it.value().data());
+    KDB_ASSIGN_OR_RETURN(const std::string record, impl_->ReadTableRecord(id, snapshot));
+    KDB_ASSIGN_OR_RETURN(const bool more, visit(id, record));
     if (!more) return {};
   }
   return it.status();

@@ -104,11 +104,16 @@ class Catalog : public MetaListener {
   Result<std::vector<NamespaceInfo>> ListNamespaces();
   // In order of namespace and name; `ns` empty: all. Not cached: walks the store, calling `visit`
   // for each until it returns false or an error.
-  using TableVisitor = std::function<Result<bool>(const TableInfo&)>;
-  virtual Status ForEachTable(std::string_view ns, const TableVisitor& visit);
+  using OutlineVisitor = std::function<Result<bool>(const TableOutline&)>;
+  Status ForEachOutline(std::string_view ns, const OutlineVisitor& visit) const;
   // The same for the committed tables of that moment.
-  Status ForEachTableAt(const storage::Snapshot& snapshot, std::string_view ns,
-                        const TableVisitor& visit) const;
+  Status ForEachOutlineAt(const storage::Snapshot& snapshot, std::string_view ns,
+                          const OutlineVisitor& visit) const;
+  // The same with columns, for the tables that are `wanted`. It may take a hundred times as long.
+  using TableVisitor = std::function<Result<bool>(const TableInfo&)>;
+  using OutlinePredicate = std::function<bool(const TableOutline&)>;
+  Status ForEachTable(std::string_view ns, const OutlinePredicate& wanted,
+                      const TableVisitor& visit) const;
   Result<size_t> CountTables(std::string_view ns);
   // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
@@ -231,13 +236,18 @@ class Catalog : public MetaListener {
   // For a StagedCatalog: its tables count with those of `below`.
   Catalog(storage::HotStore* store, const Catalog& below);
 
+  using TableRecordVisitor = std::function<Result<bool>(TableId, std::string_view record)>;
+
  private:
+  virtual Status WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const;
+  Status WalkTableRecordsAt(const storage::Snapshot& snapshot, std::string_view ns,
+                            const TableRecordVisitor& visit) const;
   // Virtual, because a StagedCatalog knows more than the store.
   virtual Result<TableId> TakeTableId();
   Result<bool> Exists(std::string_view key) const;
   // Updates the referrers of the tables that `tables` refer to. `id` is the new id of the referring
   // table; 0 removes the referrer.
-  Status ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
+  Status ChangeReferrers(const std::vector<const TableOutline*>& tables, TableId id,
                          storage::WriteBatch* batch);
   // Whether `current` has a complete index that `old` lacks; earlier snapshots may not read it.
   bool NoteNewIndexes(const TableInfo& old, const TableInfo& current);

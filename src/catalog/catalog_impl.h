@@ -106,12 +106,17 @@ struct Catalog::Impl {
     return Status(ErrorCode::kUnavailable, "the catalog is changing too fast to be read");
   }
 
-  Result<std::shared_ptr<TableInfo>> ReadTable(TableId id, const storage::Snapshot& snapshot,
-                                               SchemaInterner* schemas) const {
+  Result<std::string> ReadTableRecord(TableId id, const storage::Snapshot& snapshot) const {
     std::string record;
     KDB_ASSIGN_OR_RETURN(const bool found,
                          store->Get(storage::Family::kMeta, TableKey(id), &snapshot, &record));
     if (!found) return Status(ErrorCode::kTableNotFound, fmt::format("#{}", id));
+    return record;
+  }
+
+  Result<std::shared_ptr<TableInfo>> ReadTable(TableId id, const storage::Snapshot& snapshot,
+                                               SchemaInterner* schemas) const {
+    KDB_ASSIGN_OR_RETURN(const std::string record, ReadTableRecord(id, snapshot));
     KDB_ASSIGN_OR_RETURN(std::shared_ptr<TableInfo> table, DecodeTable(id, record, schemas));
     // Without shared schemas it is for a list, and nobody writes rows with it.
     if (schemas != nullptr) KDB_RETURN_IF_ERROR(CompleteStored(table.get()));

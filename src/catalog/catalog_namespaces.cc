@@ -72,8 +72,8 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
 
   // No definition is kept whole: together they may not fit the memory.
   std::vector<TableExtent> tables;
-  std::deque<TableInfo> referring;  // only their ids and references
-  KDB_RETURN_IF_ERROR(ForEachTable(ns, [&](const TableInfo& table) {
+  std::deque<TableOutline> referring;  // only their ids and references
+  KDB_RETURN_IF_ERROR(ForEachOutline(ns, [&](const TableOutline& table) {
     tables.emplace_back(table);
     DeleteTable(table, &change.batch);
     if (table.references.empty()) return true;
@@ -83,8 +83,8 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
   }));
   std::set<TableId> ids;
   for (const TableExtent& table : tables) ids.insert(table.id);
-  std::vector<const TableInfo*> outward;
-  for (TableInfo& table : referring) {
+  std::vector<const TableOutline*> outward;
+  for (TableOutline& table : referring) {
     std::erase_if(table.references, [&](const ReferenceInfo& r) { return ids.contains(r.table); });
     outward.push_back(&table);
   }

@@ -93,7 +93,7 @@ MetaChange Catalog::PrepareTopic(const TopicInfo& topic) {
 Result<MetaChange> Catalog::PrepareDropTopic(const TopicInfo& topic) {
   const auto feeds = [&](const RouteInfo& route) { return route.topic_id == topic.id; };
   std::vector<TableId> sources;
-  KDB_RETURN_IF_ERROR(ForEachTable("", [&](const TableInfo& table) {
+  KDB_RETURN_IF_ERROR(ForEachOutline("", [&](const TableOutline& table) {
     if (std::ranges::any_of(table.routes, feeds)) sources.push_back(table.id);
     return true;
   }));

@@ -35,7 +35,7 @@ void SetReferrer(const ReferenceInfo& reference, TableId former, TableId id, Tab
   }
 }
 
-TableInfo WithoutReferencesOf(TableInfo table, const TableInfo& other) {
+TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) {
   for (const ReferenceInfo& known : other.references) {
     std::erase_if(table.references, [&](const ReferenceInfo& r) { return r.name == known.name; });
   }
@@ -58,11 +58,11 @@ bool SameVersionAndColumns(const Schema& a, const Schema& b) {
 
 Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
 
-Status Catalog::ChangeReferrers(const std::vector<const TableInfo*>& tables, TableId id,
+Status Catalog::ChangeReferrers(const std::vector<const TableOutline*>& tables, TableId id,
                                 storage::WriteBatch* batch) {
   // A table that is referred to twice still gets only one record.
   std::map<TableId, std::vector<std::pair<TableId, const ReferenceInfo*>>> by_referred;
-  for (const TableInfo* const table : tables) {
+  for (const TableOutline* const table : tables) {
     for (const ReferenceInfo& r : table->references) {
       if (r.table != 0) by_referred[r.table].emplace_back(table->id, &r);
     }
@@ -165,8 +165,8 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
     if (index.number == 0) index.number = ++table->last_index;
   }
   MetaChange change;
-  const TableInfo gone = WithoutReferencesOf(*old, *table);
-  const TableInfo added = WithoutReferencesOf(*table, *old);
+  const TableOutline gone = WithoutReferencesOf(*old, *table);
+  const TableOutline added = WithoutReferencesOf(*table, *old);
   if (!gone.references.empty() && !added.references.empty()) {
     return InternalError("one change adds references, or drops them");
   }

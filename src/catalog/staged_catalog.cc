@@ -65,7 +65,7 @@ Status StagedCatalog::CheckNamesMeantTheSame(const TableInfo& table,
                               : below_->CheckNamesMeantTheSame(*committed, snapshot, work);
 }
 
-Status StagedCatalog::ForEachTable(std::string_view ns, const TableVisitor& visit) {
+Status StagedCatalog::WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const {
   bool wanted = true;
   return WalkRecords(TableNamePrefix(ns), [&](std::string_view, std::string_view value) -> Status {
     if (!wanted) return {};
@@ -73,8 +73,7 @@ Status StagedCatalog::ForEachTable(std::string_view ns, const TableVisitor& visi
     const TableId id = LoadBigEndian32(value.data());
     KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(TableKey(id)));
     if (!record) return {};  // somebody has dropped it during the walk
-    KDB_ASSIGN_OR_RETURN(const auto table, DecodeTable(id, *record, nullptr));
-    KDB_ASSIGN_OR_RETURN(wanted, visit(*table));
+    KDB_ASSIGN_OR_RETURN(wanted, visit(id, *record));
     return {};
   });
 }
@@ -203,7 +202,7 @@ Status StagedCatalog::CheckPlace(const std::string& ns, const std::string& name)
   return holders > 1 ? ChangedByOthers(ns + "." + name) : Status();
 }
 
-Status StagedCatalog::CheckDependencies(const TableInfo& table) {
+Status StagedCatalog::CheckDependencies(const TableOutline& table) {
   KDB_RETURN_IF_ERROR(CheckPlace(table.ns, table.name));
   KDB_ASSIGN_OR_RETURN(const auto storage, FindStorage(table.options.storage_id));
   if (!storage && table.needs_storage()) {
@@ -233,7 +232,7 @@ Status StagedCatalog::CheckIndexNames() {
   for (const auto& [ns, names] : index_names_) {
     std::set<std::string> seen;
     KDB_RETURN_IF_ERROR(
-        ForEachTable(ns, [&, &wanted = names](const TableInfo& table) -> Result<bool> {
+        ForEachOutline(ns, [&, &wanted = names](const TableOutline& table) -> Result<bool> {
           for (const IndexInfo& index : table.indexes) {
             // The index of a foreign key has the key's name, which counts only within its table.
             if (!wanted.contains(index.name) || table.BelongsToReference(index)) continue;
@@ -275,7 +274,7 @@ Status StagedCatalog::CheckConflicts() {
   KDB_RETURN_IF_ERROR(check_places(ListSequences()));
   if (!concerns_all_tables) return {};
   std::set<std::string> owned_sequences;
-  return ForEachTable("", [&](const TableInfo& table) -> Result<bool> {
+  return ForEachOutline("", [&](const TableOutline& table) -> Result<bool> {
     KDB_RETURN_IF_ERROR(CheckDependencies(table));
     // OWNED BY changes only tables, so the record of the sequence does not show a rival.
     for (const ColumnSequence& its : table.sequences) {

@@ -25,7 +25,6 @@ class StagedCatalog final : public Catalog {
                                               const storage::Snapshot& snapshot,
                                               WorkMeter* work) const override;
   [[nodiscard]] bool IsStaged(TableId id) const override { return tables_.contains(id); }
-  Status ForEachTable(std::string_view ns, const TableVisitor& visit) override;
   Result<Record> ReadRecord(std::string_view key) const override;
   Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const override;
   DdlLock& ddl_lock() override { return below_->ddl_lock(); }
@@ -63,6 +62,7 @@ class StagedCatalog final : public Catalog {
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
  private:
+  Status WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const override;
   Result<TableId> TakeTableId() override { return take_id_(); }
   Status StageWrite(const storage::BatchedWrite& write, Role caller);
   Status StageTable(const storage::BatchedWrite& write, Role caller);
@@ -77,7 +77,7 @@ class StagedCatalog final : public Catalog {
   Result<std::string> DatedView(const std::string& key, const std::string& record,
                                 int64_t replaced_millis);
   // Whether all that the table depends on is there, and is as the table knows it.
-  Status CheckDependencies(const TableInfo& table);
+  Status CheckDependencies(const TableOutline& table);
   // Whether the namespace is there, and at most one table, view or sequence in it has the name.
   Status CheckPlace(const std::string& ns, const std::string& name);
 

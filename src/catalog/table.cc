@@ -149,30 +149,35 @@ size_t TableInfo::compiled_rule_bytes() const {
   return characters * kBytesPerCharacter;
 }
 
-const IndexInfo* TableInfo::FindIndex(std::string_view lower_name) const {
+const IndexInfo* TableOutline::FindIndex(std::string_view lower_name) const {
   const auto found = std::find_if(indexes.begin(), indexes.end(),
                                   [&](const IndexInfo& i) { return i.name == lower_name; });
   return found == indexes.end() ? nullptr : &*found;
 }
 
-const ColumnSequence* TableInfo::SequenceOf(uint32_t column) const {
+const ColumnSequence* TableOutline::SequenceOf(uint32_t column) const {
   const auto found = std::find_if(sequences.begin(), sequences.end(),
                                   [&](const ColumnSequence& s) { return s.column == column; });
   return found == sequences.end() ? nullptr : &*found;
 }
 
-Identity TableInfo::IdentityOf(uint32_t column) const {
+Identity TableOutline::IdentityOf(uint32_t column) const {
   const ColumnSequence* const its = SequenceOf(column);
   return its == nullptr ? Identity::kNone : its->identity;
 }
 
-bool TableInfo::BelongsToReference(const IndexInfo& index) const {
+bool TableOutline::Uses(const SequenceInfo& sequence) const {
+  return std::ranges::any_of(sequences,
+                             [&](const ColumnSequence& its) { return its.IsCopyOf(sequence); });
+}
+
+bool TableOutline::BelongsToReference(const IndexInfo& index) const {
   return !index.unique && std::ranges::any_of(references, [&](const ReferenceInfo& r) {
     return r.name == index.name && r.entries == index.number;
   });
 }
 
-bool TableInfo::IsReferenceIndex(const IndexInfo& index) const {
+bool TableOutline::IsReferenceIndex(const IndexInfo& index) const {
   const auto needs = [&](const ReferenceInfo& r) {
     return r.entries == index.number || (r.table == 0 && r.key == index.number);
   };
@@ -193,7 +198,7 @@ std::vector<uint32_t> TableInfo::KeyColumns(uint32_t index_number) const {
   return found == indexes.end() ? std::vector<uint32_t>() : found->columns;
 }
 
-const IndexInfo* TableInfo::PrimaryIndex() const {
+const IndexInfo* TableOutline::PrimaryIndex() const {
   const auto found =
       std::find_if(indexes.begin(), indexes.end(), [](const IndexInfo& i) { return i.primary; });
   return found == indexes.end() ? nullptr : &*found;

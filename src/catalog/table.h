@@ -201,16 +201,14 @@ class WriteWatch {
   VersionState<uint64_t, 0U> state_;
 };
 
-struct TableInfo {
+// The definition of a table without its columns. These take most of the time to decode, so a search
+// through many tables reads only this part (Catalog::ForEachOutline).
+struct TableOutline {
   TableId id = 0;
   std::string ns;
   std::string name;
   TableKind kind = TableKind::kShared;
   TableOptions options;
-  SchemaPtr schema;                 // the current version
-  std::vector<SchemaPtr> versions;  // versions[v - 1]; rows name the version that wrote them
-  // When each version was made. One that ends resumes is dated ahead (catalog/resume_time.h).
-  std::vector<int64_t> version_millis;
   int64_t created_millis = 0;
   std::string created_by;  // the account that may change it, whatever its role; empty: none
   TableId emptied_id = 0;  // the id that it had before TRUNCATE; 0: never emptied
@@ -232,62 +230,25 @@ struct TableInfo {
   // When the policies were changed last, or the table may have got new readers. It rises each time.
   int64_t policies_millis = 0;
   std::vector<uint32_t> policy_columns;  // ids of the columns that the policies read
-  mutable VersionState<TableExtensionPtr, nullptr> row_rules;  // scan/row_rules.h
-  // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
-  // statements and commands that hold it prepare themselves again. There is at most one unflagged
-  // TableInfo of a table.
-  mutable VersionState<bool, false> stale;
-  // The sequence number of a snapshot that has this version. Newer ones have it too, until the
-  // table is stale.
-  mutable VersionState<uint64_t, UINT64_MAX> known_since;
-  mutable WriteWatch watch;
-  // Only USER and STREAM tables have one: ordinary accounts can make no others.
-  mutable DefinitionCharge charge;
 
   [[nodiscard]] std::string qualified() const { return ns + "." + name; }
-  [[nodiscard]] const Schema* version(uint32_t v) const {
-    return v >= 1 && v <= versions.size() ? versions[v - 1].get() : nullptr;
-  }
   // A row that was seen before this time does not belong to this table.
   [[nodiscard]] int64_t rows_since_millis() const {
     return std::max(created_millis, replaced_millis);
   }
-  // What the definition takes, with all versions of its columns.
-  [[nodiscard]] size_t memory_bytes() const;
-  // An estimate of what `row_rules` takes in addition, once it is compiled.
-  [[nodiscard]] size_t compiled_rule_bytes() const;
-  [[nodiscard]] size_t full_bytes() const { return memory_bytes() + compiled_rule_bytes(); }
-  // Checks the expressions of all indexes and routes.
-  [[nodiscard]] Status CheckBound() const;
   // Null: there is none of that name.
   [[nodiscard]] const IndexInfo* FindIndex(std::string_view lower_name) const;
-  // Null: there is no such column, or it has none.
-  [[nodiscard]] const IndexInfo* VectorIndexOf(std::string_view column) const;
   // Null: the column with this id has none.
   [[nodiscard]] const ColumnSequence* SequenceOf(uint32_t column) const;
   [[nodiscard]] Identity IdentityOf(uint32_t column) const;
+  // Whether a column owns the sequence or takes its default from it.
+  [[nodiscard]] bool Uses(const SequenceInfo& sequence) const;
   // Whether a FOREIGN KEY needs the index, of this table or of one that refers to it.
   [[nodiscard]] bool IsReferenceIndex(const IndexInfo& index) const;
   // Whether it belongs to a foreign key: it serves that key, and has its name.
   [[nodiscard]] bool BelongsToReference(const IndexInfo& index) const;
-  // Ids of the columns of a unique index, by its number, or of the storage key (0).
-  [[nodiscard]] std::vector<uint32_t> KeyColumns(uint32_t index_number) const;
   // Null: the PRIMARY KEY is the column that the storage goes by, or there is none.
   [[nodiscard]] const IndexInfo* PrimaryIndex() const;
-  // Whether the column was declared as the PRIMARY KEY, or as a part of it.
-  [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
-  // Whether a write needs the old values of the row: those of indexed columns, of columns that
-  // policies use, of columns that other tables refer to, of FILE columns, or for the message of a
-  // later DELETE.
-  [[nodiscard]] bool needs_old_values() const {
-    return !indexes.empty() || row_security || !referrers.empty() || schema->has_files() ||
-           std::ranges::count(routes, Operation::kDelete, &RouteInfo::operation) != 0;
-  }
-  // What the writer looks up or writes for each row, the row itself included.
-  [[nodiscard]] size_t writes_per_row() const {
-    return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
-           file_columns();
-  }
   // Ordered indexes with an expression or a condition.
   [[nodiscard]] size_t computed_indexes() const {
     return static_cast<size_t>(std::ranges::count_if(indexes, [](const IndexInfo& i) {
@@ -297,11 +258,6 @@ struct TableInfo {
   // The bytes that the writer may read to compute the index expressions of a row of this size.
   [[nodiscard]] size_t ComputedBytes(size_t row_bytes) const {
     return row_bytes * computed_indexes();
-  }
-  [[nodiscard]] size_t file_columns() const {
-    if (!schema->has_files()) return 0;
-    return static_cast<size_t>(std::ranges::count_if(
-        schema->columns(), [](const Column& c) { return c.type.kind == TypeKind::kFile; }));
   }
   // The most messages that one change of a row becomes.
   [[nodiscard]] size_t messages_per_row() const {
@@ -318,6 +274,58 @@ struct TableInfo {
   }
   // Whether options.storage_id has to exist. Events never go to a storage.
   [[nodiscard]] bool needs_storage() const { return kind != TableKind::kStream; }
+};
+
+struct TableInfo : TableOutline {
+  SchemaPtr schema;                 // the current version
+  std::vector<SchemaPtr> versions;  // versions[v - 1]; rows name the version that wrote them
+  // When each version was made. One that ends resumes is dated ahead (catalog/resume_time.h).
+  std::vector<int64_t> version_millis;
+  mutable VersionState<TableExtensionPtr, nullptr> row_rules;  // scan/row_rules.h
+  // Set by the commit thread once a DDL statement replaced or dropped this version: prepared
+  // statements and commands that hold it prepare themselves again. There is at most one unflagged
+  // TableInfo of a table.
+  mutable VersionState<bool, false> stale;
+  // The sequence number of a snapshot that has this version. Newer ones have it too, until the
+  // table is stale.
+  mutable VersionState<uint64_t, UINT64_MAX> known_since;
+  mutable WriteWatch watch;
+  // Only USER and STREAM tables have one: ordinary accounts can make no others.
+  mutable DefinitionCharge charge;
+
+  [[nodiscard]] const Schema* version(uint32_t v) const {
+    return v >= 1 && v <= versions.size() ? versions[v - 1].get() : nullptr;
+  }
+  // What the definition takes, with all versions of its columns.
+  [[nodiscard]] size_t memory_bytes() const;
+  // An estimate of what `row_rules` takes in addition, once it is compiled.
+  [[nodiscard]] size_t compiled_rule_bytes() const;
+  [[nodiscard]] size_t full_bytes() const { return memory_bytes() + compiled_rule_bytes(); }
+  // Checks the expressions of all indexes and routes.
+  [[nodiscard]] Status CheckBound() const;
+  // Null: there is no such column, or it has none.
+  [[nodiscard]] const IndexInfo* VectorIndexOf(std::string_view column) const;
+  // Ids of the columns of a unique index, by its number, or of the storage key (0).
+  [[nodiscard]] std::vector<uint32_t> KeyColumns(uint32_t index_number) const;
+  // Whether the column was declared as the PRIMARY KEY, or as a part of it.
+  [[nodiscard]] bool IsInPrimaryKey(const Column& column) const;
+  // Whether a write needs the old values of the row: those of indexed columns, of columns that
+  // policies use, of columns that other tables refer to, of FILE columns, or for the message of a
+  // later DELETE.
+  [[nodiscard]] bool needs_old_values() const {
+    return !indexes.empty() || row_security || !referrers.empty() || schema->has_files() ||
+           std::ranges::count(routes, Operation::kDelete, &RouteInfo::operation) != 0;
+  }
+  // What the writer looks up or writes for each row, the row itself included.
+  [[nodiscard]] size_t writes_per_row() const {
+    return 1 + indexes.size() + references.size() + referrers.size() + messages_per_row() +
+           file_columns();
+  }
+  [[nodiscard]] size_t file_columns() const {
+    if (!schema->has_files()) return 0;
+    return static_cast<size_t>(std::ranges::count_if(
+        schema->columns(), [](const Column& c) { return c.type.kind == TypeKind::kFile; }));
+  }
 };
 using TablePtr = std::shared_ptr<const TableInfo>;
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
 
 #include "base/bytes.h"
 #include "catalog/topic.h"
@@ -155,7 +156,7 @@ void EncodeIndexes(std::string* out, const TableInfo& table) {
   }
 }
 
-void DecodeIndexes(uint8_t version, ByteReader* in, TableInfo* table) {
+void DecodeIndexes(uint8_t version, ByteReader* in, TableOutline* table) {
   table->last_index = static_cast<uint32_t>(in->Varint());
   const uint64_t indexes = in->Varint();
   for (uint64_t i = 0; i < std::min(indexes, kMaxIndexes) && in->ok(); ++i) {
@@ -204,7 +205,7 @@ void EncodeConditions(std::string* out, const TableInfo& table) {
   }
 }
 
-void DecodeConditions(uint8_t version, ByteReader* in, TableInfo* table) {
+void DecodeConditions(uint8_t version, ByteReader* in, TableOutline* table) {
   for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
     CheckInfo& check = table->checks.emplace_back();
     check.name = in->LengthPrefixed();
@@ -245,7 +246,7 @@ void EncodeReferences(std::string* out, const TableInfo& table) {
   }
 }
 
-void DecodeReferences(uint8_t version, ByteReader* in, TableInfo* table) {
+void DecodeReferences(uint8_t version, ByteReader* in, TableOutline* table) {
   const auto number = [in] { return static_cast<uint32_t>(in->Varint()); };
   for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
     ReferenceInfo& r = table->references.emplace_back();
@@ -293,7 +294,7 @@ void EncodeSequences(std::string* out, const TableInfo& table) {
   }
 }
 
-Status DecodeSequences(ByteReader* in, TableInfo* table) {
+Status DecodeSequences(ByteReader* in, TableOutline* table) {
   for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
     ColumnSequence& s = table->sequences.emplace_back();
     s.column = static_cast<uint32_t>(in->Varint());
@@ -316,7 +317,7 @@ void EncodeRoutes(std::string* out, const TableInfo& table) {
   }
 }
 
-Status DecodeRoutes(ByteReader* in, TableInfo* table) {
+Status DecodeRoutes(ByteReader* in, TableOutline* table) {
   for (uint64_t left = in->Varint(); left > 0 && in->ok(); --left) {
     RouteInfo& route = table->routes.emplace_back();
     route.topic = in->LengthPrefixed();
@@ -330,6 +331,50 @@ Status DecodeRoutes(ByteReader* in, TableInfo* table) {
       return Corruption("table record: a route is damaged");
     }
   }
+  return {};
+}
+
+// `visit_version` gets the time and the encoded columns of each schema version, the oldest first.
+Status DecodeRecord(TableId id, std::string_view record,
+                    const std::function<Status(int64_t, std::string_view)>& visit_version,
+                    TableOutline* table) {
+  ByteReader in(record);
+  const uint8_t version = in.Byte();
+  if (version < 1 || version > kTableRecordVersion) {
+    return Corruption(fmt::format("table record #{} has unknown format {}", id, version));
+  }
+  table->id = id;
+  table->kind = static_cast<TableKind>(in.Byte());
+  table->ns = in.LengthPrefixed();
+  table->name = in.LengthPrefixed();
+  table->created_millis = static_cast<int64_t>(in.Varint());
+  (void)in.Varint();  // unused
+  table->options = DecodeOptions(version, &in);
+  const uint64_t versions = in.Varint();
+  if (versions == 0 || versions > kMaxVersions) {
+    return Corruption(fmt::format("table record #{} is damaged", id));
+  }
+  for (uint64_t v = 1; v <= versions && in.ok(); ++v) {
+    const int64_t millis = table->created_millis + UnZigZag(in.Varint());
+    const std::string_view columns = in.LengthPrefixed();
+    if (in.ok()) KDB_RETURN_IF_ERROR(visit_version(millis, columns));
+  }
+  if (version >= 2) {
+    table->emptied_id = static_cast<TableId>(in.Varint());
+    table->replaced_millis = static_cast<int64_t>(in.Varint());
+  }
+  if (version >= 3) table->created_by = in.LengthPrefixed();
+  if (version >= 4) {
+    DecodeIndexes(version, &in, table);
+    DecodeConditions(version, &in, table);
+  }
+  if (version >= 5) DecodeReferences(version, &in, table);
+  if (version >= 7) {
+    table->comment = in.LengthPrefixed();
+    KDB_RETURN_IF_ERROR(DecodeSequences(&in, table));
+  }
+  if (version >= 8) KDB_RETURN_IF_ERROR(DecodeRoutes(&in, table));
+  if (!in.ok() || !in.empty()) return Corruption(fmt::format("table record #{} is damaged", id));
   return {};
 }
 
@@ -417,30 +462,19 @@ std::string EncodeTable(const TableInfo& table) {
   return out;
 }
 
+Result<TableOutline> DecodeOutline(TableId id, std::string_view record) {
+  TableOutline outline;
+  const auto skip = [](int64_t, std::string_view) { return Status(); };
+  KDB_RETURN_IF_ERROR(DecodeRecord(id, record, skip, &outline));
+  return outline;
+}
+
 Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view record,
                                                SchemaInterner* interner) {
-  ByteReader in(record);
-  const uint8_t version = in.Byte();
-  if (version < 1 || version > kTableRecordVersion) {
-    return Corruption(fmt::format("table record #{} has unknown format {}", id, version));
-  }
   auto table = std::make_shared<TableInfo>();
-  table->id = id;
-  table->kind = static_cast<TableKind>(in.Byte());
-  table->ns = in.LengthPrefixed();
-  table->name = in.LengthPrefixed();
-  table->created_millis = static_cast<int64_t>(in.Varint());
-  (void)in.Varint();  // unused
-  table->options = DecodeOptions(version, &in);
-  const uint64_t versions = in.Varint();
-  if (versions == 0 || versions > kMaxVersions) {
-    return Corruption(fmt::format("table record #{} is damaged", id));
-  }
-  for (uint64_t v = 1; v <= versions && in.ok(); ++v) {
-    table->version_millis.push_back(table->created_millis + UnZigZag(in.Varint()));
-    const std::string_view bytes = in.LengthPrefixed();
-    if (!in.ok()) break;
-    const auto number = static_cast<uint32_t>(v);
+  const auto add_version = [&](int64_t millis, std::string_view bytes) -> Status {
+    table->version_millis.push_back(millis);
+    const auto number = static_cast<uint32_t>(table->version_millis.size());
     if (interner != nullptr) {
       KDB_ASSIGN_OR_RETURN(SchemaPtr schema, interner->Intern(number, bytes));
       table->versions.push_back(std::move(schema));
@@ -448,23 +482,9 @@ Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view reco
       KDB_ASSIGN_OR_RETURN(std::vector<Column> columns, DecodeColumns(bytes));
       table->versions.push_back(std::make_shared<const Schema>(number, std::move(columns)));
     }
-  }
-  if (version >= 2) {
-    table->emptied_id = static_cast<TableId>(in.Varint());
-    table->replaced_millis = static_cast<int64_t>(in.Varint());
-  }
-  if (version >= 3) table->created_by = in.LengthPrefixed();
-  if (version >= 4) {
-    DecodeIndexes(version, &in, table.get());
-    DecodeConditions(version, &in, table.get());
-  }
-  if (version >= 5) DecodeReferences(version, &in, table.get());
-  if (version >= 7) {
-    table->comment = in.LengthPrefixed();
-    KDB_RETURN_IF_ERROR(DecodeSequences(&in, table.get()));
-  }
-  if (version >= 8) KDB_RETURN_IF_ERROR(DecodeRoutes(&in, table.get()));
-  if (!in.ok() || !in.empty()) return Corruption(fmt::format("table record #{} is damaged", id));
+    return {};
+  };
+  KDB_RETURN_IF_ERROR(DecodeRecord(id, record, add_version, table.get()));
   table->schema = table->versions.back();
   return table;
 }

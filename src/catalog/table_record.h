@@ -69,6 +69,8 @@ std::string EncodeTable(const TableInfo& table);
 // when it is null.
 Result<std::shared_ptr<TableInfo>> DecodeTable(TableId id, std::string_view record,
                                                SchemaInterner* interner);
+// The same without the columns, which it does not check.
+Result<TableOutline> DecodeOutline(TableId id, std::string_view record);
 
 void EncodeColumns(const Schema& schema, std::string* out);
 Result<std::vector<Column>> DecodeColumns(std::string_view bytes);

@@ -45,7 +45,7 @@ void PutTableId(TableId id, storage::WriteBatch* batch) {
   batch->Put(Family::kMeta, CounterKey(kTableIdCounter), EncodeCounter(id));
 }
 
-void DeleteTable(const TableInfo& table, storage::WriteBatch* batch) {
+void DeleteTable(const TableOutline& table, storage::WriteBatch* batch) {
   batch->Delete(Family::kMeta, TableKey(table.id));
   batch->Delete(Family::kMeta, TableNameKey(table.ns, table.name));
   batch->Delete(Family::kMeta, RowCountKey(table.id));

@@ -13,10 +13,10 @@ void PutTableName(const TableInfo& table, storage::WriteBatch* batch);
 // The highest id that was given out.
 void PutTableId(TableId id, storage::WriteBatch* batch);
 // Deletes the table's record, name and row count.
-void DeleteTable(const TableInfo& table, storage::WriteBatch* batch);
+void DeleteTable(const TableOutline& table, storage::WriteBatch* batch);
 // What DeleteRows has to know of a table, whose definition may be large.
 struct TableExtent {
-  explicit TableExtent(const TableInfo& table)
+  explicit TableExtent(const TableOutline& table)
       : id(table.id), has_postings(table.UsesPostingsFamily()) {}
   TableId id;
   bool has_postings;

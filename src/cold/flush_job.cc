@@ -214,7 +214,7 @@ Result<jobs::RecurringOutcome> FlushJobs::RunDue(catalog::Catalog* catalog,
   if (!context->files->TryTake()) return jobs::RecurringOutcome::AwaitFiles();
   jobs::RecurringOutcome outcome;
   std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
     const bool flushes = table.options.flush_rows != 0 || table.options.flush_interval_seconds != 0;
     if (flushes && table.kind != TableKind::kStream) ids.push_back(table.id);
     return true;

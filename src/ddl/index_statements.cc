@@ -40,7 +40,7 @@ constexpr std::ptrdiff_t kMaxTextIndexes = 4;
 Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string& ns,
                                     const std::string& index) {
   TableId id = 0;
-  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog.ForEachOutline(ns, [&](const catalog::TableOutline& table) {
     const catalog::IndexInfo* const found = table.FindIndex(index);
     if (found != nullptr) id = table.id;
     return found == nullptr || table.IsReferenceIndex(*found);
@@ -69,15 +69,17 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
 
 using IndexNames = std::set<std::string, std::less<>>;
 
-// Those of the namespace, or of `only_table` if it is not empty.
-Result<IndexNames> TakenNames(const Deps& deps, const std::string& ns,
-                              std::string_view only_table) {
+void AddNames(const catalog::TableOutline& table, IndexNames* names) {
+  for (const catalog::IndexInfo& index : table.indexes) names->insert(index.name);
+}
+
+Result<IndexNames> TakenNames(const Deps& deps, const std::string& ns) {
   IndexNames names;
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable(ns, [&](const catalog::TableInfo& info) {
-    if (!only_table.empty() && info.name != only_table) return true;
-    for (const catalog::IndexInfo& index : info.indexes) names.insert(index.name);
-    return true;
-  }));
+  KDB_RETURN_IF_ERROR(
+      deps.sources.catalog->ForEachOutline(ns, [&](const catalog::TableOutline& table) {
+        AddNames(table, &names);
+        return true;
+      }));
   return names;
 }
 
@@ -199,7 +201,7 @@ Result<std::vector<catalog::IndexInfo>> IndexesOfNewTable(const Deps& deps, cons
     }
     if (only_key) continue;  // it is unique as it is
     if (indexes.empty()) {
-      KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns, ""));
+      KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns));
     }
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, s.name.table, spec, taken));
     taken.insert(index.name);
@@ -305,8 +307,12 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       if (column.nullable || (!pending.empty() && std::ranges::none_of(own, is_own)))
         return NotNullIsChanging(column);
     }
-    KDB_ASSIGN_OR_RETURN(const IndexNames taken,
-                         TakenNames(deps, ns, s.index.of_reference ? table->name : ""));
+    IndexNames taken;
+    if (s.index.of_reference) {
+      AddNames(*table, &taken);
+    } else {
+      KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns));
+    }
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, taken));
     index.unique = s.index.unique;
     index.standalone = s.index.standalone;

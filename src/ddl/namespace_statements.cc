@@ -20,31 +20,34 @@ namespace {
 // have columns of types of `ns`.
 Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
   catalog::Catalog& catalog = *deps.sources.catalog;
-  return catalog.ForEachTable("", [&](const catalog::TableInfo& table) -> Result<bool> {
-    if (table.ns == ns) return true;
-    const auto refuse = [&](std::string_view how) {
-      return InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
-                                          table.qualified(), how, ns));
-    };
-    for (const catalog::ReferenceInfo& r : table.references) {
-      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other, catalog.FindTableOrNull(r.table));
-      if (other != nullptr && other->ns == ns) return refuse("refers to");
-    }
-    for (const catalog::ColumnSequence& its : table.sequences) {
-      if (its.sequence.ns != ns) continue;
-      return InvalidOperation(fmt::format("{} takes values of sequence {}: drop that default first",
-                                          table.qualified(), its.sequence.qualified()));
-    }
-    const std::string types = ns + ".";
-    for (const catalog::CheckInfo& check : table.checks) {
-      if (!check.type.starts_with(types)) continue;
-      return InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
-                                          table.qualified(), check.type));
-    }
-    const auto is_wanted = [&](const catalog::TableInfo& other) { return other.ns == ns; };
-    KDB_ASSIGN_OR_RETURN(const bool looks, LooksInto(deps, table, is_wanted));
-    if (looks) return refuse("has a policy that looks into");
-    return true;
+  const auto refuse = [&](const catalog::TableOutline& table, std::string_view how) {
+    return InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
+                                        table.qualified(), how, ns));
+  };
+  const auto inside = [&](const catalog::TableOutline& table) { return table.ns == ns; };
+  KDB_RETURN_IF_ERROR(
+      catalog.ForEachOutline("", [&](const catalog::TableOutline& table) -> Result<bool> {
+        if (inside(table)) return true;
+        for (const catalog::ReferenceInfo& r : table.references) {
+          KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other, catalog.FindTableOrNull(r.table));
+          if (other != nullptr && inside(*other)) return refuse(table, "refers to");
+        }
+        for (const catalog::ColumnSequence& its : table.sequences) {
+          if (its.sequence.ns != ns) continue;
+          return InvalidOperation(
+              fmt::format("{} takes values of sequence {}: drop that default first",
+                          table.qualified(), its.sequence.qualified()));
+        }
+        const std::string types = ns + ".";
+        for (const catalog::CheckInfo& check : table.checks) {
+          if (!check.type.starts_with(types)) continue;
+          return InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
+                                              table.qualified(), check.type));
+        }
+        return true;
+      }));
+  return ForEachLookingInto(deps, std::not_fn(inside), inside, [&](const auto& table, const auto&) {
+    return refuse(table, "has a policy that looks into");
   });
 }
 
@@ -70,7 +73,7 @@ Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
 Result<Report> CreateNamespace(const Deps& deps, const Scope& scope,
                                const sql::CreateNamespace& s) {
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
-  // A name that exists is told so even when it could not be created today (`default`, `dba`).
+  // This check comes first, so that reserved names (`default`, `dba`) also get "already exists".
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (found) {
     if (s.if_not_exists) return Report{fmt::format("Namespace '{}' already exists", s.name)};

@@ -288,16 +288,23 @@ Result<Report> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropP
                   last ? ". No policy is left: users and services see nothing of the table" : "")};
 }
 
-Result<bool> LooksInto(const Deps& deps, const catalog::TableInfo& table,
-                       const std::function<bool(const catalog::TableInfo&)>& is_wanted) {
-  if (table.policies.empty()) return false;
-  const auto rules = query::RowRules::Of(deps.sources, table);
-  if (IsTransient(rules.code()) || IsOurFault(rules.code())) return rules.status();
-  // Policies that cannot be compiled protect nothing that a change could break.
-  if (!rules.ok()) return false;
-  const auto& all = (*rules)->looked_up();
-  return std::any_of(all.begin(), all.end(),
-                     [&](const query::LookedUpTable& t) { return is_wanted(*t.table); });
+Status ForEachLookingInto(
+    const Deps& deps, const OutlinePredicate& is_reader, const OutlinePredicate& is_read,
+    const std::function<Status(const catalog::TableInfo&, const query::RowRules&)>& visit) {
+  const auto may_look = [&](const catalog::TableOutline& t) {
+    return !t.policies.empty() && is_reader(t);
+  };
+  return deps.sources.catalog->ForEachTable(
+      "", may_look, [&](const catalog::TableInfo& table) -> Result<bool> {
+        const auto rules = query::RowRules::Of(deps.sources, table);
+        if (IsTransient(rules.code()) || IsOurFault(rules.code())) return rules.status();
+        // Policies that cannot be compiled protect nothing that a change could break.
+        if (!rules.ok()) return true;
+        const auto is_it = [&](const query::LookedUpTable& t) { return is_read(*t.table); };
+        if (std::ranges::any_of((*rules)->looked_up(), is_it))
+          KDB_RETURN_IF_ERROR(visit(table, **rules));
+        return true;
+      });
 }
 
 Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
@@ -312,16 +319,17 @@ Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
        std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
     return {};
   }
-  const auto is_it = [&](const catalog::TableInfo& t) { return t.id == table.id; };
-  return deps.sources.catalog->ForEachTable(
-      "", [&](const catalog::TableInfo& other) -> Result<bool> {
-        if (is_it(other) || (is_gone && is_gone(other.id))) return true;
-        KDB_ASSIGN_OR_RETURN(const bool looks, LooksInto(deps, other, is_it));
-        if (!looks) return true;
+  const auto is_it = [&](const catalog::TableOutline& t) { return t.id == table.id; };
+  const auto stays = [&](const catalog::TableOutline& t) {
+    return !is_it(t) && !(is_gone && is_gone(t.id));
+  };
+  return ForEachLookingInto(
+      deps, stays, is_it,
+      [&](const catalog::TableInfo& other, const query::RowRules& rules) -> Status {
         std::string how;
-        if (const auto rules = query::RowRules::Of(deps.sources, other); keeps_name && rules.ok()) {
-          const std::string column = (*rules)->ColumnInTheWay(table.id, *wanted->schema);
-          if (column.empty()) return true;
+        if (keeps_name) {
+          const std::string column = rules.ColumnInTheWay(table.id, *wanted->schema);
+          if (column.empty()) return {};
           how = fmt::format(" and name a column '{}'", column);
         }
         return InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",

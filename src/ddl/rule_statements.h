@@ -5,6 +5,7 @@
 #include <string>
 
 #include "ddl/deps.h"
+#include "scan/row_rules.h"
 #include "sql/statement.h"
 
 namespace kalamdb::ddl {
@@ -18,9 +19,11 @@ Result<Report> AddCheck(const Deps& deps, const Scope& scope, const sql::AddChec
 Result<bool> DropCheck(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                        const std::string& name);
 
-// Whether the policies of `table` read a table for which `is_wanted` is true.
-Result<bool> LooksInto(const Deps& deps, const catalog::TableInfo& table,
-                       const std::function<bool(const catalog::TableInfo&)>& is_wanted);
+// Visits the tables with `is_reader` whose policies read a table with `is_read`, until an error.
+using OutlinePredicate = catalog::Catalog::OutlinePredicate;
+Status ForEachLookingInto(
+    const Deps& deps, const OutlinePredicate& is_reader, const OutlinePredicate& is_read,
+    const std::function<Status(const catalog::TableInfo&, const query::RowRules&)>& visit);
 // Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped
 // (null). `is_gone`, which may be empty, tells the tables whose policies do not count.
 Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,

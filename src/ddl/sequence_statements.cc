@@ -83,7 +83,8 @@ Result<std::vector<SequenceUser>> ColumnsWith(const Deps& deps, const SequenceIn
     }
     return true;
   };
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", visit));
+  const auto uses = [&](const catalog::TableOutline& table) { return table.Uses(sequence); };
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", uses, visit));
   return users;
 }
 
@@ -182,7 +183,7 @@ Status DefineSequence(const Deps& deps, const Scope& scope, const SequenceInfo& 
   return CommitAudited(deps, scope, {}, std::move(action), sequence.qualified());
 }
 
-// Drops the sequence of a column that goes. `goes` tells the columns that need it no more.
+// Drops the sequence of a dropped column. It fails unless `goes` is true for all columns that use it.
 Status DropWithOwner(const Deps& deps, const SequenceInfo& sequence,
                      const std::function<bool(const SequenceUser&)>& goes,
                      storage::WriteBatch* writes) {

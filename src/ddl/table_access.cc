@@ -114,10 +114,11 @@ Status CheckTableLimit(const Deps& deps, const Scope& scope, const std::string& 
   }
   if (IsTrusted(scope.role) || tables + more <= most - most / 4) return {};
   size_t own = more;
-  KDB_RETURN_IF_ERROR(catalog.ForEachTable(ns, [&](const catalog::TableInfo& t) -> Result<bool> {
-    own += t.created_by == scope.user ? 1 : 0;
-    return own <= kFewTables;
-  }));
+  KDB_RETURN_IF_ERROR(
+      catalog.ForEachOutline(ns, [&](const catalog::TableOutline& t) -> Result<bool> {
+        own += t.created_by == scope.user ? 1 : 0;
+        return own <= kFewTables;
+      }));
   if (own <= kFewTables) return {};
   return InvalidOperation(fmt::format(
       "Namespace '{}' is nearly full (limits.max_tables_per_namespace): the rest is for "

@@ -188,7 +188,7 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
 
 using TablesById = std::map<TableId, catalog::TablePtr>;
 
-// The policies and defaults of the tables in `along`, which the statement drops too, hold nothing.
+// The statement also drops the tables in `along`, so their policies and defaults do not prevent this.
 Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
                             bool if_exists, const TablesById& along = {}) {
   catalog::Catalog& catalog = *deps.sources.catalog;

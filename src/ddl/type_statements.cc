@@ -50,7 +50,7 @@ Status CheckOwnsType(const Scope& scope, const catalog::TypeInfo& type) {
 // Tables with columns of the type.
 Result<std::vector<TableId>> UsersOf(catalog::Catalog& catalog, const std::string& type) {
   std::vector<TableId> tables;
-  KDB_RETURN_IF_ERROR(catalog.ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog.ForEachOutline("", [&](const catalog::TableOutline& table) {
     if (std::any_of(table.checks.begin(), table.checks.end(),
                     [&](const catalog::CheckInfo& check) { return check.type == type; })) {
       tables.push_back(table.id);

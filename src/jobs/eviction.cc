@@ -16,7 +16,7 @@ namespace {
 
 Result<std::vector<TableId>> StreamTables(catalog::Catalog* catalog) {
   std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
     if (table.kind == TableKind::kStream) ids.push_back(table.id);
     return true;
   }));

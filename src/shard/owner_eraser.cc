@@ -25,7 +25,7 @@ constexpr size_t kTraceBytesOfStep = 64 << 10;
 constexpr uint64_t kJoinedBytes = 2 << 20;
 
 // The index numbers that the table no longer uses. DROP INDEX leaves their entries in the files.
-void AddDroppedIndexes(const catalog::TableInfo& table, std::vector<storage::KeyRange>* ranges) {
+void AddDroppedIndexes(const catalog::TableOutline& table, std::vector<storage::KeyRange>* ranges) {
   std::vector<uint32_t> used = {kFileReferenceIndex, table.last_index + 1};
   for (const catalog::IndexInfo& index : table.indexes) used.push_back(index.number);
   std::ranges::sort(used);
@@ -39,7 +39,7 @@ void AddDroppedIndexes(const catalog::TableInfo& table, std::vector<storage::Key
 }
 
 Status AddDroppedIndexes(catalog::Catalog* catalog, std::vector<storage::KeyRange>* ranges) {
-  return catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+  return catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
     if (table.owned()) AddDroppedIndexes(table, ranges);
     return true;
   });
@@ -99,7 +99,7 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
 // rows in the files when they are few.
 Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) const {
   std::vector<TableId> used = {0, std::numeric_limits<TableId>::max()};
-  KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog_->ForEachOutline("", [&](const catalog::TableOutline& table) {
     used.push_back(table.id);
     return true;
   }));
@@ -125,7 +125,7 @@ Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) con
 
 Result<std::vector<TableId>> OwnerEraser::OwnedTables() const {
   std::vector<TableId> ids;
-  KDB_RETURN_IF_ERROR(catalog_->ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(catalog_->ForEachOutline("", [&](const catalog::TableOutline& table) {
     if (table.owned()) ids.push_back(table.id);
     return true;
   }));

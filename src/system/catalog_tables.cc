@@ -43,8 +43,9 @@ Status ForEachCatalogTable(const ScanContext& context,
   catalog::Catalog* catalog = context.catalog;
   if (catalog == nullptr) return {};
   bool more = true;
+  const auto all = [](const catalog::TableOutline&) { return true; };
   KDB_RETURN_IF_ERROR(
-      catalog->ForEachTable("", [&](const TableInfo& table) { return more = visit(table); }));
+      catalog->ForEachTable("", all, [&](const TableInfo& table) { return more = visit(table); }));
   if (!more) return {};
   KDB_ASSIGN_OR_RETURN(const std::optional<catalog::NamespaceInfo> first,
                        catalog->FindNamespace("default"));

@@ -27,8 +27,10 @@ Status ForEachVisible(const ScanContext& context, bool with_columns,
                       const std::function<bool(const Listed&)>& visit) {
   bool more = true;
   if (context.catalog != nullptr) {
-    KDB_RETURN_IF_ERROR(context.catalog->ForEachTable("", [&](const TableInfo& table) {
-      if (!query::MayRead(table, context.role)) return true;
+    const auto readable = [&](const catalog::TableOutline& t) {
+      return query::MayRead(t, context.role);
+    };
+    KDB_RETURN_IF_ERROR(context.catalog->ForEachTable("", readable, [&](const TableInfo& table) {
       return more = visit({table.ns, table.name, false, table.schema.get()});
     }));
   }

@@ -12,7 +12,7 @@ constexpr ColumnSpec kTableOwners[] = {{"namespace_id", T}, {"table_name", T}, {
 
 // Reads one row of each owner. False: the reader wants no more.
 Result<bool> EmitOwners(const storage::HotStore& store, const storage::SnapshotPtr& snapshot,
-                        const catalog::TableInfo& table, RowWriter& rows) {
+                        const catalog::TableOutline& table, RowWriter& rows) {
   storage::RowRange rest = storage::RowsWithPrefix(storage::TablePrefix(table.id));
   while (true) {
     WorkMeter work(nullptr);
@@ -30,10 +30,11 @@ Status FillTableOwners(const ScanContext& context, RowWriter& rows) {
   const storage::HotStore* const store = context.sources.store;
   if (store == nullptr || context.catalog == nullptr) return {};
   const storage::SnapshotPtr snapshot = store->GetSnapshot();
-  return context.catalog->ForEachTable("", [&](const catalog::TableInfo& table) -> Result<bool> {
-    if (!table.owned()) return true;
-    return EmitOwners(*store, snapshot, table, rows);
-  });
+  return context.catalog->ForEachOutline("",
+                                         [&](const catalog::TableOutline& table) -> Result<bool> {
+                                           if (!table.owned()) return true;
+                                           return EmitOwners(*store, snapshot, table, rows);
+                                         });
 }
 
 constexpr TableSpec kOwnerTables[] = {

@@ -79,8 +79,10 @@ Status ForEachPgRelation(const ScanContext& context,
                          const std::function<bool(const PgRelation&)>& visit) {
   bool more = true;
   if (catalog::Catalog* const catalog = context.catalog; catalog != nullptr) {
-    KDB_RETURN_IF_ERROR(catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-      if (!query::MayRead(table, context.role)) return true;
+    const auto readable = [&](const catalog::TableOutline& t) {
+      return query::MayRead(t, context.role);
+    };
+    KDB_RETURN_IF_ERROR(catalog->ForEachTable("", readable, [&](const catalog::TableInfo& table) {
       PgRelation r;
       r.oid = PgTableOid(table.id);
       r.ns = table.ns;

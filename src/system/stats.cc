@@ -197,11 +197,12 @@ Status AddTopics(const SystemSources& sources, Metrics* m) {
     topics = list.size();
   }
   if (topics != 0) {
-    KDB_RETURN_IF_ERROR(sources.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
-      tables += table.routes.empty() ? 0 : 1;
-      routes += table.routes.size();
-      return true;
-    }));
+    KDB_RETURN_IF_ERROR(
+        sources.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
+          tables += table.routes.empty() ? 0 : 1;
+          routes += table.routes.size();
+          return true;
+        }));
   }
   m->Add("topic_cache_topic_count", topics);
   m->Add("topic_cache_table_route_count", tables);

@@ -28,7 +28,7 @@ constexpr ColumnSpec kTopics[] = {{"topic_id", T, kKey},
                                   {"max_deliveries", I, kNullable},
                                   {"dead_letter_topic", T, kNullable}};
 
-void AppendRoute(const catalog::TableInfo& table, const catalog::RouteInfo& route,
+void AppendRoute(const catalog::TableOutline& table, const catalog::RouteInfo& route,
                  std::string* json) {
   *json += json->empty() ? R"({"table_id":)" : R"(,{"table_id":)";
   AppendJsonString(json, table.qualified());
@@ -43,7 +43,7 @@ Status FillTopics(const ScanContext& context, RowWriter& rows) {
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
   if (all.empty()) return {};
   std::map<TableId, std::string> routes;
-  KDB_RETURN_IF_ERROR(context.catalog->ForEachTable("", [&](const catalog::TableInfo& table) {
+  KDB_RETURN_IF_ERROR(context.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
     for (const catalog::RouteInfo& r : table.routes) AppendRoute(table, r, &routes[r.topic_id]);
     return true;
   }));

@@ -44,6 +44,25 @@ class LargeDefinitions(unittest.TestCase):
                 self.assertIn("one at a time", ann.error(sql).message)
             ann.sql("ALTER TABLE a.early DROP CONSTRAINT early_p_fkey; DROP TABLE a.early")
 
+    def test_ddl_does_not_decode_the_columns_of_other_tables(self):
+        with Server() as server:
+            root = server.login()
+            columns = ", ".join("c%d INT" % i for i in range(900))
+            for i in range(60):
+                root.sql("CREATE TABLE t%d (id INT PRIMARY KEY, %s);" % (i, columns) +
+                         "".join("ALTER TABLE t%d ALTER c0 SET DEFAULT %d;" % (i, version) for version in range(4)))
+
+            def cost(sql):
+                before = server.cpu_seconds()
+                for _ in range(10):
+                    root.sql(sql)
+                return server.cpu_seconds() - before
+
+            # Each of these statements searches all tables: for an index name, a sequence, a policy or a type.
+            searches = cost("CREATE TYPE e AS ENUM ('a'); CREATE TABLE s (id SERIAL PRIMARY KEY, k INT UNIQUE);"
+                            "DROP INDEX s_k_key; DROP TABLE s; DROP TYPE e")
+            self.assertLess(searches, cost("SELECT table_name FROM system.tables WHERE comment = 'none'"))
+
     def test_types_do_not_change_for_ever(self):
         with Server() as server:
             root = server.login()

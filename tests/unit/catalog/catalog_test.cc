@@ -212,28 +212,29 @@ TEST_F(CatalogTest, TablesAreListedInOrderOfNamespaceAndName) {
     info.name = ns;
     Commit(catalog_->PrepareCreateNamespace(info));
   }
-  for (const char* name : {"z", "y"}) {
+  for (const char* name : {"z", "zz", "y"}) {
     Create("b", name);
     Create("ab", name);
   }
   std::string seen;
   ASSERT_TRUE(catalog_
-                  ->ForEachTable("",
-                                 [&](const TableInfo& t) {
-                                   seen += t.qualified() + " ";
-                                   return true;
-                                 })
+                  ->ForEachOutline("",
+                                   [&](const TableOutline& t) {
+                                     seen += t.qualified() + " ";
+                                     return true;
+                                   })
                   .ok());
-  EXPECT_EQ(seen, "ab.y ab.z b.y b.z ");
+  EXPECT_EQ(seen, "ab.y ab.z ab.zz b.y b.z b.zz ");
   seen.clear();
   ASSERT_TRUE(catalog_
-                  ->ForEachTable("b",
-                                 [&](const TableInfo& t) {
-                                   seen += t.qualified();
-                                   return false;
-                                 })
+                  ->ForEachTable(
+                      "b", [](const TableOutline& t) { return t.name != "y"; },
+                      [&](const TableInfo& t) {
+                        seen += t.qualified();
+                        return false;
+                      })
                   .ok());
-  EXPECT_EQ(seen, "b.y");
+  EXPECT_EQ(seen, "b.z");
 }
 
 TEST_F(CatalogTest, TablesThatLookAlikeShareTheirSchema) {
