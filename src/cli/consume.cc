@@ -135,6 +135,8 @@ class Consumer {
           ReportFailure("Too many consecutive errors. Exiting.");
           return Output::Reported();
         }
+        // So what was printed is acknowledged before the next poll, as TopicConsumer asks.
+        static_assert(kPause >= kAcknowledgeAfter);
         if (Interrupted(std::min(end, client::In(kPause)))) return Status::Ok();
         continue;
       }

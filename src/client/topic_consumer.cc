@@ -5,6 +5,8 @@
 
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
+#include <random>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/json_text.h"
@@ -53,7 +55,19 @@ Result<TopicMessage> ReadMessage(const json::object& object) {
   return message;
 }
 
+std::string NewConsumerId() {
+  std::random_device random;
+  return fmt::format("{:x}-{:x}", random(), random());
+}
+
 }  // namespace
+
+TopicConsumer::TopicConsumer(Session* session, std::string topic, std::string group, bool peeks)
+    : session_(session),
+      topic_(std::move(topic)),
+      group_(std::move(group)),
+      peeks_(peeks),
+      id_(NewConsumerId()) {}
 
 Result<TopicStart> TopicStart::Parse(std::string_view text) {
   TopicStart start;
@@ -120,17 +134,20 @@ Result<TopicBatch> TopicConsumer::Poll(const TopicStart& start, uint32_t limit,
                            : start.kind == TopicStart::Kind::kEarliest ? "\"Earliest\""
                                                                        : "\"Latest\"";
   const std::string where = partition == kAnyPartition ? "\"any\"" : std::to_string(partition);
+  if (std::exchange(poll_failed_, true)) id_ = NewConsumerId();
   KDB_ASSIGN_OR_RETURN(
       const HttpResponse response,
       session_->Post(
           "/v1/api/topics/consume",
           fmt::format(R"({{"topic_id":{},"group_id":{},"start":{},"limit":{},"partition_id":{},)"
-                      R"("timeout_seconds":{}{}}})",
-                      JsonText(topic_), JsonText(group_), from, limit, where, wait.count(),
+                      R"("consumer_id":"{}","timeout_seconds":{}{}}})",
+                      JsonText(topic_), JsonText(group_), from, limit, where, id_, wait.count(),
                       peeks_ ? R"(,"peek":true)" : ""),
           wait));
   if (response.status != 200) return Failure(response);
-  return ParseTopicBatch(response.body);
+  Result<TopicBatch> batch = ParseTopicBatch(response.body);
+  poll_failed_ = !batch.ok();
+  return batch;
 }
 
 Status TopicConsumer::Acknowledge(int64_t offset, int64_t partition) {
@@ -138,8 +155,8 @@ Status TopicConsumer::Acknowledge(int64_t offset, int64_t partition) {
       const HttpResponse response,
       session_->Post("/v1/api/topics/ack",
                      fmt::format(R"({{"topic_id":{},"group_id":{},"partition_id":{},)"
-                                 R"("upto_offset":{}}})",
-                                 JsonText(topic_), JsonText(group_), partition, offset)));
+                                 R"("consumer_id":"{}","upto_offset":{}}})",
+                                 JsonText(topic_), JsonText(group_), partition, id_, offset)));
   return response.status == 200 ? Status::Ok() : Failure(response);
 }
 

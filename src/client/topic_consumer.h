@@ -47,8 +47,7 @@ class TopicConsumer {
  public:
   // `peeks`: the server is asked to claim nothing for the group, so that no claim expires and
   // causes a redelivery. Then each Poll begins where `start` says.
-  TopicConsumer(Session* session, std::string topic, std::string group, bool peeks = false)
-      : session_(session), topic_(std::move(topic)), group_(std::move(group)), peeks_(peeks) {}
+  TopicConsumer(Session* session, std::string topic, std::string group, bool peeks = false);
 
   // For Poll: the server chooses the partition. It then stores where "latest" is in all of them.
   static constexpr int64_t kAnyPartition = -1;
@@ -56,10 +55,11 @@ class TopicConsumer {
   // At most `limit` messages of a partition; the server may hold the request for `wait` when there
   // is nothing. Errors: kNotFound (no such topic), kPermissionDenied, kUnauthorized,
   // kNotImplemented and kInvalidInput, which another attempt does not change; kExecution,
-  // kTooMany, kUnavailable, kTimeout.
+  // kTooMany, kUnavailable, kTimeout. A batch whose answer was lost comes again after the
+  // visibility timeout. So do earlier batches, unless they are acknowledged before the next Poll.
   Result<TopicBatch> Poll(const TopicStart& start, uint32_t limit, std::chrono::seconds wait,
                           int64_t partition = 0);
-  // Everything up to and including `offset` has been processed.
+  // All that Poll has returned, up to and including `offset`, has been processed.
   Status Acknowledge(int64_t offset, int64_t partition = 0);
 
  private:
@@ -69,6 +69,10 @@ class TopicConsumer {
   std::string topic_;
   std::string group_;
   bool peeks_;
+  // An acknowledgement covers all earlier batches of the same id. So the id changes after a failed
+  // poll, which may have claimed a batch.
+  std::string id_;
+  bool poll_failed_ = false;
 };
 
 }  // namespace kalamdb::client

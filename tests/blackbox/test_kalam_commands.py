@@ -3,13 +3,15 @@ import base64
 import json
 import os
 import re
+import select
 import signal
+import socket
 import stat
 import time
 
 from kalamcli import ServedCase
 from kalamdb import PASSWORD
-from scripted import Script, read_head
+from scripted import Script, forward, read_head
 from test_jobs import wait_for
 
 
@@ -269,6 +271,30 @@ class TestKalamConsume(ServedCase):
         wait_for(lambda: root.rows("SELECT last_acked_offset FROM system.topic_offsets WHERE group_id = 'on'") == [["2"]])
         self.assertIsNone(running.poll())
 
+    def test_a_batch_whose_answer_was_lost_is_not_acknowledged(self):
+        root = self.server.login()
+        root.sql("CREATE NAMESPACE b; CREATE TABLE b.rows (id INT PRIMARY KEY); CREATE TOPIC b.t; ALTER TOPIC b.t ADD SOURCE b.rows ON INSERT;"
+                 "INSERT INTO b.rows SELECT i FROM generate_series(1, 4) i")
+
+        def serve(connection, n):
+            if n > 1:
+                return forward(connection, self.server.port)
+            with connection, socket.create_connection(("127.0.0.1", self.server.port)) as far:
+                polled = False
+                while True:
+                    source = select.select([connection, far], [], [])[0][0]
+                    data = source.recv(65536)
+                    if not data or (polled and source is far):
+                        return
+                    polled = polled or b"/topics/consume" in data
+                    (connection if source is far else far).sendall(data)
+        proxy = Script(serve)
+        self.addCleanup(proxy.close)
+        self.addCleanup(root.sql, "DROP TOPIC b.t")
+        out = self.ok("--consume", "--topic", "b.t", "--from", "earliest", "--json", "--consume-limit", "2", "--group", "lost", url=proxy.url)
+        self.assertEqual([json.loads(line)["offset"] for line in out.splitlines()], [2, 3])
+        self.assertEqual(root.rows("SELECT last_acked_offset FROM system.topic_offsets WHERE group_id = 'lost' AND last_acked_offset >= 0"), [])
+
     def topic(self, *batches, acks=None):
         """A server that answers polls with these lists of messages (or an HTTP status), then with empty ones."""
         left = list(batches)
@@ -311,7 +337,8 @@ class TestKalamConsume(ServedCase):
         self.assertRegex(r.stdout.splitlines()[-1], r"^Consumed 2 message\(s\)\. Last offset: 8\. Duration: \d+\.\d\ds$")
         self.assertEqual([(path, body.get("start"), body.get("limit")) for path, body in asked],
                          [("/v1/api/topics/consume", "Earliest", 2), ("/v1/api/topics/consume", {"Offset": 8}, 1), ("/v1/api/topics/ack", None, None)])
-        self.assertEqual(asked[2][1], {"topic_id": "a.t", "group_id": "g", "partition_id": 0, "upto_offset": 8})
+        self.assertEqual(asked[2][1], {"topic_id": "a.t", "group_id": "g", "partition_id": 0, "upto_offset": 8,
+                                       "consumer_id": asked[0][1]["consumer_id"]})
 
     def test_json_and_csv_hold_nothing_but_messages(self):
         r = self.consume(self.topic(*self.MESSAGES)[0], "--group", "g", "--consume-limit", "2", "--json")
