@@ -35,25 +35,21 @@ std::string LeaderUrl(std::string_view text) {
   return std::string(text.substr(0, text.find_first_of(" \t\r\n\"'),;")));
 }
 
-// Told by the words outside quotes and comments: the first one, and behind WITH all of them.
+// Judges by the words outside quotes and comments.
 bool OnlyReads(std::string_view statement) {
   SqlScanner scanner(statement);
-  bool with = false;
+  std::string first;
   while (!scanner.AtEnd()) {
     const SqlToken token = scanner.Next();
     if (token.kind != SqlTokenKind::kWord) continue;
     const std::string word = AsciiLower(token.In(statement));
-    if (!with) {
-      if (word != "with") {
-        return word == "select" || word == "show" || word == "describe" || word == "desc" ||
-               word == "explain";
-      }
-      with = true;
-    } else if (word == "insert" || word == "update" || word == "delete" || word == "merge") {
-      return false;
-    }
+    if (first.empty()) first = word;
+    const bool writes_rows =
+        word == "insert" || word == "update" || word == "delete" || word == "merge";
+    if ((first == "with" && writes_rows) || word == "nextval" || word == "setval") return false;
   }
-  return with;
+  return first == "select" || first == "with" || first == "show" || first == "describe" ||
+         first == "desc" || first == "explain";
 }
 
 // The first three words outside comments, in lower case. Those that are missing are empty.
@@ -230,8 +226,7 @@ Result<SqlReply> Session::PostSql(HttpRequest request) {
     request.bearer = tokens_.access_token;
     KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, request));
     Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
-    if (!reply.ok() || reply->ok() || reply->error->code != "TOKEN_EXPIRED" || attempt > 0)
-      return reply;
+    if (!reply.ok() || reply->ok() || response.status != 401 || attempt > 0) return reply;
     const Status renewed = Renew();
     if (renewed.ok()) continue;
     // The refusal stays the answer: a network error would leave open whether the statement has run.

@@ -100,7 +100,8 @@ bool OpensTransaction(std::string_view sql);
 // first statement of a request can open a transaction for further requests. None: it has no such.
 std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql);
 
-// True for text whose statements are all SELECT (also behind WITH), SHOW, DESCRIBE or EXPLAIN.
+// True for text whose statements are all SELECT (also behind WITH), SHOW, DESCRIBE or EXPLAIN,
+// and move no sequence.
 bool IsReadOnlyText(std::string_view sql);
 
 }  // namespace kalamdb::client
