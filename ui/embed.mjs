@@ -7,6 +7,7 @@ import {extname, join, relative} from 'node:path';
 import {fileURLToPath} from 'node:url';
 import {gzipSync} from 'node:zlib';
 import {transformSync} from 'esbuild';
+import {minify_sync as minify} from 'terser';
 
 const [site, out] = process.argv.slice(2);
 const sdk = fileURLToPath(new URL('../sdk/javascript', import.meta.url));
@@ -33,7 +34,10 @@ const withStyle = page => page.toString().replace(/<link rel="stylesheet"[^>]*hr
 });
 
 // Members that only the library's own classes use. No message of the server and no object of the browser may have one of these names.
-const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|refresh|until|ready|end)$/;
+const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|refresh|until|ready|end|read|stop)$/;
+// Each of the two finds savings that the other misses.
+const minified = source => minify(transformSync(source, {minify: true, mangleProps: INTERNAL, format: 'esm', target: 'es2022'}).code,
+                                  {module: true, ecma: 2020}).code;
 
 const bytes = ['  .section .rodata', '  .balign 16'], table = [];
 mkdirSync(out, {recursive: true});
@@ -42,7 +46,7 @@ files.forEach(([url, path], i) => {
   if (!type) throw new Error(`no type for ${path}`);
   let content = readFileSync(path);
   // Vite has made its own files small; comments of the library are for who reads its source.
-  if (path.startsWith(sdk) && extname(path) === '.js') content = transformSync(content.toString(), {minify: true, mangleProps: INTERNAL, format: 'esm', target: 'es2022'}).code;
+  if (path.startsWith(sdk) && extname(path) === '.js') content = minified(content.toString());
   if (url === '/ui/index.html') content = withStyle(content);
   const packed = gzipSync(content, {level: 9});
   packed[9] = 255;  // the same on every system

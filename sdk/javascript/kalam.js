@@ -14,6 +14,7 @@ const MIN_PAUSE = 250, MAX_PAUSE = 15000;  // ms between two tries to reach the 
 const PAUSE = 1000;  // ms before a query that failed for the moment is tried again
 const RENEW_BEFORE = 60000;  // ms before a token expires
 const SILENCE = 20000;  // ms without a message before the server is asked whether it is there
+const PATIENCE = 30000;  // ms until a login counts as lost
 const PAGE = 1000;  // rows
 const RETRIES = 20;  // queries in one PAUSE; each takes two of the 50 messages that a server allows
 
@@ -39,7 +40,7 @@ function parameter(value) {
   if (value instanceof Blob || value instanceof ArrayBuffer || value instanceof DataView) throw new TypeError('Bytes go into {files}, or into args as a Uint8Array');
   if (value instanceof Uint8Array) return `\\x${Array.from(value, byte => byte.toString(16).padStart(2, 0)).join('')}`;
   return value instanceof Date ? value.toISOString() : typeof value === 'bigint' || typeof value === 'number' && !isFinite(value) ? `${value}`
-    : ArrayBuffer.isView(value) ? `[${value.join()}]` : Object(value) === value ? JSON.stringify(value) : value;
+    : ArrayBuffer.isView(value) ? `[${value.join()}]` : Object(value) === value ? JSON.stringify(value, (_, part) => typeof part === 'bigint' ? `${part}` : part) : value;
 }
 
 function formOf(fields, files) {
@@ -51,6 +52,11 @@ function formOf(fields, files) {
     form.set(`file:${name}`, file);
   }
   return form;
+}
+
+/** The account of an access token. */
+function subjectOf(token) {
+  try { return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'))).sub; } catch {}  // the server refuses it
 }
 
 const loggedOut = () => new KalamError('Not logged in', 'unauthorized', 401);
@@ -109,17 +115,22 @@ class Database {
   }
 
   #enter(answer) {
-    ++this.#changes;
     this.#take(answer);
-    // Live queries go on with what the new user may see.
-    this.#connection?.end();
-    this.#connection = undefined;
-    this.#queries.forEach(query => query.forget());
-    if (this.#queries.size) this.#connect();
+    this.#changeUser();
     return this.user;
   }
 
-  #connect() { this.#connection ??= new Connection(this, this.#base, this.#queries, this.#options.onStatus); }
+  /** Live queries go on with what the new user may see. */
+  #changeUser() {
+    ++this.#changes;
+    this.#connection?.end();
+    this.#queries.forEach(query => query.forget());
+    if (this.#queries.size) this.#connect();
+  }
+
+  #connect() {
+    if (!this.#connection || this.#connection.stopped) this.#connection = new Connection(this, this.#base, this.#queries, this.#options.onStatus);
+  }
 
   async logout() {
     this.close();
@@ -179,14 +190,12 @@ class Database {
   live(text, show, options = {}) {
     const id = `q${++this.#count}`;
     const query = new LiveQuery(this, id, text, show, options, options.namespace ?? this.#options.namespace);
-    query.send = message => this.#connection?.send(message);
+    query.send = message => this.#connection.send(message);
     query.stop = () => {
       if (!this.#queries.delete(id)) return;
       query.stopped = true;
       query.end();
-      if (this.#queries.size) return;
-      this.#connection?.end();
-      this.#connection = undefined;
+      if (!this.#queries.size) this.#connection.end();
     };
     this.#queries.set(id, query);
     this.#connect();
@@ -217,7 +226,12 @@ class Database {
       if (changes !== this.#changes) throw loggedOut();
       return answer;
     };
-    if (token) return this.#token = {access: await auth(), until: Infinity};
+    if (token) {
+      const former = this.#token;
+      this.#token = {access: await auth(), until: Infinity};
+      if (former && subjectOf(former.access) !== subjectOf(this.#token.access)) this.#changeUser();
+      return;
+    }
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well
       try {
         const answer = await auth('refresh', undefined, this.#refresh);
@@ -244,7 +258,7 @@ class Database {
   }
 
   async #auth(what, body, token) {
-    const response = await this.#send(`api/auth/${what}`, {method: 'POST', body: JSON.stringify(body), headers: {'content-type': 'application/json'}}, token);
+    const response = await this.#send(`api/auth/${what}`, {method: 'POST', signal: AbortSignal.timeout(PATIENCE), body: JSON.stringify(body), headers: {'content-type': 'application/json'}}, token);
     return answerOf(response, () => response.ok);
   }
 
@@ -285,9 +299,9 @@ class Connection {
   #pause = MIN_PAUSE;
   #timer;
   #refusals = 0;
-  #ended = false;
   #skipped = new Set();  // queries that may have to subscribe again
   ready = false;
+  stopped = false;
 
   constructor(db, base, queries, onStatus = status => status === 'offline' && console.warn(`${base} cannot be reached; trying again`)) {
     let told;
@@ -303,7 +317,7 @@ class Connection {
   }
 
   end() {
-    this.#ended = true;
+    this.stopped = true;
     this.ready = false;
     clearTimeout(this.#timer);
     this.#socket?.close();
@@ -314,17 +328,17 @@ class Connection {
     try {
       token = await this.#db.token(fresh);
     } catch (error) {
-      if (this.#ended) return;
+      if (this.stopped) return;
       return error.status >= 400 && error.status < 429 ? this.#fail(error) : this.#later(false);
     }
-    if (this.#ended) return;
+    if (this.stopped) return;
     const socket = this.#socket = globalThis.WebSocket
       ? new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`) : new EventSocket(this.#base, token);
     socket.onopen = () => socket.send(JSON.stringify({type: 'authenticate', method: 'jwt', token, protocol: {compression: 'none'}}));
     socket.onclose = ({code}) => this.#lose(socket, code === 1008);
     socket.onerror = () => socket.readyState || this.#lose(socket, false);  // Node 20 closes none that never opened
     socket.onmessage = ({data}) => {
-      if (this.#socket !== socket || this.#ended) return;
+      if (this.#socket !== socket || this.stopped) return;
       this.#listen(socket);
       // Numbers of 64 bits stay exact as text.
       this.#take(JSON.parse(data.replace(/("batch_control":{[^}]*"last_seq_id":)(\d+)/, '$1"$2"')));
@@ -345,14 +359,14 @@ class Connection {
   }
 
   #lose(socket, refused) {
-    if (this.#socket !== socket || this.#ended) return;
+    if (this.#socket !== socket || this.stopped) return;
     this.#socket = undefined;
     this.ready = false;
     this.#later(refused);
   }
 
   #later(refused) {
-    if (this.#ended) return;
+    if (this.stopped) return;
     // A new token can be revoked before it arrives. Several refusals in a row are final.
     this.#refusals = refused ? this.#refusals + 1 : 0;
     if (this.#refusals > MOST_REFUSALS) return this.#fail(new KalamError('The server refuses the token', 'UNAUTHORIZED', 401));
@@ -363,6 +377,7 @@ class Connection {
   }
 
   #fail(error) {
+    this.end();  // a callback that subscribes again needs a new connection
     for (const query of [...this.#queries.values()]) query.fail(error);
   }
 
@@ -370,7 +385,7 @@ class Connection {
     let left = RETRIES;
     for (const query of this.#skipped) {
       this.#skipped.delete(query);
-      if (!this.#ended && query.retry() && !--left) break;
+      if (!this.stopped && query.retry() && !--left) break;
     }
     if (this.#skipped.size) setTimeout(() => this.#retrySome(), PAUSE);
   }
@@ -384,11 +399,11 @@ class Connection {
     }
     if (message.type === 'subscription_ack') {
       this.#pause = MIN_PAUSE;
+      this.#refusals = 0;
       this.#tell('online');
     }
     if (message.type !== 'auth_success') return this.#queries.get(id?.split('.')[0])?.take(message);
     this.ready = true;
-    this.#refusals = 0;
     this.#queries.forEach(query => query.begin());
   }
 }
@@ -408,7 +423,6 @@ class EventSocket {
   send(text) {
     const {type, subscription_id: id, subscription} = JSON.parse(text);
     if (type === 'authenticate') setTimeout(() => this.onmessage({data: '{"type":"auth_success"}'}));
-    if (type === 'ping') fetch(`${this.#base}/health`).then(answer => answer.text()).then(() => this.onmessage({data: '{}'}), () => {});
     if (type === 'unsubscribe') this.#streams.get(id)?.abort();
     if (type === 'subscribe') this.#follow(subscription);
   }
@@ -430,6 +444,7 @@ class EventSocket {
       else if (!response.ok) this.onmessage({data: await response.text()});
       let rest = '';
       for await (const piece of response.ok ? response.body.pipeThrough(new TextDecoderStream()) : []) {
+        this.onmessage({data: '{}'});  // the server's heartbeat is a comment, and stands for the answer to a ping
         const lines = (rest + piece).split('\n');
         rest = lines.pop();
         for (const line of lines) if (line.startsWith('data: ')) this.onmessage({data: line.slice(6)});

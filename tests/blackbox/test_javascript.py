@@ -62,6 +62,13 @@ class Javascript(unittest.TestCase):
                           "afterLentToken": "reader", "pairs": [{"v": "new"}], "afterInsert": [4, 6],
                           "windowOfNext": [], "repeated": "Not logged in", "afterCallback": "reader", "withOldToken": 1})
 
+    def test_tokens_that_change_or_fail_and_answers_that_never_come(self):
+        self.root.sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
+        for flags in ([], ["--experimental-websocket"]):
+            self.assertEqual(self.run_script("faults.mjs", flags=flags),
+                             {"otherAccount": [2, 3], "subscribesOnError": [[1], [1]], "unansweredRefresh": [1], "silentConnection": [1],
+                              "revokedForGood": "UNAUTHORIZED", "nestedBigInt": '["4611686018427387905"]'})
+
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"
                       "CREATE TABLE js.votes (id INT PRIMARY KEY, team INT) WITH (TYPE = 'SHARED');"
