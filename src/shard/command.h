@@ -69,9 +69,9 @@ struct RowWrite {
   // The writer looks up what the row refers to even if the values stay. A transaction may have
   // deleted the row or changed its reference, and put the old values back after the parent went.
   bool proves_references = false;
-  // A transaction has changed a key that others may refer to, and then deleted the row. So ON DELETE
-  // has not looked for the rows that name the committed key.
-  bool deletes_other_key = false;
+  // The referrers (shard::ChangedReferredKeys) whose key a transaction has changed before it deleted
+  // the row. ON DELETE has not looked for the rows that name the committed value of these keys.
+  uint16_t changed_keys = 0;
   // catalog::MeasureEntries. Only transactions and DDL set it; a statement counts these bytes while
   // it prepares its writes.
   uint32_t entry_bytes = 0;

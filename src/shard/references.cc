@@ -64,19 +64,24 @@ ParentKey KeyOfValues(const catalog::TableInfo& table, const catalog::ReferenceI
   return parent;
 }
 
-// `keys`: the references of the table, or its referrers.
+uint16_t BitOfKey(size_t position) { return static_cast<uint16_t>(1U << (position % 16)); }
+
+// BitOfKey of each key in which the rows differ. `keys`: the table's references, or its referrers.
 template <typename Key>
-Result<bool> ChangesColumnsOf(const std::vector<Key>& keys, const catalog::TableInfo& table,
-                              std::string_view before, std::string_view after) {
-  if (keys.empty()) return false;
+Result<uint16_t> ChangedKeys(const std::vector<Key>& keys, const catalog::TableInfo& table,
+                             std::string_view before, std::string_view after) {
+  uint16_t changed = 0;
+  if (keys.empty()) return changed;
   StoredRow old_row(table), new_row(table);
   KDB_RETURN_IF_ERROR(old_row.Set(before));
   KDB_RETURN_IF_ERROR(new_row.Set(after));
-  return std::ranges::any_of(keys, [&](const Key& key) {
-    const auto old = ValuesOf(table, old_row, key.columns),
-               now = ValuesOf(table, new_row, key.columns);
-    return old && now ? !SameValues(*old, *now) : old.has_value() != now.has_value();
-  });
+  for (size_t i = 0; i < keys.size(); ++i) {
+    const auto old = ValuesOf(table, old_row, keys[i].columns),
+               now = ValuesOf(table, new_row, keys[i].columns);
+    if (old && now ? !SameValues(*old, *now) : old.has_value() != now.has_value())
+      changed |= BitOfKey(i);
+  }
+  return changed;
 }
 
 }  // namespace
@@ -91,12 +96,13 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
 
 Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
                               std::string_view after) {
-  return ChangesColumnsOf(table.references, table, before, after);
+  KDB_ASSIGN_OR_RETURN(const uint16_t changed, ChangedKeys(table.references, table, before, after));
+  return changed != 0;
 }
 
-Result<bool> ChangesReferredKey(const catalog::TableInfo& table, std::string_view before,
-                                std::string_view after) {
-  return ChangesColumnsOf(table.referrers, table, before, after);
+Result<uint16_t> ChangedReferredKeys(const catalog::TableInfo& table, std::string_view before,
+                                     std::string_view after) {
+  return ChangedKeys(table.referrers, table, before, after);
 }
 
 Status MissingParent(std::string_view table, const std::string& constraint) {
@@ -144,7 +150,9 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     if (now && SameValues(*now, *values)) continue;
     Demand demand;
     // The statement has dealt with the rows that it saw.
-    if (row.after.empty() && r.on_delete != OnDelete::kNothing && !options.deletes_other_key) {
+    const uint16_t bit = BitOfKey(static_cast<size_t>(&r - table.referrers.data()));
+    if (row.after.empty() && r.on_delete != OnDelete::kNothing &&
+        (options.changed_keys & bit) == 0) {
       demand.code = ErrorCode::kRetry;
     }
     demand.table = table.name;

@@ -28,9 +28,10 @@ std::optional<ParentKey> ParentKeyOf(const catalog::TableInfo& table,
 // Whether two versions of a row differ in the columns of a FOREIGN KEY.
 Result<bool> ChangesReference(const catalog::TableInfo& table, std::string_view before,
                               std::string_view after);
-// The same for the columns that FOREIGN KEYs refer to.
-Result<bool> ChangesReferredKey(const catalog::TableInfo& table, std::string_view before,
-                                std::string_view after);
+// A bit for each referrer of the table in whose key the two versions differ. Referrers that share a
+// bit turn a conflict into a violation at worst.
+Result<uint16_t> ChangedReferredKeys(const catalog::TableInfo& table, std::string_view before,
+                                     std::string_view after);
 // The error for a row whose parent is not there.
 Status MissingParent(std::string_view table, const std::string& constraint);
 
@@ -44,7 +45,7 @@ class References {
   struct ChangeOptions {
     std::optional<int64_t> judged_at;  // as in RowCommand
     bool all_references = false;       // the keys must exist even if the row named them before
-    bool deletes_other_key = false;    // as in RowWrite
+    uint16_t changed_keys = 0;         // as in RowWrite
   };
   // Notes what must hold after a change: the keys that the new row names exist, and no row names a
   // key that is gone.

@@ -370,7 +370,7 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
       references_.Change(*to.table, row,
                          {.judged_at = to.judged_at,
                           .all_references = to.proves_references || w.proves_references,
-                          .deletes_other_key = w.deletes_other_key}));
+                          .changed_keys = w.changed_keys}));
   return index_entries_.Change(*to.table, row, {}, &record_.writes());
 }
 

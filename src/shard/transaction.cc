@@ -195,8 +195,8 @@ Result<const storage::StagedRow*> Transaction::WriteRow(const Target& to, RowWri
     KDB_RETURN_IF_ERROR(FirstView().Get(key_, &row->replaced, work).status());
   }
   if (deleted && before != nullptr && row->replaces != 0) {
-    KDB_ASSIGN_OR_RETURN(row->deletes_other_key,
-                         ChangesReferredKey(*to.table, row->replaced, row->row));
+    KDB_ASSIGN_OR_RETURN(row->changed_keys,
+                         ChangedReferredKeys(*to.table, row->replaced, row->row));
   }
   KDB_RETURN_IF_ERROR(Keep(row));
   return row.get();
@@ -384,7 +384,7 @@ Command Transaction::TakeWrites() {
     w.expected_seq = staged->replaces;
     w.mutation = conflict;
     w.proves_references = staged->proves_references;
-    w.deletes_other_key = staged->deletes_other_key;
+    w.changed_keys = staged->changed_keys;
   }
   return all;
 }

@@ -23,7 +23,7 @@ struct StagedRow {
   bool generated = false;          // the key was made for this row
   bool upserted = false;           // ON CONFLICT has found no row under the key, and inserted it
   bool proves_references = false;  // as shard::RowWrite::proves_references
-  bool deletes_other_key = false;  // likewise
+  uint16_t changed_keys = 0;       // likewise
   // Keys of kSeqs under which the table's indexes find the row; none of a deleted one.
   std::vector<std::string> entries;
   std::string replaced;      // the whole committed row, when the table compares rows

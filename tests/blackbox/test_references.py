@@ -51,6 +51,12 @@ class TestReferences(unittest.TestCase):
         change = "BEGIN; UPDATE f.teams SET %s WHERE id = 1; DELETE FROM f.teams WHERE id = 1; COMMIT"
         for code in ("2", "NULL"):
             self.assertRegex(self.root.error(change % ("code = " + code)).message, "rows refer to it$")
+        # ON DELETE has looked for the rows that name the other key, so one that comes later is a conflict.
+        self.root.sql("CREATE TABLE f.games (id INT PRIMARY KEY, team INT REFERENCES f.teams ON DELETE CASCADE); INSERT INTO f.teams VALUES (5, 5, 'c')")
+        transaction = self.root.post({"sql": "BEGIN; UPDATE f.teams SET code = 6 WHERE id = 5; DELETE FROM f.teams WHERE id = 5",
+                                      "transaction": "begin"})[1]["transaction"]
+        self.root.sql("INSERT INTO f.games VALUES (1, 5)")
+        self.assertIn("Conflict", self.root.post({"sql": "COMMIT", "transaction": transaction})[1]["error"]["message"])
         self.root.sql(change % "name = 'b'")
         self.assertEqual(self.root.rows("SELECT id FROM f.members"), [])
 
