@@ -25,11 +25,9 @@ using std::chrono::seconds;
 
 constexpr uint32_t kBatchMessages = 100;
 constexpr seconds kPollWait{30};
-// The server redelivers messages that stay unacknowledged for long.
-constexpr seconds kAcknowledgeAfter{1};
 constexpr int64_t kMaxPartitions = 4096;  // whatever a server says
-// Between any two polls, so that they stay below what a server allows one address.
-constexpr milliseconds kLeastPause{10};
+// Between any two polls, so that they and their acknowledgements stay below what a server allows one address.
+constexpr milliseconds kLeastPause{12};
 constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.
 constexpr milliseconds kPause{1'000};
@@ -116,15 +114,14 @@ class Consumer {
       }
       const uint64_t wanted = options_.limit ? *options_.limit - consumed_ : kBatchMessages;
       const auto begun = client::Clock::now();
-      if (begun >= acknowledge_by_ && Acknowledge().ok()) acknowledge_by_ = client::kNoDeadline;
       // The first answer tells how many partitions there are. With several, none is waited for.
-      seconds wait = acknowledge_by_ == client::kNoDeadline ? kPollWait : kAcknowledgeAfter;
+      seconds wait = kPollWait;
       if (partitions_.size() > 1 || (!answered && reads_all_)) wait = seconds(0);
       // A new group must begin in all partitions at one moment, which a restart does not forget.
       const bool begins = !answered && reads_all_ && !options_.group.empty() &&
                           start_.kind == client::TopicStart::Kind::kLatest;
       const Partition asked = partitions_[turn];
-      const Result<client::TopicBatch> batch = consumer_.Poll(
+      const Result<client::TopicBatch> batch = AcknowledgeAndPoll(
           asked.start, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
           std::min(wait, left), begins ? client::TopicConsumer::kAnyPartition : asked.number);
       if (interrupt_.Take()) return Status::Ok();
@@ -135,8 +132,6 @@ class Consumer {
           ReportFailure("Too many consecutive errors. Exiting.");
           return Output::Reported();
         }
-        // So what was printed is acknowledged before the next poll, as TopicConsumer asks.
-        static_assert(kPause >= kAcknowledgeAfter);
         if (Interrupted(std::min(end, client::In(kPause)))) return Status::Ok();
         continue;
       }
@@ -164,6 +159,12 @@ class Consumer {
     return Status::Ok();
   }
 
+  Result<client::TopicBatch> AcknowledgeAndPoll(const client::TopicStart& start, uint32_t limit,
+                                                seconds wait, int64_t partition) {
+    if (!options_.group.empty()) KDB_RETURN_IF_ERROR(Acknowledge());
+    return consumer_.Poll(start, limit, wait, partition);
+  }
+
   // Everything that was printed.
   Status Acknowledge() {
     KDB_RETURN_IF_ERROR(WriteStandardOutput(""));
@@ -189,9 +190,6 @@ class Consumer {
     ++consumed_;
     last_offset_ = message.offset;
     partition->printed = std::max(partition->printed.value_or(0), message.offset);
-    if (!options_.group.empty()) {
-      acknowledge_by_ = std::min(acknowledge_by_, client::In(kAcknowledgeAfter));
-    }
     const std::string operation = AsciiUpper(message.op);
     const Result<boost::json::value> document = client::ParseJson(message.payload);
     const std::string payload = document.ok()
@@ -254,7 +252,6 @@ class Consumer {
   client::Clock::time_point begun_ = client::Clock::now();
   uint64_t consumed_ = 0;
   std::optional<int64_t> last_offset_;
-  client::Deadline acknowledge_by_ = client::kNoDeadline;
 };
 
 Status Invalid(std::string message) {

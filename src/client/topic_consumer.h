@@ -56,7 +56,8 @@ class TopicConsumer {
   // is nothing. Errors: kNotFound (no such topic), kPermissionDenied, kUnauthorized,
   // kNotImplemented and kInvalidInput, which another attempt does not change; kExecution,
   // kTooMany, kUnavailable, kTimeout. A batch whose answer was lost comes again after the
-  // visibility timeout. So do earlier batches, unless they are acknowledged before the next Poll.
+  // visibility timeout. Acknowledge each batch before the next Poll: that may bring older messages
+  // again, and a late acknowledgement covers them even if their answer was lost.
   Result<TopicBatch> Poll(const TopicStart& start, uint32_t limit, std::chrono::seconds wait,
                           int64_t partition = 0);
   // All that Poll has returned, up to and including `offset`, has been processed.

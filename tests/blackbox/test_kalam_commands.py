@@ -295,7 +295,7 @@ class TestKalamConsume(ServedCase):
         self.assertEqual([json.loads(line)["offset"] for line in out.splitlines()], [2, 3])
         self.assertEqual(root.rows("SELECT last_acked_offset FROM system.topic_offsets WHERE group_id = 'lost' AND last_acked_offset >= 0"), [])
 
-    def topic(self, *batches, acks=None):
+    def topic(self, *batches):
         """A server that answers polls with these lists of messages (or an HTTP status), then with empty ones."""
         left = list(batches)
         asked = []
@@ -336,8 +336,9 @@ class TestKalamConsume(ServedCase):
             '[offset=7] INSERT: {"id":1,"v":"a,\\"b\\""}', '[offset=8] DELETE: {"id":1}', "Committing offsets... ✓ Committed offset: 8"])
         self.assertRegex(r.stdout.splitlines()[-1], r"^Consumed 2 message\(s\)\. Last offset: 8\. Duration: \d+\.\d\ds$")
         self.assertEqual([(path, body.get("start"), body.get("limit")) for path, body in asked],
-                         [("/v1/api/topics/consume", "Earliest", 2), ("/v1/api/topics/consume", {"Offset": 8}, 1), ("/v1/api/topics/ack", None, None)])
-        self.assertEqual(asked[2][1], {"topic_id": "a.t", "group_id": "g", "partition_id": 0, "upto_offset": 8,
+                         [("/v1/api/topics/consume", "Earliest", 2), ("/v1/api/topics/ack", None, None),
+                          ("/v1/api/topics/consume", {"Offset": 8}, 1), ("/v1/api/topics/ack", None, None)])
+        self.assertEqual(asked[3][1], {"topic_id": "a.t", "group_id": "g", "partition_id": 0, "upto_offset": 8,
                                        "consumer_id": asked[0][1]["consumer_id"]})
 
     def test_json_and_csv_hold_nothing_but_messages(self):
