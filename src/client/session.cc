@@ -35,18 +35,22 @@ std::string LeaderUrl(std::string_view text) {
   return std::string(text.substr(0, text.find_first_of(" \t\r\n\"'),;")));
 }
 
-// Judges by the words outside quotes and comments.
+// Judges by the words and names alone, so it misses a view that moves a sequence.
 bool OnlyReads(std::string_view statement) {
   SqlScanner scanner(statement);
   std::string first;
   while (!scanner.AtEnd()) {
     const SqlToken token = scanner.Next();
-    if (token.kind != SqlTokenKind::kWord) continue;
     const std::string word = AsciiLower(token.In(statement));
+    const bool is_name =
+        token.kind == SqlTokenKind::kWord || token.kind == SqlTokenKind::kQuotedName;
+    if (is_name && (word.find("nextval") != word.npos || word.find("setval") != word.npos))
+      return false;
+    if (token.kind != SqlTokenKind::kWord) continue;
     if (first.empty()) first = word;
     const bool writes_rows =
         word == "insert" || word == "update" || word == "delete" || word == "merge";
-    if ((first == "with" && writes_rows) || word == "nextval" || word == "setval") return false;
+    if (first == "with" && writes_rows) return false;
   }
   return first == "select" || first == "with" || first == "show" || first == "describe" ||
          first == "desc" || first == "explain";

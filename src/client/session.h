@@ -101,7 +101,7 @@ bool OpensTransaction(std::string_view sql);
 std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql);
 
 // True for text whose statements are all SELECT (also behind WITH), SHOW, DESCRIBE or EXPLAIN,
-// and move no sequence.
+// and name no function that moves a sequence.
 bool IsReadOnlyText(std::string_view sql);
 
 }  // namespace kalamdb::client

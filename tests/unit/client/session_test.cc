@@ -32,7 +32,7 @@ TEST(ReadOnlyText, ChangesNothingHoweverOftenItRuns) {
   for (const char* sql :
        {"", ";", "INSERT INTO t SELECT 1", "SELECT 1; DELETE FROM t",
         "WITH x AS (SELECT 1) INSERT INTO t SELECT * FROM x", "CREATE NAMESPACE n",
-        "SELECT NextVal('s')", "SELECT 1, setval('s', 1)"}) {
+        "SELECT NextVal('s')", "SELECT 1, \"setval\"('s', 1)"}) {
     EXPECT_FALSE(IsReadOnlyText(sql)) << sql;
   }
 }
