@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "analytics/plan.h"
@@ -20,6 +21,7 @@ constexpr size_t kMemoryKept = 32 << 20;
 // A database keeps the records of blocks that it has freed, some 30 KiB for each run and up to
 // 35 MiB in all, until it is closed.
 constexpr uint64_t kRunsOfDatabase = 256;
+constexpr std::chrono::milliseconds kLongestWaitForOthers(100);
 
 }  // namespace
 
@@ -110,12 +112,14 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
 void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool broken) {
   std::lock_guard lock(mutex);
   --active;
+  ++runs_ended;
   used = true;
   // Runs that still use a broken database keep it until they end.
   if (broken && database == released) database.reset();
   released.reset();
   DuckDbMemory* memory = library->memory();
   if (active > 0) return;
+  none_active.notify_all();
   // A database goes on counting each block that the allocator refused, so its limit shrinks. It is
   // replaced only when no run uses it: two databases cannot make room for each other.
   if (memory != nullptr && memory->TakeRefusal()) database.reset();
@@ -125,6 +129,13 @@ void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool 
   if (held > std::min(kMemoryKept, options.memory_limit_bytes / 4)) memory->ReturnFree();
   // Plans and states of aggregates are on the heap.
   if (is_old || ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
+}
+
+bool DuckDbEngine::Impl::AwaitOthers(uint64_t ended_before) {
+  std::unique_lock lock(mutex);
+  if (active == 0 && runs_ended - ended_before <= 1) return false;
+  none_active.wait_for(lock, kLongestWaitForOthers, [this] { return active == 0; });
+  return true;
 }
 
 }  // namespace kalamdb::analytics

@@ -1,6 +1,7 @@
 // One run: rights, values, DuckDB's chunks as rows.
 #include "analytics/plan.h"
 
+#include <chrono>
 #include <utility>
 
 #include "analytics/cold_scan.h"
@@ -15,6 +16,11 @@
 
 namespace kalamdb::analytics {
 namespace {
+
+// DuckDB's allocator refuses whoever asks next, which need not be the query that took the memory.
+// So a short query that lacks memory beside others runs again.
+constexpr int kMostRuns = 3;
+constexpr std::chrono::seconds kLongestRepeatedRun(1);
 
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
@@ -126,14 +132,21 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
                        ExpandColdScans(sql, std::move(scans), engine_->sources, context,
                                        engine_->options.memory_limit_bytes));
-  return engine_->Run(
-      expanded.sql, expanded.scans, context,
-      [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
-        return BindValues(api, prepared, context);
-      },
-      [&](const DuckDbApi& api, duckdb_result* result) {
-        return Emit(api, result, sink, truncated);
-      });
+  bool began = false;
+  const auto bind = [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
+    return BindValues(api, prepared, context);
+  };
+  const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
+    return Emit(api, result, sink, &began, truncated);
+  };
+  for (int runs = 1;; ++runs) {
+    const uint64_t ended_before = engine_->runs_ended;
+    const auto start = std::chrono::steady_clock::now();
+    Status status = engine_->Run(expanded.sql, expanded.scans, context, bind, take);
+    const bool may_repeat = status.reason() == Reason::kQueryMemory && !began && runs < kMostRuns &&
+                            std::chrono::steady_clock::now() - start <= kLongestRepeatedRun;
+    if (!may_repeat || !engine_->AwaitOthers(ended_before)) return status;
+  }
 }
 
 Status DuckDbEngine::Impl::Run(const std::string& sql, const std::vector<ScanSource>& scans,
@@ -260,7 +273,7 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
 }
 
 Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
-                            bool* truncated) const {
+                            bool* began, bool* truncated) const {
   const idx_t width = api.column_count(result);
   // DuckDB makes a column of each field. The type of the argument is not always known before.
   if (width > statement_.columns.size())
@@ -288,11 +301,11 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
   std::vector<Datum> cells(width);
   Arena arena;
   uint64_t rows = 0;
-  for (bool first = true;; first = false) {
+  for (;;) {
     DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
     // The caller reports the error of a result. Until the sink has begun, another engine may try.
     const bool failed = chunk.get() == nullptr && api.result_error(result) != nullptr;
-    if (first && !failed) KDB_RETURN_IF_ERROR(sink.Begin(columns));
+    if (!failed && !std::exchange(*began, true)) KDB_RETURN_IF_ERROR(sink.Begin(columns));
     if (chunk.get() == nullptr) return Status::Ok();
     std::vector<VectorReader> readers;
     readers.reserve(width);

@@ -2,6 +2,8 @@
 // analytical engine.
 #pragma once
 
+#include <atomic>
+#include <condition_variable>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -35,6 +37,10 @@ struct DuckDbEngine::Impl {
   Status Run(const std::string& sql, const std::vector<ScanSource>& scans,
              const query::RunContext& context, const Bind& bind, const Take& take);
 
+  // Whether other runs were under way beside one that has just ended. If so, it waits briefly for
+  // them to end. `ended_before` is what runs_ended was before that run.
+  bool AwaitOthers(uint64_t ended_before);
+
   // DuckDB counts as busy while this lives, however the run ends.
   class Use {
    public:
@@ -59,8 +65,10 @@ struct DuckDbEngine::Impl {
   const query::Sources sources;
   const AnalyticsOptions options;
   RunWatch watch;
+  std::atomic<uint64_t> runs_ended{0};
 
   mutable std::mutex mutex;
+  std::condition_variable none_active;
   std::unique_ptr<DuckDbLibrary> library;    // stays once it is loaded
   std::shared_ptr<DuckDbDatabase> database;  // null while DuckDB is closed
   int active = 0;                            // runs under way
@@ -92,7 +100,8 @@ class AnalyticalPlan final : public query::SelectPlan {
  private:
   Status BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
                     const query::RunContext& context) const;
-  Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
+  // Sets `*began` before it gives anything to the sink.
+  Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink, bool* began,
               bool* truncated) const;
 
   DuckDbEngine::Impl* engine_;

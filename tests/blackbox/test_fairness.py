@@ -94,6 +94,20 @@ class TestFairness(unittest.TestCase):
         self.assertTrue(self.sockets[0].recv(1))
         self.assert_others_are_served()
 
+    def test_a_small_query_is_not_refused_for_the_memory_that_another_takes(self):
+        def lacks_memory(client, sql):
+            status, answer = client.post({"sql": sql})
+            self.assertTrue(status == 200 or "Query memory limit exceeded" in answer["error"]["message"], answer)
+            return status != 200
+        large = "SELECT length(string_agg(repeat('x', 1000) || g::text, ',')) FROM generate_series(1, 1000000) s(g)"
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            greedy = pool.submit(lambda: [lacks_memory(self.greedy, large) for _ in range(30)])
+            refused = 0
+            while not greedy.done():
+                refused += lacks_memory(self.modest, "SELECT n, count(*) FROM d.t GROUP BY n")
+        self.assertTrue(all(greedy.result()))
+        self.assertLessEqual(refused, 1)  # it can meet the limit in all its runs
+
     def test_answers_that_nobody_reads_leave_their_own_account_a_worker(self):
         self.flood(self.greedy, 3, STREAM)
         for s in self.sockets:
