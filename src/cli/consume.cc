@@ -26,7 +26,8 @@ using std::chrono::seconds;
 constexpr uint32_t kBatchMessages = 100;
 constexpr seconds kPollWait{30};
 constexpr int64_t kMaxPartitions = 4096;  // whatever a server says
-// Between any two polls, so that they and their acknowledgements stay below what a server allows one address.
+// Between any two polls, so that they and their acknowledgements stay below what a server allows
+// one address.
 constexpr milliseconds kLeastPause{12};
 constexpr int kMaxErrors = 3;
 // Between polls of a server that does not hold them, and after an error.

@@ -248,7 +248,7 @@ TopicConsumers* LiveSession::ConsumersFor(std::string_view id) {
   } else if (!topics::MayConsume(identity_.role)) {
     frames_.Error(id, {"FORBIDDEN", "Topic consumption requires service, dba, or system role"});
   } else if (consumers_ == nullptr) {
-    consumers_ = std::make_unique<TopicConsumers>(&deps(), hub_->loop(), &frames_);
+    consumers_ = std::make_unique<TopicConsumers>(&deps(), hub_->loop(), &frames_, role());
   }
   return consumers_.get();
 }

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/bytes.h"
+#include "base/withheld_errors.h"
 #include "binder/binder.h"
 #include "live/row_encoding.h"
 #include "query/view.h"
@@ -237,7 +238,7 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
     auto guard = std::make_shared<Guard>(Guard{sources, std::string(who.user), who.role, {}});
     const auto rules = query::RowRules::Of(sources, *table);
     // A version that was replaced may name a table that is gone. The next version is bound anew.
-    if (!rules.ok() && !table->stale) return Refusal::Failed(rules.status().message());
+    if (!rules.ok() && !table->stale) return Refusal::Failed(MessageFor(rules.status(), who.role));
     if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
     query->guard = std::move(guard);
   }
@@ -332,7 +333,7 @@ Binding BindSubscription(const query::Sources& sources, std::string_view sql, co
   auto table = sources.catalog->FindTable(ns, name);
   if (table.code() == ErrorCode::kTableNotFound) return Refusal::NoTable(ns + "." + name);
   const Status usable = table.ok() ? (*table)->charge.CheckShare(who.role) : table.status();
-  if (!usable.ok()) return Refusal::Failed(usable.message());
+  if (!usable.ok()) return Refusal::Failed(MessageFor(usable, who.role));
   return BindTo(sources, *table, select, std::move(views), who, now_micros);
 }
 

@@ -48,7 +48,8 @@ void TopicConsumers::Refuse(std::string_view id, const Status& status) {
       (status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kOutcomeUnknown)) {
     return frames_->outbox()->Close(1013, "Try again");
   }
-  frames_->Error(id, {topics::WireErrorOf(status.code()).code, std::string(status.message())});
+  const topics::WireError error = topics::WireErrorOf(status, role_);
+  frames_->Error(id, {error.code, std::string(error.message)});
 }
 
 void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {

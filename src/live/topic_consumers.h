@@ -20,9 +20,9 @@ class TopicConsumers {
  public:
   static constexpr size_t kMaxConsumers = 100;
 
-  // All outlive it.
-  TopicConsumers(const HubDeps* deps, Loop* loop, FrameWriter* frames)
-      : deps_(deps), loop_(loop), frames_(frames) {}
+  // The pointers outlive it. `role` decides which errors the client may read.
+  TopicConsumers(const HubDeps* deps, Loop* loop, FrameWriter* frames, Role role)
+      : deps_(deps), loop_(loop), frames_(frames), role_(role) {}
   ~TopicConsumers();
 
   // Takes the place of a consumer with the same id.
@@ -63,6 +63,7 @@ class TopicConsumers {
   const HubDeps* const deps_;
   Loop* const loop_;
   FrameWriter* const frames_;
+  const Role role_;
   std::map<std::string, ConsumerPtr> consumers_;
 };
 

@@ -12,19 +12,19 @@ namespace kalamdb::server {
 
 namespace {
 
-Response TopicError(const Status& status) {
-  const topics::WireError error = topics::WireErrorOf(status.code());
+Response TopicError(const Status& status, Role reader) {
+  const topics::WireError error = topics::WireErrorOf(status, reader);
   std::string body = R"({"error":)";
-  AppendJsonString(&body, status.message());
+  AppendJsonString(&body, error.message);
   body += fmt::format(R"(,"code":"{}"}})", error.code);
   return Response::Json(error.http_status, std::move(body));
 }
 
-Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batch) {
-  if (!batch.ok()) return TopicError(batch.status());
+Response BatchResponse(std::string_view topic, const Result<topics::Batch>& batch, Role reader) {
+  if (!batch.ok()) return TopicError(batch.status(), reader);
   std::string body = "{";
   if (const Status bad = topics::AppendBatch(topic, *batch, &body); !bad.ok())
-    return TopicError(bad);
+    return TopicError(bad, reader);
   body.push_back('}');
   return Response::Json(200, std::move(body));
 }
@@ -64,7 +64,8 @@ class TopicRoute : public Route {
   [[nodiscard]] Response RefuseBody(const Exchange& x, BodyFault fault) const override {
     return TopicError(
         {fault == BodyFault::kNoMemory ? ErrorCode::kUnavailable : ErrorCode::kInvalidInput,
-         DescribeBodyFault(fault, BodyLimit(x))});
+         DescribeBodyFault(fault, BodyLimit(x))},
+        x.identity.role);
   }
 
  protected:
@@ -95,7 +96,7 @@ class ConsumeRoute final : public TopicRoute {
   void Handle(Exchange* x) const override {
     Result<topics::Fetch> fetch = topics::ParseFetch(x->body);
     if (const Status bad = Accept(*x, "consumption", &fetch); !bad.ok()) {
-      return x->Answer(TopicError(bad));
+      return x->Answer(TopicError(bad, x->identity.role));
     }
     const ServerDeps& deps = x->context->deps;
     // The node that has forwarded it does the waiting (forward.cc).
@@ -110,9 +111,9 @@ class ConsumeRoute final : public TopicRoute {
       const auth::TokenCheck check = authenticator->CheckAccessToken(token);
       return check.ok() && topics::MayConsume(check.identity.role);
     };
-    auto done = [channel, guard = std::make_shared<ChannelReply>(channel),
-                 topic = fetch->topic](const Result<topics::Batch>& batch) {
-      channel->Complete(BatchResponse(topic, batch));
+    auto done = [channel, guard = std::make_shared<ChannelReply>(channel), topic = fetch->topic,
+                 role = x->identity.role](const Result<topics::Batch>& batch) {
+      channel->Complete(BatchResponse(topic, batch, role));
     };
     broker_->Consume(fetch.Take(), std::move(wanted), std::move(done),
                      UnreadGate{&x->context->unread_answers, deps.clock, x->identity.user});
@@ -125,12 +126,12 @@ class AckRoute final : public TopicRoute {
   void Handle(Exchange* x) const override {
     Result<topics::Acknowledgement> ack = topics::ParseAcknowledgement(x->body);
     if (const Status bad = Accept(*x, "acknowledgment", &ack); !bad.ok()) {
-      return x->Answer(TopicError(bad));
+      return x->Answer(TopicError(bad, x->identity.role));
     }
     const std::shared_ptr<ReplyChannel> channel = x->Defer();
-    auto done = [channel, guard = std::make_shared<ChannelReply>(channel),
-                 upto = ack->upto](const Status& status) {
-      if (!status.ok()) return channel->Complete(TopicError(status));
+    auto done = [channel, guard = std::make_shared<ChannelReply>(channel), upto = ack->upto,
+                 role = x->identity.role](const Status& status) {
+      if (!status.ok()) return channel->Complete(TopicError(status, role));
       channel->Complete(
           Response::Json(200, fmt::format(R"({{"success":true,"acknowledged_offset":{}}})", upto)));
     };

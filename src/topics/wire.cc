@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/json_text.h"
+#include "base/withheld_errors.h"
 #include "shard/topic_message.h"
 #include "types/json_member.h"
 
@@ -85,6 +86,26 @@ Result<Start> ParseStart(const json::object& o) {
     return Start{Start::Kind::kOffset, number};
   }
   return BadRequest(R"(start must be "Latest", "Earliest" or {"Offset": n})");
+}
+
+WireError ClassOf(ErrorCode code) {
+  switch (code) {
+    case ErrorCode::kInvalidInput:
+      return {400, "INVALID_INPUT"};
+    case ErrorCode::kPermissionDenied:
+      return {403, "FORBIDDEN"};
+    case ErrorCode::kNotFound:
+      return {404, "NOT_FOUND"};
+    case ErrorCode::kTooMany:
+      return {429, "RATE_LIMIT_EXCEEDED"};
+    case ErrorCode::kUnavailable:
+    case ErrorCode::kStorage:
+      return {503, "INTERNAL_ERROR"};
+    case ErrorCode::kOutcomeUnknown:
+      return {500, "OUTCOME_UNKNOWN"};
+    default:
+      return {500, "INTERNAL_ERROR"};
+  }
 }
 
 }  // namespace
@@ -167,24 +188,10 @@ Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json
   return {};
 }
 
-WireError WireErrorOf(ErrorCode code) {
-  switch (code) {
-    case ErrorCode::kInvalidInput:
-      return {400, "INVALID_INPUT"};
-    case ErrorCode::kPermissionDenied:
-      return {403, "FORBIDDEN"};
-    case ErrorCode::kNotFound:
-      return {404, "NOT_FOUND"};
-    case ErrorCode::kTooMany:
-      return {429, "RATE_LIMIT_EXCEEDED"};
-    case ErrorCode::kUnavailable:
-    case ErrorCode::kStorage:
-      return {503, "INTERNAL_ERROR"};
-    case ErrorCode::kOutcomeUnknown:
-      return {500, "OUTCOME_UNKNOWN"};
-    default:
-      return {500, "INTERNAL_ERROR"};
-  }
+WireError WireErrorOf(const Status& status, Role reader) {
+  WireError error = ClassOf(status.code());
+  error.message = MessageFor(status, reader);
+  return error;
 }
 
 }  // namespace kalamdb::topics

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/ids.h"
 #include "topics/requests.h"
 
 namespace kalamdb::topics {
@@ -33,7 +34,8 @@ inline bool IsEmptyBatch(std::string_view json) { return json.starts_with(R"({"m
 struct WireError {
   int http_status;
   std::string_view code;
+  std::string_view message = {};  // may point into the status
 };
-WireError WireErrorOf(ErrorCode code);
+WireError WireErrorOf(const Status& status, Role reader);
 
 }  // namespace kalamdb::topics
