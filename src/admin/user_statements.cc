@@ -94,8 +94,8 @@ Result<uint32_t> CheckFormerPassword(const Deps& deps, const Scope& scope,
   attempt.confirms = true;
   const auth::LoginResult login = deps.authenticator->Login(attempt);
   if (login.failure == auth::AuthFailure::kTooMany) {
-    return Unauthorized(
-        fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
+    return Status(ErrorCode::kTooMany,
+                  fmt::format("Too many wrong passwords; retry in {} seconds", login.wait_seconds));
   }
   if (login.failure == auth::AuthFailure::kBackend)
     return Status(ErrorCode::kUnavailable, "the old password could not be checked; retry");

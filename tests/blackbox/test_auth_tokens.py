@@ -124,8 +124,9 @@ class TestTokens(unittest.TestCase):
         self.assertEqual(alter("'new' REPLACE 'pw'")[0], 200)
         self.assertEqual([self.server.request("POST", "/v1/api/auth/login", {"user": "owner", "password": p})[0] for p in ("taken", "pw", "new")],
                          [401, 401, 200])
-        while "Too many" not in alter("'taken' REPLACE 'guess'")[1]:
+        while "Too many" not in (refusal := alter("'taken' REPLACE 'guess'"))[1]:
             pass
+        self.assertEqual(refusal[0], 429)
         root = self.server.login()
         wait_for(lambda: int(root.value("SELECT count(*) FROM system.audit_log WHERE target = 'user:owner' AND action = 'LOGIN_FAILED'")) > 4)
 
