@@ -204,8 +204,12 @@ Result<bool> DataLayer::NoteRewind() {
       restored || (marked && (!runtime_.follows || restored_millis / 1000 < file.st_mtime));
   if (rewound) restored_millis = runtime_.clock.WallMillis();
   if (rewound && runtime_.follows) return true;
-  if (rewound) KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, restored_millis));
-  // A mark that stays only makes clients load once more.
+  if (rewound) {
+    // A token may be of an account, or from before a logout, that this data does not know.
+    KDB_RETURN_IF_ERROR(WriteCounter(catalog::kOldestTokenCounter, restored_millis / 1000 + 1));
+    KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, restored_millis));
+  }
+  // A mark that stays only makes clients log in and load once more.
   if (marked) ::unlink(mark.c_str());
   return rewound;
 }

@@ -43,7 +43,8 @@ class DataLayer {
 
  private:
   Status OpenFiles();
-  // Sets `restored_millis`. True: this start is the first after the data went back in time.
+  // Sets `restored_millis`. True: this start is the first after the data went back in time, which
+  // ends all logins.
   Result<bool> NoteRewind();
   Status WriteCounter(std::string_view name, int64_t number);
   void ReserveIds(int64_t mark);

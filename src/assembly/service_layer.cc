@@ -176,10 +176,6 @@ Status ServiceLayer::EnsureRecords() {
                            .action = "RESTORE_DATABASE",
                            .target = runtime_.data.root(),
                            .details = "The backup took effect"});
-    const int64_t next_second = runtime_.clock.WallMillis() / 1000 + 1;
-    change.batch.Put(storage::Family::kMeta, catalog::CounterKey(catalog::kOldestTokenCounter),
-                     catalog::EncodeCounter(next_second));
-    authenticator->set_oldest_token(next_second);
     KDB_RETURN_IF_ERROR(data_.executor->Execute(std::move(change)));
   }
   KDB_RETURN_IF_ERROR(system::EnsureDbaTables(data_.catalog.get(), data_.executor.get(),

@@ -116,6 +116,16 @@ class TestRestart(unittest.TestCase):
             server.start()
             self.assertEqual(server.login().rows("SELECT id FROM default.t"), [[1]])
 
+    def test_a_token_does_not_outlive_a_copy_that_was_put_back(self):
+        with Server() as s:
+            token = {"Authorization": "Bearer " + s.login().token}
+            s.stop()
+            open(s.directory + "/data/REWOUND", "w").close()
+            for _ in range(2):
+                self.assertEqual(s.start().request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, token)[0], 401)
+                s.login().sql("SELECT 1")
+                s.stop()
+
     def test_bad_configurations_are_refused_with_one_clear_line(self):
         directory = tempfile.mkdtemp(prefix="kalamdb-test-")
         base = '[server]\nhost="127.0.0.1"\nport=0\n[logging]\n'
