@@ -56,6 +56,16 @@ Status RestoredFiles::Remove(const std::string& storage_id, const std::string& p
   return {};
 }
 
+Result<RestoredFiles::Names> RestoredFiles::List(const StopToken* stop) const {
+  Names names;
+  KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
+  for (const fs::path& base : storages) {
+    KDB_ASSIGN_OR_RETURN(auto paths, DirectoryStore(base).List("", stop));
+    for (std::string& path : paths) names.emplace(base.filename(), std::move(path));
+  }
+  return names;
+}
+
 Status RestoredFiles::ReturnTo(const OpenStorage& open, const std::string& storage_id,
                                const StopToken* stop) const {
   const std::string base = directory_ + "/" + storage_id;

@@ -6,7 +6,9 @@
 #include <functional>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "base/status.h"
 #include "base/stop_token.h"
@@ -28,6 +30,10 @@ class RestoredFiles {
                                                          const std::string& path) const;
   // Deletes a file or a directory, so that it does not return to its storage.
   Status Remove(const std::string& storage_id, const std::string& path) const;
+
+  // Storage id and path.
+  using Names = std::set<std::pair<std::string, std::string>>;
+  [[nodiscard]] Result<Names> List(const StopToken* stop) const;
 
   using OpenStorage = std::function<Result<std::shared_ptr<FileStore>>(const std::string& id)>;
   // Copies all files to their storages, and then calls `last_step`. A call that was interrupted can

@@ -384,6 +384,26 @@ void Storages::Forget(const catalog::StorageInfo& storage) {
   fs::remove(options_.data.Path(part::kMounts, storage.id), error);
 }
 
+Status Storages::DropUnnamedRestored(const StopToken* stop) {
+  KDB_ASSIGN_OR_RETURN(RestoredFiles::Names unnamed, restored_.List(stop));
+  StopProbe probe(stop);
+  KDB_RETURN_IF_ERROR(ForEachSegment(*options_.store, nullptr, "",
+                                     [&](std::string_view, const Segment& segment) -> Result<bool> {
+                                       KDB_RETURN_IF_ERROR(probe.Step());
+                                       unnamed.erase({segment.storage_id, segment.path});
+                                       return true;
+                                     }));
+  KDB_RETURN_IF_ERROR(ForEachUpload(*options_.store, nullptr, "", [&](const Upload& upload) {
+    unnamed.erase({upload.storage_id, upload.path});
+    return probe.Step();
+  }));
+  for (const auto& [storage_id, path] : unnamed) {
+    KDB_RETURN_IF_ERROR(probe.Step());
+    KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, path));
+  }
+  return {};
+}
+
 Status Storages::DropDamagedRestored(const std::string& storage_id, const StopToken* stop) {
   const auto check = [&](const std::string& id, const std::string& path,
                          const auto& is_intact) -> Status {
@@ -423,6 +443,7 @@ Status Storages::ReturnRestored(const std::function<Status()>& last_step, const 
     KDB_RETURN_IF_ERROR(DropDamagedRestored(id, stop));
     return files;
   };
+  if (restored_.pending()) KDB_RETURN_IF_ERROR(DropUnnamedRestored(stop));
   return restored_.Return(open, last_step, stop);
 }
 

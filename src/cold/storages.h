@@ -122,6 +122,9 @@ class Storages {
   Status ReturnRestored(const std::function<Status()>& last_step, const StopToken* stop);
 
  private:
+  // Deletes the backup's copies that no record names. Another node may have led since the restore,
+  // and has removed such files only from its own copies and from the storage.
+  Status DropUnnamedRestored(const StopToken* stop);
   // Deletes the backup's copies that are damaged, so that they replace no good file of the storage.
   Status DropDamagedRestored(const std::string& storage_id, const StopToken* stop);
   struct Opened {

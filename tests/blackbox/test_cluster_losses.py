@@ -4,14 +4,16 @@ import glob
 import os
 import shutil
 import signal
+import tempfile
 import time
 import unittest
 
 from clusters import Cluster, health, log_of, until
-from kalamdb import GENEROUS, Live
+from kalamdb import GENEROUS, Live, Server
 from test_cluster_changes import ClusterTest, files, own_rows
 from test_history import flush
 from test_jobs import ended, job_of
+from uploads import insert
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True
@@ -149,6 +151,9 @@ class TestLosses(ClusterTest):
         for node in lost:
             shutil.rmtree(node.directory + "/data")
             node.start()
+        self.cluster.settle()
+        self.assertEqual(self.root.post({"sql": "SELECT 1"})[0], 401)  # a logout may be among the lost writes
+        self.root = survivor.login()
         self.assert_all_have_the_rows()
         # A client may know writes that the survivor never got.
         for node in self.cluster.nodes:
@@ -157,6 +162,36 @@ class TestLosses(ClusterTest):
             live = Live(node, self.root.token)
             self.addCleanup(live.close)
             self.assertEqual(live.subscribe("SELECT * FROM default.t", {"from": position}).next()["code"], "RESUME_TOO_OLD")
+
+    def test_a_later_leader_does_not_return_restored_files_that_are_erased(self):
+        volume, backup = (self.enterContext(tempfile.TemporaryDirectory()) for _ in range(2))
+        with Server() as former:
+            root = former.login()
+            root.sql("CREATE STORAGE volume TYPE filesystem PATH '%s'; CREATE USER TABLE f (id INT PRIMARY KEY, f FILE) WITH (STORAGE_ID = 'volume')" % volume)
+            for user in ("ann", "bob"):
+                root.sql("CREATE USER %s WITH PASSWORD 'pw' ROLE user" % user)
+                insert(former.login(user, "pw"), "default.f", 1, name=user + ".txt")
+            ended(root, job_of(root.sql("BACKUP DATABASE TO '%s'" % backup)))
+        cluster = Cluster(3, settings=["shared_directories = true\n"] * 3)
+        self.addCleanup(cluster.__exit__)
+        first, second, third = cluster.nodes
+        as_member, first.extra = first.extra, GENEROUS
+        root = first.start().login()
+        ended(root, job_of(root.sql("RESTORE DATABASE FROM '%s'" % backup)))
+        first.stop()
+        first.start().stop()
+        first.extra = as_member
+        cluster.__enter__().settle()
+        os.remove(volume + "/.kalamdb-owner")  # only now can the files return, so every node has them
+
+        def lead_and_return(node):
+            cluster.hand_to(node)
+            until(lambda: os.path.exists(node.directory + "/data/restored/.returned"), "the files are back")
+            return sorted(path[-7:] for path in glob.glob(volume + "/**/*.txt", recursive=True))
+        self.assertEqual(lead_and_return(second), ["ann.txt", "bob.txt"])
+        root = second.login()
+        ended(root, job_of(root.sql("DROP USER ann CASCADE")))
+        self.assertEqual(lead_and_return(third), ["bob.txt"])
 
     def test_a_copy_has_the_files_that_the_leader_keeps_behind_a_link(self):
         first, second, _ = self.serve()
