@@ -189,7 +189,8 @@ Status PrepareToRunAlone(const storage::DataDirectory& data) {
   }
   return InvalidOperation(fmt::format(
       "{0} belongs to a member of a cluster, and the configuration has no [cluster] section. Put "
-      "the section back, or move {0}/log away to leave the cluster for good",
+      "the section back, or move {0}/log away to leave the cluster for good. If the cluster goes "
+      "on, delete {0}/OWNER too, or this server deletes the cluster's files in shared storages",
       data.root()));
 }
 
