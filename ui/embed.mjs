@@ -37,7 +37,7 @@ const withStyle = page => page.toString().replace(/<link rel="stylesheet"[^>]*hr
 const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|refresh|until|ready|end|read|stop)$/;
 // Each of the two finds savings that the other misses.
 const minified = source => minify(transformSync(source, {minify: true, mangleProps: INTERNAL, format: 'esm', target: 'es2022'}).code,
-                                  {module: true, ecma: 2020}).code;
+                                  {module: true, ecma: 2020, compress: {sequences: false, passes: 2}}).code;
 
 const bytes = ['  .section .rodata', '  .balign 16'], table = [];
 mkdirSync(out, {recursive: true});

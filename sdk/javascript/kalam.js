@@ -77,7 +77,7 @@ class Database {
 
   constructor(options) {
     this.#options = options;
-    this.#base = new URL(options.url ?? globalThis.location.origin).href.replace(/\/$/, '');
+    this.#base = new URL(options.url ?? location.origin).href.replace(/\/$/, '');
   }
 
   get #key() { return `kalamdb ${this.#base}`; }
@@ -146,7 +146,7 @@ class Database {
   }
 
   close() {
-    for (const query of [...this.#queries.values()]) query.stop();
+    this.#queries.forEach(query => query.stop());
   }
 
   async sql(text, args, options) {
@@ -184,7 +184,8 @@ class Database {
 
   #send(path, request, token) {
     const url = `${this.#base}/v1/${path}`;
-    return reading(url, fetch(url, {...request, headers: {...request.headers, ...(token && {authorization: `Bearer ${token}`})}}));
+    // A browser repeats a request whose connection breaks. By the nonce the server knows that it must not run again.
+    return reading(url, fetch(url, {...request, headers: {...request.headers, ...(token && {authorization: `Bearer ${token}`, 'x-request-nonce': Math.random()})}}));
   }
 
   live(text, show, options = {}) {
@@ -422,7 +423,7 @@ class EventSocket {
 
   send(text) {
     const {type, subscription_id: id, subscription} = JSON.parse(text);
-    if (type === 'authenticate') setTimeout(() => this.onmessage({data: '{"type":"auth_success"}'}));
+    if (type === 'authenticate') setTimeout(() => this.onmessage({data: JSON.stringify({type: 'auth_success'})}));
     if (type === 'unsubscribe') this.#streams.get(id)?.abort();
     if (type === 'subscribe') this.#follow(subscription);
   }
@@ -441,6 +442,8 @@ class EventSocket {
       const response = await fetch(`${this.#base}/v1/api/live?${new URLSearchParams({id, namespace, ...more, ...options})}`,
                                    {signal: stream.signal, headers: {authorization: `Bearer ${this.#token}`}});
       if (response.status === 401) code = 1008;
+      // A URL that is too long is refused before the server reads the query.
+      else if (response.status === 431) this.onmessage({data: JSON.stringify({type: 'error', subscription_id: id, message: `HTTP ${response.status}`})});
       else if (!response.ok) this.onmessage({data: await response.text()});
       let rest = '';
       for await (const piece of response.ok ? response.body.pipeThrough(new TextDecoderStream()) : []) {
@@ -537,7 +540,7 @@ class LiveQuery {
   get #subscription() { return `${this.#id}.${this.#turn}`; }
 
   begin() {
-    this.#stale ||= Boolean(this.#missed);
+    this.#stale ||= !!this.#missed;
     this.#missed = undefined;
     if (this.#whole || !this.#complete && this.#size) this.#seq = undefined;
     if (!this.#seq) {

@@ -12,6 +12,8 @@ namespace kalamdb::net {
 enum class Method : uint8_t { kGet, kPost, kOptions, kHead, kOther };
 std::string_view MethodName(Method method);
 
+inline constexpr std::string_view kNonceHeader = "x-request-nonce";
+
 // The header fields that the server reads. If a field is repeated, the first counts. Of those that
 // name the client's address the last counts, because it comes from the nearest proxy.
 enum class Header : uint8_t {
@@ -23,6 +25,7 @@ enum class Header : uint8_t {
   kOrigin,
   kCookie,
   kRequestId,
+  kNonce,  // X-Request-Nonce
   kTraceParent,
   kForwardedFor,
   kRealIp,

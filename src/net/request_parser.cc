@@ -114,6 +114,7 @@ class HeadReader final : public http::basic_parser<true> {
     if (EqualsIgnoreCase(text, "last-event-id")) return Keep(Header::kLastEventId, value);
     if (text.size() < 9 || (text[0] != 'X' && text[0] != 'x')) return;
     if (EqualsIgnoreCase(text, "x-request-id")) return Keep(Header::kRequestId, value);
+    if (EqualsIgnoreCase(text, kNonceHeader)) return Keep(Header::kNonce, value);
     if (EqualsIgnoreCase(text, "x-kalamdb-ticket")) return Keep(Header::kTicket, value);
     if (EqualsIgnoreCase(text, "x-real-ip")) {
       head_->proxied = true;

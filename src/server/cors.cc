@@ -64,10 +64,14 @@ Response Cors::AnswerPreflight(const net::RequestHead& head, std::string* allow_
   response.headers = methods_line_;
   std::string_view asked = head.value(net::Header::kPreflightHeaders);
   std::string echoed;
+  bool asks_for_nonce = false;
   while (!asked.empty()) {
     const size_t comma = asked.find(',');
     const std::string name = AsciiLower(net::TrimBlanks(asked.substr(0, comma)));
-    if (!name.empty()) {
+    if (name == net::kNonceHeader && !any_header_) {
+      // The JavaScript library sends it, so it is allowed whatever the list says.
+      asks_for_nonce = true;
+    } else if (!name.empty()) {
       if (!any_header_ && !Contains(headers_, name)) {
         return refuse("Requested headers are not allowed");
       }
@@ -79,6 +83,8 @@ Response Cors::AnswerPreflight(const net::RequestHead& head, std::string* allow_
   }
   if (!any_header_) {
     response.headers += headers_line_;
+    if (asks_for_nonce)
+      response.headers += fmt::format("access-control-allow-headers: {}\r\n", net::kNonceHeader);
   } else if (!echoed.empty()) {
     response.headers += "access-control-allow-headers: " + echoed + "\r\n";
   }

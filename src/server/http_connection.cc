@@ -339,6 +339,7 @@ void HttpConnection::OnRestart(Restart&& restart) {
   asks_issuer_ = false;
   issuer_answer_ = std::move(restart.issuer_answer);
   if (!restart.request.empty()) {
+    handled_before_ = true;
     if (!pending_) pending_ = std::make_unique<Pending>();
     pending_->bytes = std::move(restart.request.append(pending_->bytes));
     pending_->scanned = 0;

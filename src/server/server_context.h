@@ -16,6 +16,7 @@
 #include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
+#include "server/seen_nonces.h"
 #include "server/unread_answers.h"
 #include "storage/data_directory.h"
 
@@ -50,6 +51,7 @@ struct ServerContext {
   AddressGuard guard;
   ConnectionCounts connections_per_address;
   LiveTickets live_tickets;
+  SeenNonces nonces;
   // Shared with commits that notify, which may outlive the server.
   const std::shared_ptr<PostgresSessions> postgres_sessions =
       std::make_shared<PostgresSessions>(config.postgres.max_session_memory_bytes);

@@ -40,7 +40,7 @@ class Counter(threading.Thread):
     def send(self):
         body = json.dumps({"sql": "UPDATE t SET n = n + 1 WHERE id = %d" % self.key}).encode()
         self.connection.request("POST", "/v1/api/sql", iter([body[:9], body[9:]]) if self.chunked else body,
-                                {"Authorization": "Bearer " + self.token, "Content-Type": "application/json"})
+                                {"Authorization": "Bearer " + self.token, "Content-Type": "application/json", "X-Request-Nonce": os.urandom(8).hex()})
 
     def receive(self):
         response = self.connection.getresponse()

@@ -270,6 +270,22 @@ class TestHttp(unittest.TestCase):
             "Origin": "http://app.example", "Access-Control-Request-Method": "POST"})
         self.assertEqual((status, headers["access-control-allow-origin"]), (200, "http://app.example"))
 
+    def test_a_request_with_a_nonce_runs_once_for_each_account(self):
+        root = self.server.login()
+        root.sql("CREATE USER twice WITH PASSWORD 'pw' ROLE user")
+
+        def post(client, nonce):
+            status, _, body = self.server.request("POST", "/v1/api/sql", {"sql": "SELECT 1"},
+                                                  {"Authorization": "Bearer " + client.token, "X-Request-Nonce": nonce})
+            return status if status == 200 else (status, json.loads(body)["error"]["code"])
+        self.assertEqual({post(root, str(i)) for i in range(500)}, {200})
+        self.assertEqual(post(root, "0"), (500, "OUTCOME_UNKNOWN"))
+        self.assertEqual(post(self.server.login("twice", "pw"), "0"), 200)
+        status, headers, _ = self.server.request("OPTIONS", "/v1/api/sql", headers={
+            "Origin": "http://app.example", "Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "x-request-nonce"})
+        self.assertEqual(status, 200)
+        self.assertIn("x-request-nonce", headers["access-control-allow-headers"])
+
     def test_pages_of_this_server_are_let_in_whatever_others_are_listed(self):
         with Server(extra='\n[security.cors]\nallowed_origins = ["https://app.example"]\n') as server:
             token = server.login().token

@@ -67,7 +67,7 @@ class Javascript(unittest.TestCase):
         for flags in ([], ["--experimental-websocket"]):
             self.assertEqual(self.run_script("faults.mjs", flags=flags),
                              {"otherAccount": [2, 3], "subscribesOnError": [[1], [1]], "unansweredRefresh": [1], "silentConnection": [1],
-                              "revokedForGood": "UNAUTHORIZED", "nestedBigInt": '["4611686018427387905"]'})
+                              "revokedForGood": "UNAUTHORIZED", "tooLong": "refused", "nestedBigInt": '["4611686018427387905"]'})
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"

@@ -71,6 +71,11 @@ const cases = {
     return follow(connect({url, token: await tokenOf(user), ...quiet}), () => revoke(user)).catch(error => error.code);
   },
 
+  async tooLong(user) {
+    const db = connect({url, user, password, ...quiet});
+    return new Promise(done => db.live(`${NOTES} WHERE '${'x'.repeat(40000)}' <> ''`, () => done('rows'), {onError: () => done('refused')}));
+  },
+
   async nestedBigInt() {
     return (await root.sql('SELECT $1 AS text', [[2n ** 62n + 1n]]))[0].text;
   }
