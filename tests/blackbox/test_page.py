@@ -75,6 +75,12 @@ class Page(unittest.TestCase):
             self.assertEqual(root.value("EXECUTE AS USER 'bob' (SELECT v FROM notes)"), "of bob")
             self.assertEqual([root.rows("SELECT id FROM %s.t" % ns) for ns in ("default", "staging")], [[[1]], []])
 
+    def test_answers_that_are_lost_late_or_refused(self):
+        with Server(extra=GENEROUS) as server:
+            done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "faults.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
+                                  env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=180)
+            self.assertEqual(json.loads(done.stdout), [])
+
     def test_the_example_of_notes(self):
         with open(os.path.join(npm.ROOT, "examples", "notes", "index.html")) as page:
             text = page.read()

@@ -1,33 +1,7 @@
 // What the page keeps and forgets when its user or its view changes. Prints one line of JSON: what went wrong.
 //   node state.mjs URL ROOT_PASSWORD
-import {createRequire} from 'node:module';
 import {connect} from '../../sdk/javascript/kalam.js';
-
-const require = createRequire(process.env.PACKAGES + '/');
-const {chromium} = require('playwright-core');
-const [url, password] = process.argv.slice(2);
-const browser = await chromium.launch({executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox']});
-const problems = [];
-const button = (page, name) => page.getByRole('button', {name, exact: true});
-const logIn = async (page, user) => {
-  await page.getByLabel('User').fill(user);
-  await page.getByLabel('Password').fill(password);
-  await button(page, 'Log in').click();
-  await page.getByRole('navigation', {name: 'Views'}).waitFor();
-};
-/** Runs `steps` in a browser of its own. They get a function that opens a tab at the login form. */
-const check = async (what, steps) => {
-  const context = await browser.newContext();
-  context.setDefaultTimeout(15000);
-  await steps(async path => {
-    const page = await context.newPage();
-    page.on('pageerror', error => problems.push(error.message));
-    await page.goto(`${url}/ui/${path}`);
-    await page.getByLabel('User').waitFor();
-    return page;
-  }).catch(error => problems.push(`${what}: ${error.message.split('\n').slice(0, 3).join(' ')}`));
-  await context.close();
-};
+import {button, check, finish, logIn, password, url} from './checks.mjs';
 
 await check('a tab that becomes another user closes its dialog', async tab => {
   const [first, second] = [await tab('tables/default/notes'), await tab('tables')];
@@ -92,5 +66,4 @@ await check('a new password keeps its user inside', async tab => {
   await page.getByRole('dialog').waitFor({state: 'detached'});
   await page.getByRole('row', {name: /of ann/}).waitFor();
 });
-await browser.close();
-console.log(JSON.stringify(problems));
+await finish();

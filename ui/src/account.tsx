@@ -15,13 +15,13 @@ export function Account({close}: {close: () => void}) {
     close();
   });
   return (
-    <Dialog title="Change your password" close={close}>
+    <Dialog title="Change your password" close={close} busy={busy}>
       <form onSubmit={run}>
         <Field label="Old password" value={old} change={setOld} type="password" autocomplete="current-password" />
         <Field label="New password" value={password} change={setPassword} type="password" autocomplete="new-password" minLength={8} required />
         <p>Your other devices have to log in again.</p>
         <Problem text={problem} />
-        <button disabled={busy}>Change</button> <button type="button" onClick={close}>Cancel</button>
+        <button disabled={busy}>Change</button> <button type="button" disabled={busy} onClick={close}>Cancel</button>
       </form>
     </Dialog>
   );

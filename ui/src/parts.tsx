@@ -1,7 +1,7 @@
 // Parts that several views are made of.
 import type {ComponentChildren, JSX} from 'preact';
 import {useCallback, useEffect, useId, useRef, useState} from 'preact/hooks';
-import {db, isNumeric, messageOf, shown, visible, type Column, type Row, type Rows} from './server';
+import {db, isNumeric, link, messageOf, shown, visible, type Column, type Row, type Rows} from './server';
 
 type InputProps = Omit<JSX.IntrinsicElements['input'], 'label' | 'onChange'>;
 
@@ -44,6 +44,17 @@ export function useAction(action: () => Promise<unknown>): [(event?: Event) => v
     action().catch(error => setProblem(messageOf(error))).finally(() => setBusy(false));
   };
   return [run, busy, problem];
+}
+
+/** Whether live queries have lost the server, so that their rows may be old. */
+export function useOffline(): boolean {
+  const [offline, setOffline] = useState(link.offline);
+  useEffect(() => {
+    setOffline(link.offline);
+    link.watchers.add(setOffline);
+    return () => { link.watchers.delete(setOffline); };
+  }, []);
+  return offline;
 }
 
 /**
@@ -156,12 +167,13 @@ export function Act({label, ask, action, done}: {label: string; ask?: string; ac
   return <><button type="button" disabled={busy} onClick={run}>{label}</button><Problem text={problem} /></>;
 }
 
-export function Dialog({title, close, children}: {title: string; close: () => void; children: ComponentChildren}) {
+/** It stays open while it is `busy`, so that the user sees the outcome. */
+export function Dialog({title, close, busy, children}: {title: string; close: () => void; busy?: boolean; children: ComponentChildren}) {
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
   useEffect(() => { element.current?.showModal(); }, []);
   return (
-    <dialog ref={element} onClose={close} aria-labelledby={id}>
+    <dialog ref={element} onClose={() => busy ? element.current?.showModal() : close()} aria-labelledby={id}>
       <h2 id={id}>{title}</h2>
       {children}
     </dialog>

@@ -1,7 +1,13 @@
 // The server behind this page, and what several parts of the page ask it.
 import {connect, KalamError, type Column, type Row, type Rows} from '../../sdk/javascript/kalam.js';
 
-export const db = connect();
+/** Whether live queries have lost the server. Its watchers hear of each change. */
+export const link = {offline: false, watchers: new Set<(offline: boolean) => void>()};
+
+export const db = connect({onStatus(status) {
+  link.offline = status === 'offline';
+  link.watchers.forEach(watcher => watcher(link.offline));
+}});
 
 /** Whether a login may be there to go on with: the server keeps it in a cookie, which no script can read. */
 export const login = {
@@ -41,9 +47,12 @@ export async function setUp(user: string, password: string, rootPassword: string
 export const isNumeric = ({data_type: type}: Column) =>
   typeof type === 'string' ? /^(SmallInt|Int|BigInt|Float|Double)$/.test(type) : 'Decimal' in type;
 
+// JavaScript writes the year 12000 as +012000, which SQL does not read.
+const isoText = (millis: number) => new Date(millis).toJSON()?.replace(/^\+0*/, '');
+
 function isoTime(micros: number) {
   const millis = Math.floor(micros / 1000), rest = micros - millis * 1000;
-  const text = new Date(millis).toJSON()?.replace('T', ' ').slice(0, -1);
+  const text = isoText(millis)?.replace('T', ' ').slice(0, -1);
   if (!text) return String(micros);  // beyond the years that a Date holds
   return rest > 0 ? text + String(rest).padStart(3, '0') : text.replace(/\.000$/, '');
 }
@@ -53,7 +62,7 @@ export function shown(column: Pick<Column, 'data_type'>, cell: unknown): string 
   if (cell === null || cell === undefined) return '';
   const type = column.data_type;
   if (typeof cell === 'number' && (type === 'Timestamp' || type === 'DateTime')) return isoTime(cell);
-  if (typeof cell === 'number' && type === 'Date') return new Date(cell * 864e5).toJSON()?.split('T')[0] ?? String(cell);
+  if (typeof cell === 'number' && type === 'Date') return isoText(cell * 864e5)?.split('T')[0] ?? String(cell);
   if (typeof cell === 'number' && type === 'Time') return isoTime(cell).slice(11);
   if (type === 'Bytes') return `\\x${Array.from(cell as Uint8Array, byte => byte.toString(16).padStart(2, '0')).join('')}`;
   return typeof cell === 'object' ? JSON.stringify(cell) : String(cell);

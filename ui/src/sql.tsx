@@ -1,7 +1,7 @@
 // SQL: write it, run it, look at its plan, follow it.
 import {useEffect, useRef, useState} from 'preact/hooks';
 import {createEditor, type Editor} from './editor';
-import {Grid, Problem} from './parts';
+import {Grid, Problem, useOffline} from './parts';
 import {db, isAdmin, messageOf, visible, type Column, type Row, type Rows} from './server';
 
 const MOST_SHOWN = 1000;
@@ -24,6 +24,9 @@ const past = {
 /** The text of the editor and its namespace while another view is open. It may hold a password, so it is not stored. */
 let draft: {user?: string; text: string; namespace?: string} | undefined;
 
+/** The last run, until its outcome was shown. It may end while another view is open. */
+let unseen: {user?: string; outcome: Promise<Outcome>} | undefined;
+
 /** Without the system columns that came with `*`. */
 const asked = (columns: Column[]) => ['_seq', '_deleted'].every(each => columns.some(({name}) => name === each)) && visible(columns).length > 0 ? visible(columns) : columns;
 
@@ -36,6 +39,7 @@ export function Sql() {
   const [columns, setColumns] = useState<Column[]>([]);
   const [problem, setProblem] = useState('');
   const [busy, setBusy] = useState(false);
+  const offline = useOffline();
   const running = useRef(false);  // as `busy`, for the key of the editor, which keeps its first `run`
   const namespace = useRef(draft?.user === db.user?.id ? draft?.namespace : undefined);  // of the last USE; each run is a request of its own
 
@@ -46,21 +50,29 @@ export function Sql() {
     setOutcome(null);
     setProblem('');
   };
-  const run = async (before = '') => {
-    const text = editor.current!.chosen();
-    if (!text.trim() || running.current) return;
-    clear();
+  const showRun = async (awaited: Promise<Outcome>) => {
     setBusy(running.current = true);
-    const begun = performance.now();
     try {
-      const rows = await db.sql(before + text, undefined, {namespace: namespace.current, read_only: before !== ''});  // Explain covers only the first statement
-      for (const result of rows.results) namespace.current = result.namespace ?? namespace.current;
-      setOutcome({results: rows.results, millis: performance.now() - begun});
-      past.add(text);
+      const ended = await awaited;
+      for (const result of ended.results) namespace.current = result.namespace ?? namespace.current;
+      setOutcome(ended);
     } catch (error) {
       setProblem(messageOf(error));
     }
+    if (editor.current) unseen = undefined;
     setBusy(running.current = false);
+  };
+  const run = (before = '') => {
+    const text = editor.current!.chosen();
+    if (!text.trim() || running.current) return;
+    clear();
+    const begun = performance.now();
+    const options = {namespace: namespace.current, read_only: before !== ''};  // Explain covers only the first statement
+    unseen = {user: db.user?.id, outcome: db.sql(before + text, undefined, options).then(({results}) => {
+      past.add(text);
+      return {results, millis: performance.now() - begun};
+    })};
+    showRun(unseen.outcome);
   };
   const follow = async () => {
     const text = editor.current!.chosen().replace(/[\s;]+$/, '');
@@ -79,10 +91,12 @@ export function Sql() {
     const user = db.user?.id;
     editor.current = createEditor(place.current!, (draft?.user === user ? draft?.text : null) ?? past.read()[0] ?? 'SELECT * FROM information_schema.tables;', () => run());
     editor.current.write('');  // has the keyboard from now on
+    if (unseen && unseen.user === user) showRun(unseen.outcome);
     return () => {
       stop.current?.();
       draft = {user, text: editor.current!.text(), namespace: namespace.current};
       editor.current!.destroy();
+      editor.current = null;
     };
   }, []);
 
@@ -100,7 +114,7 @@ export function Sql() {
           {past.read().map(text => <option key={text} value={text}>{text.slice(0, 100)}</option>)}
         </select>
         <span class="state">Namespace: {namespace.current ?? 'default'}</span>
-        <span class="state" role="status">{busy ? 'Running …' : outcome ? `${outcome.millis.toFixed(1)} ms` : followed ? `${followed.length} rows, live` : ''}</span>
+        <span class="state" role="status">{busy ? 'Running …' : outcome ? `${outcome.millis.toFixed(1)} ms` : followed ? `${followed.length} rows, ${offline ? 'no connection' : 'live'}` : ''}</span>
       </p>
       <Problem text={problem} />
       {followed && <Grid caption="Rows, live" columns={columns} rows={followed.slice(0, MOST_SHOWN)} />}

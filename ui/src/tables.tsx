@@ -3,7 +3,7 @@ import {useCallback, useEffect, useMemo, useRef, useState} from 'preact/hooks';
 import {Link, useLocation} from 'wouter-preact';
 import type {Change} from '../../sdk/javascript/kalam.js';
 import {FileCell, FileDialog, fileRefOf, type FileRef} from './files';
-import {Dialog, Field, Grid, Problem, useAction, useRows} from './parts';
+import {Dialog, Field, Grid, Problem, useAction, useOffline, useRows} from './parts';
 import {db, isAdmin, name, quote, shown, visible, written, type Column, type Row} from './server';
 
 const PAGE = 100;
@@ -14,8 +14,8 @@ const isBuiltIn = (schema: string) => isSystem(schema) || schema === 'dba';
 export function Tables() {
   const [tables, problem] = useRows('SELECT table_schema, table_name FROM information_schema.tables ORDER BY table_schema, table_name', 10);
   const [find, setFind] = useState('');
-  const [path] = useLocation();
-  const [schema, table] = path.split('/').slice(2).map(decodeURIComponent);
+  useLocation();  // renders again with each new path, but has decoded a part of it
+  const [schema, table] = location.pathname.split('/').slice(3).map(decodeURIComponent);
   const groups = useMemo(() => {
     const found = new Map<string, string[]>();
     for (const row of tables ?? []) {
@@ -104,7 +104,8 @@ function Table({schema, table}: {schema: string; table: string}) {
   // The line break ends a comment in the filter.
   const from = filter ? `${full} WHERE ${filter}\n` : full;
   const followed = useWindow(from, order, size, keys, follows);
-  const live = follows && !followed.refused;  // a filter with NOW(), for example, is asked for again and again instead
+  const offline = useOffline();
+  const live = follows && !offline && !followed.refused;  // a filter with NOW(), for example, is asked for again and again instead
   // System tables send no changes, and neither do rows of others. Each look at those is in the audit log.
   const sorted = order ? ` ORDER BY ${name(order.by)} ${order.descending ? 'DESC' : 'ASC'}` : '';
   const select = `SELECT * FROM ${from}${sorted} LIMIT ${size}`;
@@ -151,7 +152,9 @@ function Table({schema, table}: {schema: string; table: string}) {
 const LINE_BREAK = /\r\n?|\n/g;
 
 /** One row, to be changed, deleted or made. */
-function RowDialog({full, columns, keys, row, close}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
+function RowDialog({full, row, close, ...shape}: {full: string; columns: Column[]; keys: string[]; row: Row | null; close: () => void}) {
+  // As they were when it opened. If a column has gone since, the server refuses the change, and none is left out silently.
+  const [{columns, keys}] = useState(shape);
   const before = useMemo(() => Object.fromEntries(columns.map(column => [column.name, row?.[column.name] == null ? null : shown(column, row[column.name])])), []);
   const [texts, setTexts] = useState<Record<string, string | null>>(before);
   // JavaScript rounds the microseconds of a far timestamp, and such a key may name the neighbour. An infinite key arrives as null.
@@ -172,7 +175,9 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
     return texts[column]?.replace(LINE_BREAK, typed => breaks[next++] ?? breaks.at(-1) ?? typed) ?? null;
   };
   const values = typed.map(column => written(column, withItsBreaks(column.name)));
+  const [lastDeleted, setLastDeleted] = useState(false);  // the last action was Delete, not Save
   const [save, saving, saveProblem] = useAction(async () => {
+    setLastDeleted(false);
     const names = changed.map(column => name(column.name));
     const places = [...typed.map((_, i) => `$${i + 1}`), ...uploaded.map((_, i) => `FILE("${i}")`)];
     const options = uploaded.length > 0 ? {files: Object.fromEntries(uploaded.map((column, i) => [i, files[column.name]!]))} : {};
@@ -186,17 +191,27 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
   });
   const [remove, removing, removeProblem] = useAction(async () => {
     if (!window.confirm('Delete this row?')) return;
+    setLastDeleted(true);
     const {count} = await db.sql(`DELETE FROM ${full} WHERE ${condition(1)}`, keyValues());
     if (count === 0) throw new Error('No row was deleted: it is gone, or is not yours to delete.');
     close();
   });
+  const busy = saving || removing;
+  // An input would turn the line breaks of a pasted text into blanks.
+  const pasteLines = (column: Column, event: ClipboardEvent) => {
+    const pasted = event.clipboardData?.getData('text') ?? '';
+    const {value, selectionStart, selectionEnd, readOnly} = event.currentTarget as HTMLInputElement;
+    if (column.data_type !== 'Text' || readOnly || !/[\r\n]./.test(pasted)) return;
+    event.preventDefault();
+    setTexts({...texts, [column.name]: value.slice(0, selectionStart!) + pasted + value.slice(selectionEnd!)});
+  };
   return (
-    <Dialog title={row ? 'Row' : 'New row'} close={close}>
+    <Dialog title={row ? 'Row' : 'New row'} close={close} busy={busy}>
       <form onSubmit={save}>
         {columns.map(column => (
           <div key={column.name}>
             <Field label={`${column.name} (${typeof column.data_type === 'string' ? column.data_type : Object.keys(column.data_type)[0]})`}
-                   value={texts[column.name] ?? ''} lines={/[\r\n]/.test(before[column.name] ?? '')}
+                   value={texts[column.name] ?? ''} lines={/[\r\n]/.test(`${before[column.name]}${texts[column.name]}`)} onPaste={event => pasteLines(column, event)}
                    change={text => setTexts({...texts, [column.name]: text === '' && (!row || column.data_type !== 'Text') ? null : text})}
                    readOnly={!editable || (row !== null && keys.includes(column.name))} placeholder={texts[column.name] !== null ? '' : row ? 'null' : 'default'} />
             {row && editable && column.data_type === 'Text' && !keys.includes(column.name) && (
@@ -210,11 +225,11 @@ function RowDialog({full, columns, keys, row, close}: {full: string; columns: Co
             <input type="file" onChange={event => setFiles({...files, [column.name]: event.currentTarget.files?.[0]})} />
           </label>
         ))}
-        <Problem text={saveProblem || removeProblem} />
+        <Problem text={lastDeleted ? removeProblem : saveProblem} />
         <p class="buttons">
-          <button disabled={saving || (row !== null && changed.length === 0)}>Save</button>
-          {row && editable && <button type="button" class="danger" disabled={removing} onClick={remove}>Delete</button>}
-          <button type="button" onClick={close}>Cancel</button>
+          <button disabled={busy || (row !== null && changed.length === 0)}>Save</button>
+          {row && editable && <button type="button" class="danger" disabled={busy} onClick={remove}>Delete</button>}
+          <button type="button" disabled={busy} onClick={close}>Cancel</button>
         </p>
       </form>
     </Dialog>
