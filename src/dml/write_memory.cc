@@ -15,7 +15,8 @@ namespace {
 Status TooManyWrites(uint64_t most) {
   return InvalidOperation(fmt::format(
       "An ordinary account changes at most {} rows and index entries at once, since "
-      "everybody waits for them ({}): take fewer rows, and count those that ON DELETE reaches",
+      "everybody waits for them ({}): take fewer rows, and count those that ON DELETE reaches "
+      "and the words of full-text indexes",
       most, error_words::kTooManyWrites));
 }
 

@@ -86,6 +86,10 @@ ExprPtr Bridge::ToOperator(const PgQuery__AExpr& m) {
 
 ExprPtr Bridge::Quantified(const PgQuery__AExpr& m, std::string_view quantifier, int location) {
   const std::string op = OperatorName({m.name, m.n_name});
+  if (std::ranges::find(kPatterns, op, &PatternOperator::spelling) != kPatterns.end()) {
+    Unsupported("LIKE with ANY or ALL");
+    return nullptr;
+  }
   if (!IsBinaryOperator(op))
     Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
   ExprPtr value = ToExpr(m.lexpr);
@@ -135,8 +139,10 @@ ExprPtr Bridge::PlainOperator(const PgQuery__AExpr& m, int location) {
     ExprPtr e = MakeOperator(p.name, location, std::move(value), ToExpr(right));
     return p.negated ? Negated(std::move(e)) : std::move(e);
   }
-  if (!IsBinaryOperator(op))
-    Refuse(fmt::format("Unsupported operator '{}'", op), Reason::kUnsupportedSyntax);
+  if (!IsBinaryOperator(op)) {
+    const std::string_view hint = op == "<=>" ? ": use COSINE_DISTANCE(a, b)" : "";
+    Refuse(fmt::format("Unsupported operator '{}'{}", op, hint), Reason::kUnsupportedSyntax);
+  }
   return Comparison(op, left, right, location);
 }
 

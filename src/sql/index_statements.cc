@@ -106,7 +106,9 @@ Result<StatementVariant> ParseCreateIndex(TokenCursor cursor) {
   if (!table.ok()) return table.status();
   create.table = std::move(*table);
   if (cursor.Accept("USING") && !cursor.Accept("BTREE")) {
-    if (!cursor.Accept("GIN")) return NotImplemented("Indexes are of the kinds BTREE and GIN");
+    if (!cursor.Accept("GIN"))
+      return NotImplemented(
+          "Indexes are of the kinds BTREE and GIN; for vectors see CREATE VECTOR INDEX");
     create.index.method = IndexMethod::kText;
   }
   if (Status bad = ParseParts(&cursor, &create.index); !bad.ok()) return bad;

@@ -256,7 +256,8 @@ bool ResemblesText(std::string_view name) {
 }
 
 Status UnknownType(std::string_view name) {
-  return InvalidSql(fmt::format("Unsupported custom data type '{}'", name),
+  const std::string_view hint = name == "vector" ? ": use EMBEDDING(n)" : "";
+  return InvalidSql(fmt::format("Unsupported custom data type '{}'{}", name, hint),
                     Reason::kUnsupportedSyntax);
 }
 

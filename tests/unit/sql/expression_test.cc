@@ -128,6 +128,8 @@ TEST(Expressions, Patterns) {
 
 TEST(Expressions, OperatorsThatTheDialectLacksAreRefusedByName) {
   EXPECT_EQ(ExprText("a <-> b"), "error: Unsupported operator '<->'");
+  EXPECT_EQ(ExprText("a <=> b"), "error: Unsupported operator '<=>': use COSINE_DISTANCE(a, b)");
+  EXPECT_NE(ExprText("a ILIKE ANY (b)").find("LIKE with ANY or ALL"), std::string::npos);
   EXPECT_EQ(ExprText("@ a"), "error: Unsupported operator '@'");
   EXPECT_EQ(ExprText("a OPERATOR(other.+) b"), "error: Unsupported SQL: operators of a schema");
   EXPECT_EQ(ExprText("a OPERATOR(pg_catalog.+) b"), "(+ a b)");
