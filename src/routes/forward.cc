@@ -112,8 +112,8 @@ struct Forwarding : std::enable_shared_from_this<Forwarding> {
 
 class ForwardRoute final : public Route {
  public:
-  explicit ForwardRoute(Forwarder* forwarder, bool takes_files = false)
-      : Route({.unpacks = true, .takes_files = takes_files, .forwards = true}),
+  explicit ForwardRoute(Forwarder* forwarder, bool for_sql = false)
+      : Route({.unpacks = true, .takes_files = for_sql, .runs_once = for_sql, .forwards = true}),
         forwarder_(forwarder) {}
 
   // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
@@ -180,7 +180,7 @@ class ForwardRoute final : public Route {
 
 void AddForwardRoutes(Router* router, Forwarder* forwarder) {
   router->Add(net::Method::kPost, kSqlPath,
-              std::make_unique<ForwardRoute>(forwarder, /*takes_files=*/true));
+              std::make_unique<ForwardRoute>(forwarder, /*for_sql=*/true));
   for (const std::string_view path : kFilePaths) {
     if (!path.starts_with("/v1/"))
       router->AddPrefix(net::Method::kGet, std::string(path),

@@ -23,7 +23,7 @@ constexpr size_t kMostFormCollected = 64 << 10;
 class SqlRoute final : public Route {
  public:
   explicit SqlRoute(const engine::FileService* files)
-      : Route({.unpacks = true, .takes_files = true}), files_(files) {}
+      : Route({.unpacks = true, .takes_files = true, .runs_once = true}), files_(files) {}
 
   std::optional<Response> Admit(Exchange* x) const override {
     if (auto refusal = RequireBearer(x)) return refusal;

@@ -2,6 +2,7 @@
 #include "server/http_connection.h"
 
 #include "base/ascii.h"
+#include "server/bearer.h"
 #include "server/event_stream.h"
 #include "server/input_turn.h"
 #include "server/protection.h"
@@ -32,6 +33,12 @@ std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
   x->body = rest;
   x->route->Handle(x);
   return std::nullopt;
+}
+
+bool IsRepeated(const Exchange& x) {
+  const std::string_view nonce = x.head.value(net::Header::kNonce);
+  return !nonce.empty() && x.route != nullptr && x.route->traits.runs_once &&
+         !x.context->nonces.Add(x.head.value(net::Header::kAuthorization), nonce);
 }
 
 }  // namespace
@@ -241,6 +248,12 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
     if (auto refusal = TakeSocket(&exchange, rest)) return refuse(std::move(*refusal));
     return in.size();
   }
+  // Before all other refusals, because they invite the client to send the request once more.
+  if (!std::exchange(restarted_, false) && IsRepeated(exchange)) {
+    return refuse(EnvelopeError(
+        exchange, 500, "OUTCOME_UNKNOWN",
+        "The answer to this request was lost. Check whether it has run before you repeat it."));
+  }
   if (!anew) {
     if (auto refusal = Protect(exchange)) return refuse(std::move(*refusal));
   }
@@ -337,9 +350,9 @@ void HttpConnection::OnRestart(Restart&& restart) {
   if (answered_ || closed()) return;
   TakeBack();
   asks_issuer_ = false;
+  restarted_ = true;
   issuer_answer_ = std::move(restart.issuer_answer);
   if (!restart.request.empty()) {
-    handled_before_ = true;
     if (!pending_) pending_ = std::make_unique<Pending>();
     pending_->bytes = std::move(restart.request.append(pending_->bytes));
     pending_->scanned = 0;

@@ -101,14 +101,6 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
 void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   const Route* const route = exchange->route;
   account_ = exchange->identity.user;
-  const bool handled_before = std::exchange(handled_before_, false);
-  const std::string_view nonce = exchange->head.value(net::Header::kNonce);
-  if (!nonce.empty() && exchange->head.method == net::Method::kPost &&
-      !exchange->context->nonces.Add(account_, nonce) && !handled_before) {
-    return OnAnswer(EnvelopeError(
-        *exchange, 500, "OUTCOME_UNKNOWN",
-        "The answer to this request was lost. Check whether it has run before you repeat it."));
-  }
   // An upload is not refused here, because it has been stored already.
   if (exchange->context->unread_answers.HoldsTooMuch(account_, exchange->identity.role) &&
       exchange->stream == nullptr && !route->HasShortAnswer(*exchange)) {

@@ -95,6 +95,8 @@ struct RouteTraits {
   bool unpacks = false;
   // A form may carry files; see MayUpload.
   bool takes_files = false;
+  // A request whose X-Request-Nonce was seen before is refused (seen_nonces.h).
+  bool runs_once = false;
   // It stands in for the routes of a cluster's leader.
   bool forwards = false;
   // The nodes of a cluster call it. With the cluster's key, the limits for clients do not apply.

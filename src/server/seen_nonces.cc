@@ -5,9 +5,9 @@
 
 namespace kalamdb::server {
 
-bool SeenNonces::Add(std::string_view account, std::string_view nonce) {
+bool SeenNonces::Add(std::string_view token, std::string_view nonce) {
   const std::hash<std::string_view> hash;
-  const uint64_t digest = hash(account) * 31 + hash(nonce);
+  const uint64_t digest = hash(token) * 31 + hash(nonce);
   const std::lock_guard lock(mutex_);
   buckets_.resize(kBuckets);
   Bucket& bucket = buckets_[digest % kBuckets];

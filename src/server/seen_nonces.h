@@ -14,8 +14,8 @@ namespace kalamdb::server {
 // first one.
 class SeenNonces {
  public:
-  // Remembers the nonce. False: the account has sent it before.
-  [[nodiscard]] bool Add(std::string_view account, std::string_view nonce);
+  // Remembers the nonce. False: it has come with this token before.
+  [[nodiscard]] bool Add(std::string_view token, std::string_view nonce);
 
  private:
   static constexpr size_t kBuckets = 512;

@@ -270,7 +270,7 @@ class TestHttp(unittest.TestCase):
             "Origin": "http://app.example", "Access-Control-Request-Method": "POST"})
         self.assertEqual((status, headers["access-control-allow-origin"]), (200, "http://app.example"))
 
-    def test_a_request_with_a_nonce_runs_once_for_each_account(self):
+    def test_a_request_with_a_nonce_runs_once_for_each_token(self):
         root = self.server.login()
         root.sql("CREATE USER twice WITH PASSWORD 'pw' ROLE user")
 
@@ -280,7 +280,10 @@ class TestHttp(unittest.TestCase):
             return status if status == 200 else (status, json.loads(body)["error"]["code"])
         self.assertEqual({post(root, str(i)) for i in range(500)}, {200})
         self.assertEqual(post(root, "0"), (500, "OUTCOME_UNKNOWN"))
-        self.assertEqual(post(self.server.login("twice", "pw"), "0"), 200)
+        other = self.server.login("twice", "pw")
+        self.assertEqual(post(other, "0"), 200)
+        root.sql("ALTER USER twice LOGOUT")
+        self.assertEqual([post(other, nonce)[0] for nonce in "01"], [500, 401])
         status, headers, _ = self.server.request("OPTIONS", "/v1/api/sql", headers={
             "Origin": "http://app.example", "Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "x-request-nonce"})
         self.assertEqual(status, 200)
