@@ -193,7 +193,7 @@ void ServiceLayer::StartWork() {
     const Status finished = backup::FinishRestore(runtime_.data);
     if (!finished.ok()) runtime_.log->Warn("storage", "{}", finished.message());
   }
-  if (!runtime_.follows) jobs->Start(data_.restored);
+  if (!runtime_.follows) jobs->Start(data_.restored, data_.restored_millis);
 }
 
 void ServiceLayer::OnDecided(const shard::DueWork& due,

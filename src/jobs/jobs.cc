@@ -39,15 +39,17 @@ RecurringWork* Jobs::Register(RecurringType type) {
   return &impl_->recurring.emplace_back(impl_.get(), std::move(type));
 }
 
-void Jobs::Start(bool restored) {
+void Jobs::Start(bool restored, int64_t rewound_millis) {
   const std::lock_guard lock(impl_->mutex);
   for (const auto& [order, entry] : impl_->open) {
     entry->type = impl_->FindType(entry->record.type);
     JobRecord& job = entry->record;
     if (entry->type == nullptr || entry->type->resumes) continue;
     const bool was_running = job.status == JobStatus::kRunning;
-    // A copy that has not begun is still wanted, but not of another database.
-    if (entry->type->copies_database && !was_running && !restored) continue;
+    // A copy that has not begun is still wanted, but not of older data: it could replace a copy
+    // of newer data.
+    const bool of_older_data = restored || job.created_millis < rewound_millis;
+    if (entry->type->copies_database && !was_running && !of_older_data) continue;
     if (restored && was_running && entry->type->copies_database) {
       job.status = JobStatus::kCompleted;
       job.message = "Made the copy that this database was restored from";

@@ -100,8 +100,8 @@ class Jobs {
   RecurringWork* Register(RecurringType type);
   // Starts running jobs. Interrupted jobs continue, or fail if their type cannot resume. `restored`
   // means that this start restored the database from a copy, so the job that made the copy counts
-  // as completed.
-  void Start(bool restored = false);
+  // as completed. `rewound_millis`: when the data last went back in time, in whatever way.
+  void Start(bool restored = false, int64_t rewound_millis = 0);
   // Starts no more jobs and asks running jobs to end. End the worker threads after this call and
   // before this object is destroyed. Unfinished jobs continue at the next start.
   void Stop();

@@ -1,6 +1,8 @@
 """Starting, stopping, starting again: nothing is "not yet there", nothing comes back, nobody starts twice."""
+import glob
 import http.client
 import os
+import shutil
 import signal
 import subprocess
 import tempfile
@@ -9,6 +11,7 @@ import time
 import unittest
 
 from kalamdb import BINARIES, Live, Server, SqlError
+from test_history import flush
 from test_jobs import wait_for
 
 
@@ -125,6 +128,25 @@ class TestRestart(unittest.TestCase):
                 self.assertEqual(s.start().request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, token)[0], 401)
                 s.login().sql("SELECT 1")
                 s.stop()
+
+    def test_a_copy_that_was_put_back_replaces_no_later_file(self):
+        with Server() as s, tempfile.TemporaryDirectory() as volume:
+            data, copy = s.directory + "/data", s.directory + "/copy"
+            s.login().sql("CREATE STORAGE volume TYPE filesystem PATH '%s'; CREATE TABLE t (id INT PRIMARY KEY) WITH (STORAGE_ID = 'volume')" % volume)
+            s.stop()
+            shutil.copytree(data, copy, symlinks=True)
+
+            def write(key):
+                root = s.start().login()
+                root.sql("INSERT INTO t VALUES (%d)" % key)
+                flush(root, "default.t")
+                s.stop()
+                return set(glob.glob(volume + "/**/*.parquet", recursive=True))
+            later = write(1)
+            shutil.rmtree(data)
+            os.rename(copy, data)
+            open(data + "/REWOUND", "w").close()
+            self.assertEqual(len(write(2) - later), 1)
 
     def test_bad_configurations_are_refused_with_one_clear_line(self):
         directory = tempfile.mkdtemp(prefix="kalamdb-test-")

@@ -158,9 +158,9 @@ TEST_F(JobsTest, JobsThatAnEndOfTheServerCutOffGoOnOrFail) {
   EXPECT_EQ(All()[once].message, "Server restarted");
 }
 
-TEST_F(JobsTest, OnlyACopyThatHasNotBegunSurvivesARestartAndNoneARestore) {
+TEST_F(JobsTest, OnlyACopyThatHasNotBegunSurvivesARestartAndNoneARewind) {
   OpenJobs();
-  for (const bool restored : {false, true}) {
+  for (const auto& [restored, rewound] : {std::pair(false, false), {true, true}, {false, true}}) {
     const auto open = [this] {
       Restart();
       Register("once", Succeed, /*resumes=*/false);
@@ -183,10 +183,10 @@ TEST_F(JobsTest, OnlyACopyThatHasNotBegunSurvivesARestartAndNoneARestore) {
     const std::string queued = Submit("copy"), once = Submit("once");
 
     open();
-    jobs_->Start(restored);
+    jobs_->Start(restored, rewound ? INT64_MAX : 0);
     RunWorkers();
     EXPECT_EQ(All()[began].status, restored ? JobStatus::kCompleted : JobStatus::kFailed);
-    EXPECT_EQ(All()[queued].status, restored ? JobStatus::kFailed : JobStatus::kCompleted);
+    EXPECT_EQ(All()[queued].status, rewound ? JobStatus::kFailed : JobStatus::kCompleted);
     EXPECT_EQ(All()[once].status, JobStatus::kFailed);
   }
 }
