@@ -238,8 +238,8 @@ Status Users::ForEach(const std::function<bool(const User&)>& visit) {
 
 Result<size_t> Users::Count() {
   size_t n = 0;
-  KDB_RETURN_IF_ERROR(ForEach([&](const User&) {
-    ++n;
+  KDB_RETURN_IF_ERROR(ForEach([&](const User& user) {
+    if (!user.deleted()) ++n;
     return true;
   }));
   return n;

@@ -129,7 +129,7 @@ class Users final : public catalog::MetaListener {
   // start-up.
   Status LinkOldAccounts();
   Status ForEach(const std::function<bool(const User&)>& visit);
-  Result<size_t> Count();
+  Result<size_t> Count();  // without deleted accounts
   // Rises with every committed change of any user.
   [[nodiscard]] uint64_t version() const;
   // Blocks until the version differs from `seen`. False: the deadline came first.

@@ -74,9 +74,10 @@ await check('a pasted text keeps its lines', async tab => {
     input.select();
     input.dispatchEvent(new ClipboardEvent('paste', {clipboardData}));
   });
+  await page.keyboard.type('!');
   await button(page, 'Save').click();
   await page.getByRole('dialog').waitFor({state: 'detached'});
-  if ((await root.sql('SELECT v FROM pasted'))[0].v !== 'one\ntwo') throw new Error('it has lost them');
+  if ((await root.sql('SELECT v FROM pasted'))[0].v !== 'one\ntwo!') throw new Error('it has lost them');
 });
 await check('the outcome of a statement outlives a look at another view', async tab => {
   const page = await tab('sql');

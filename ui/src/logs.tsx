@@ -6,8 +6,9 @@ import {quote} from './server';
 export function Logs() {
   const [find, setFind] = useState('');
   const [level, setLevel] = useState('all');
-  const log = [level === 'all' ? '' : `level ILIKE ${quote(level)}`, find && `message ILIKE ${quote(`%${find}%`)}`].filter(Boolean);
-  const audit = find ? ` WHERE CONCAT(actor_user_id, ' ', action, ' ', target) ILIKE ${quote(`%${find}%`)}` : '';
+  const pattern = quote(`%${find.replace(/[\\%_]/g, '\\$&')}%`);
+  const log = [level === 'all' ? '' : `level ILIKE ${quote(level)}`, find && `message ILIKE ${pattern}`].filter(Boolean);
+  const audit = find ? ` WHERE CONCAT(actor_user_id, ' ', action, ' ', target) ILIKE ${pattern}` : '';
   return (
     <>
       <h1>Logs</h1>

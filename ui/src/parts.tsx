@@ -1,6 +1,6 @@
 // Parts that several views are made of.
 import type {ComponentChildren, JSX} from 'preact';
-import {useCallback, useEffect, useId, useRef, useState} from 'preact/hooks';
+import {useCallback, useEffect, useId, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {db, isNumeric, link, messageOf, shown, visible, type Column, type Row, type Rows} from './server';
 
 type InputProps = Omit<JSX.IntrinsicElements['input'], 'label' | 'onChange'>;
@@ -8,10 +8,16 @@ type InputProps = Omit<JSX.IntrinsicElements['input'], 'label' | 'onChange'>;
 /** `lines`: the text has line breaks, which an input would remove. */
 export function Field({label, value, change, lines, ...more}: InputProps & {label: string; value: string; change: (value: string) => void; lines?: boolean}) {
   const id = useId();
+  const hadLines = useRef(lines), area = useRef<HTMLTextAreaElement>(null);
+  // The textarea takes the place and the focus of the input, and then stays.
+  useLayoutEffect(() => {
+    if (lines && !hadLines.current) area.current?.focus();
+    hadLines.current ||= lines;
+  });
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      {lines ? <textarea id={id} value={value} onInput={event => change(event.currentTarget.value)} readOnly={more.readOnly} />
+      {lines || hadLines.current ? <textarea ref={area} id={id} value={value} onInput={event => change(event.currentTarget.value)} readOnly={more.readOnly} />
              : <input id={id} value={value} onInput={event => change(event.currentTarget.value)} {...more} />}
     </div>
   );

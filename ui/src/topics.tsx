@@ -49,11 +49,17 @@ function Messages({topic}: {topic: string}) {
 function groupActions(group: Row, again: () => void) {
   const reset = (offset: bigint) =>
     db.sql(`RESET CONSUMER GROUP ${quote(group.group_id)} ON ${quote(group.topic_id)} PARTITION ${Number(group.partition_id)} TO ${offset}`);
+  // The group may have gone on while the question was open, and must not go back.
+  const skip = async () => {
+    const end = BigInt(group.next_offset) + BigInt(group.lag);
+    const behind = await db.sql('SELECT lag FROM system.consumer_groups WHERE group_id = $1 AND topic_id = $2 AND partition_id = $3 AND next_offset < $4',
+                                [group.group_id, group.topic_id, group.partition_id, end]);
+    if (behind.length > 0) await reset(end);
+  };
   return (
     <>
-      <Act label="Replay" ask={`${group.group_id} gets all messages of this partition again. Go on?`} done={again} action={() => reset(0n)} />
-      <Act label="Skip" ask={`${group.group_id} never gets the ${group.lag} messages that wait. Go on?`} done={again}
-           action={() => reset(BigInt(group.next_offset) + BigInt(group.lag))} />
+      <Act label="Replay" ask={`${group.group_id} gets all messages of this partition again. Stop its consumers first. Go on?`} done={again} action={() => reset(0n)} />
+      <Act label="Skip" ask={`${group.group_id} never gets the ${group.lag} messages that wait. Stop its consumers first. Go on?`} done={again} action={skip} />
     </>
   );
 }
