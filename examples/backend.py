@@ -15,7 +15,8 @@ class Refused(Exception):
 
 
 def quote(text):
-    return "'" + str(text).replace("'", "''") + "'"
+    """As a literal of SQL, which cannot hold a NUL."""
+    return "'" + str(text).replace("\0", "").replace("'", "''") + "'"
 
 
 class Database:
@@ -52,9 +53,13 @@ class Database:
         names = [column["name"] for column in result.get("schema", [])]
         return [dict(zip(names, row)) for row in result.get("rows", [])]
 
-    def for_each(self, users, statement):
-        """The same statement in the rows of each of these users: for all of them, or for none."""
-        self.sql("; ".join("EXECUTE AS USER %s (%s)" % (quote(user), statement) for user in users), atomic=True)
+    def for_each(self, users, statement, first=None):
+        """The same statement in the rows of each of these users, after the statement `first`: all of it happens, or nothing."""
+        statements = [first] if first else []
+        self.sql("; ".join(statements + ["EXECUTE AS USER %s (%s)" % (quote(user), statement) for user in users]), atomic=True)
+
+    def new_id(self):
+        return int(self.sql("SELECT SNOWFLAKE_ID() AS id")[0]["id"])
 
     def user_of(self, token):
         """Whose token a browser has sent."""

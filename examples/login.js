@@ -34,3 +34,18 @@ export async function enter(namespace) {
 export function item(text, more = {}) {
   return Object.assign(document.createElement('li'), {textContent: text, ...more});
 }
+
+// Gives the text of the form's input to `send`. The input is empty at once, so that Enter sends nothing twice.
+export function onText(form, send) {
+  const input = form.querySelector('input');
+  form.hidden = false;
+  form.onsubmit = event => {
+    event.preventDefault();
+    const text = input.value;
+    form.reset();
+    send(text).catch(error => {
+      input.value ||= text;
+      alert(error.message);
+    });
+  };
+}

@@ -15,12 +15,13 @@ import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from backend import beside, connect, quote, serve  # noqa: E402
+from backend import Refused, beside, connect, quote, serve  # noqa: E402
 
 MODEL_URL = os.environ.get("MODEL_URL", "http://127.0.0.1:11434/v1")
 MODEL = os.environ.get("MODEL", "llama3.2")
 REMEMBERED = 20  # messages that the model sees again
 PAUSE = 0.2  # seconds between two writes of a growing answer
+TRIES = 60  # to write its end, a second apart
 
 db = connect(__doc__)
 db.sql("""
@@ -40,13 +41,15 @@ def words(messages):
                     yield choice.get("delta", {}).get("content") or ""
 
 
-def new_id():
-    return int(db.sql("SELECT SNOWFLAKE_ID() AS id")[0]["id"])
-
-
 def answer(user, row):
     def write(text, done):
-        db.for_each([user], "UPDATE agent.messages SET content = %s, done = %s WHERE id = %d" % (quote(text), done, row))
+        """False: the database is away, or refuses."""
+        try:
+            db.for_each([user], "UPDATE agent.messages SET content = %s, done = %s WHERE id = %d" % (quote(text), done, row))
+            return True
+        except (OSError, Refused) as error:
+            print(error, flush=True)
+            return False
 
     history = db.sql("EXECUTE AS USER $1 (SELECT role, content FROM agent.messages WHERE id < $2 ORDER BY id DESC LIMIT $3)", [user, row, REMEMBERED])
     text, written = "", time.monotonic()
@@ -58,11 +61,14 @@ def answer(user, row):
                 written = time.monotonic()
     except Exception as error:  # whatever the model does, the answer ends
         text += "\n(The model does not answer: %s)" % error
-    write(text, True)
+    for _ in range(TRIES):
+        if write(text, True):
+            break
+        time.sleep(1)
 
 
 def ask(user, text):
-    question, row = new_id(), new_id()
+    question, row = db.new_id(), db.new_id()
     db.for_each([user], "INSERT INTO agent.messages (id, role, content, done) VALUES (%d, 'user', %s, true), (%d, 'assistant', '', false)"
                 % (question, quote(text[:10000]), row))
     beside(lambda: answer(user, row))

@@ -11,7 +11,7 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."))
-from backend import beside, connect, serve  # noqa: E402
+from backend import Refused, beside, connect, serve  # noqa: E402
 
 KEPT_SECONDS = 300
 
@@ -44,7 +44,7 @@ def feed():
         try:
             db.sql("INSERT INTO machine.load (second, busy, memory) VALUES ($1, $2, $3) ON CONFLICT (second) DO NOTHING", [second, busy, used_memory()])
             db.sql("DELETE FROM machine.load WHERE second < $1", [second - KEPT_SECONDS])
-        except OSError as error:  # the server is being restarted
+        except (OSError, Refused) as error:  # the server is busy, or is being restarted
             print(error, flush=True)
 
 

@@ -18,30 +18,27 @@ db.sql("""
   CREATE TABLE IF NOT EXISTS list.items (id BIGINT PRIMARY KEY, text TEXT, done BOOLEAN) WITH (TYPE = 'USER')""")
 
 
-def for_members(statement):
-    db.for_each([row["name"] for row in db.sql("SELECT name FROM list.members")], statement)
-
-
-def write(members, row):
-    db.for_each(members, "INSERT INTO list.items (id, text, done) VALUES (%s, %s, %s) ON CONFLICT (id) DO NOTHING" % (row["id"], quote(row["text"]), row["done"]))
+def change(statement):
+    """Runs a statement, with {table} in it, on the whole list and on every copy."""
+    members = [row["name"] for row in db.sql("SELECT name FROM list.members")]
+    db.for_each(members, statement.replace("{table}", "list.items", 1), first=statement.replace("{table}", "list.everything", 1))
 
 
 def join(user):
     if db.sql("SELECT name FROM list.members WHERE name = $1", [user]):
         return
     for row in db.sql("SELECT id, text, done FROM list.everything"):
-        write([user], row)
+        db.for_each([user], "INSERT INTO list.items (id, text, done) VALUES (%s, %s, %s) ON CONFLICT (id) DO UPDATE SET done = EXCLUDED.done"
+                    % (row["id"], quote(row["text"]), row["done"]))
     db.sql("INSERT INTO list.members (name) VALUES ($1)", [user])
 
 
 def add(user, text):
-    row = db.sql("INSERT INTO list.everything (text) VALUES ($1) RETURNING id, text, done", [text[:200]])[0]
-    write([member["name"] for member in db.sql("SELECT name FROM list.members")], row)
+    change("INSERT INTO {table} (id, text, done) VALUES (%d, %s, false)" % (db.new_id(), quote(text[:200])))
 
 
 def toggle(user, id):
-    db.sql("UPDATE list.everything SET done = NOT done WHERE id = $1", [id])
-    for_members("UPDATE list.items SET done = NOT done WHERE id = %d" % int(id))
+    change("UPDATE {table} SET done = NOT done WHERE id = %d" % int(id))
 
 
 serve(db, join=join, add=add, toggle=toggle)

@@ -56,11 +56,14 @@ const uses = {
     const ann = await open('ann', 'I am new');
     await write(ann, 'New item', 'milk', 'Add');
     await ann.getByText('milk').waitFor();
+    await ann.getByLabel('New item').evaluate(input => { input.value = 'te\0a'; input.form.requestSubmit(); input.form.requestSubmit(); });
+    await ann.getByText('tea').waitFor();
     const ben = await open('ben', 'I am new');
     await ben.getByText('milk').click();
     await ann.locator('li.done', {hasText: 'milk'}).waitFor();
     await write(ben, 'New item', 'bread', 'Add');
     await ann.getByText('bread').waitFor();
+    if (await ann.locator('li').count() !== 3) problems.push('an item was added twice');
   },
   async dashboard() {
     const ann = await open('ann', 'I am new');
