@@ -2,7 +2,6 @@
 #include "server/http_connection.h"
 
 #include "base/ascii.h"
-#include "server/bearer.h"
 #include "server/event_stream.h"
 #include "server/input_turn.h"
 #include "server/protection.h"
@@ -33,12 +32,6 @@ std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
   x->body = rest;
   x->route->Handle(x);
   return std::nullopt;
-}
-
-bool IsRepeated(const Exchange& x) {
-  const std::string_view nonce = x.head.value(net::Header::kNonce);
-  return !nonce.empty() && x.route != nullptr && x.route->traits.runs_once &&
-         !x.context->nonces.Add(x.head.value(net::Header::kAuthorization), nonce);
 }
 
 }  // namespace
@@ -248,15 +241,10 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
     if (auto refusal = TakeSocket(&exchange, rest)) return refuse(std::move(*refusal));
     return in.size();
   }
-  // Before all other refusals, because they invite the client to send the request once more.
-  if (!std::exchange(restarted_, false) && IsRepeated(exchange)) {
-    return refuse(EnvelopeError(
-        exchange, 500, "OUTCOME_UNKNOWN",
-        "The answer to this request was lost. Check whether it has run before you repeat it."));
-  }
-  if (!anew) {
-    if (auto refusal = Protect(exchange)) return refuse(std::move(*refusal));
-  }
+  std::optional<Response> over_limit = anew ? std::nullopt : Protect(exchange);
+  // This goes before all other refusals, which invite the client to send the request once more.
+  if (!handled_before_ && context.nonces.Has(exchange)) return refuse(RefuseRepeat(exchange));
+  if (over_limit) return refuse(std::move(*over_limit));
   AnswerAsLeader(&exchange);
   const Route* const route = exchange.route;
   if (route == nullptr) return refuse(Response::Empty(404));
@@ -350,9 +338,9 @@ void HttpConnection::OnRestart(Restart&& restart) {
   if (answered_ || closed()) return;
   TakeBack();
   asks_issuer_ = false;
-  restarted_ = true;
   issuer_answer_ = std::move(restart.issuer_answer);
   if (!restart.request.empty()) {
+    handled_before_ = true;
     if (!pending_) pending_ = std::make_unique<Pending>();
     pending_->bytes = std::move(restart.request.append(pending_->bytes));
     pending_->scanned = 0;

@@ -121,17 +121,17 @@ class HttpConnection final : public AnsweredStream {
   std::unique_ptr<Pending> pending_;
   // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
-  std::string account_;        // of the last request that was handled; empty: none
-  AnswerContext answer_;       // of the request at hand, while it is not deferred
-  bool answered_ = true;       // no request is at hand
-  bool asks_issuer_ = false;   // the request at hand will be begun anew
-  bool restarted_ = false;     // the next request was begun before
-  bool ending_ = false;        // nothing more is read; closed once the queue is empty
-  bool unread_ = false;        // ... and bytes of the client may lie unread: linger
-  bool sends_chunks_ = false;  // the answer at hand
-  bool moved_ = false;         // its socket has another owner
-  bool node_only_ = false;     // by BeginIfNode
-  bool from_node_ = false;     // the last request
+  std::string account_;          // of the last request that was handled; empty: none
+  AnswerContext answer_;         // of the request at hand, while it is not deferred
+  bool answered_ = true;         // no request is at hand
+  bool asks_issuer_ = false;     // the request at hand will be begun anew
+  bool handled_before_ = false;  // a route gave the next request back; its nonce is known
+  bool ending_ = false;          // nothing more is read; closed once the queue is empty
+  bool unread_ = false;          // ... and bytes of the client may lie unread: linger
+  bool sends_chunks_ = false;    // the answer at hand
+  bool moved_ = false;           // its socket has another owner
+  bool node_only_ = false;       // by BeginIfNode
+  bool from_node_ = false;       // the last request
 };
 
 }  // namespace kalamdb::server

@@ -5,17 +5,20 @@
 #include <array>
 #include <cstdint>
 #include <mutex>
-#include <string_view>
 #include <vector>
+
+#include "server/route.h"
 
 namespace kalamdb::server {
 
 // Thread-safe. It keeps digests of the last 16 384 nonces or so, in 128 KiB that it takes with the
-// first one.
+// first one. A request without a nonce, or to a route without `runs_once`, is always new.
 class SeenNonces {
  public:
-  // Remembers the nonce. False: it has come with this token before.
-  [[nodiscard]] bool Add(std::string_view token, std::string_view nonce);
+  // Whether the request's nonce has come with the same token before.
+  [[nodiscard]] bool Has(const Exchange& x);
+  // Remembers it. False: it had it already.
+  [[nodiscard]] bool Add(const Exchange& x);
 
  private:
   static constexpr size_t kBuckets = 512;
@@ -24,5 +27,7 @@ class SeenNonces {
   std::mutex mutex_;
   std::vector<Bucket> buckets_;
 };
+
+Response RefuseRepeat(const Exchange& x);
 
 }  // namespace kalamdb::server

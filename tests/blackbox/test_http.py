@@ -283,7 +283,12 @@ class TestHttp(unittest.TestCase):
         other = self.server.login("twice", "pw")
         self.assertEqual(post(other, "0"), 200)
         root.sql("ALTER USER twice LOGOUT")
-        self.assertEqual([post(other, nonce)[0] for nonce in "01"], [500, 401])
+        self.assertEqual([post(other, nonce)[0] for nonce in "011"], [500, 401, 401])
+        with socket.create_connection(("127.0.0.1", self.server.port)) as broken:
+            broken.sendall(("POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nX-Request-Nonce: half\r\n"
+                            "Expect: 100-continue\r\nContent-Length: 99\r\n\r\n" % root.token).encode())
+            self.assertIn(b"100 Continue", broken.recv(99))
+        self.assertEqual(post(root, "half"), 200)
         status, headers, _ = self.server.request("OPTIONS", "/v1/api/sql", headers={
             "Origin": "http://app.example", "Access-Control-Request-Method": "POST", "Access-Control-Request-Headers": "x-request-nonce"})
         self.assertEqual(status, 200)
