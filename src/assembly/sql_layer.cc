@@ -125,10 +125,8 @@ Status SqlLayer::OpenAnalytics() {
   flush_deps.clock = &runtime_.clock;
   flush_deps.storage_of_user = services_.StorageOfUser();
   KDB_ASSIGN_OR_RETURN(flush_deps.first_number, backup::FirstSegmentNumber(runtime_.data));
-  // Other storages may still hold the files that were written before the data went back in time.
-  flush_deps.first_number =
-      std::max(flush_deps.first_number, static_cast<uint64_t>(data_.restored_millis / 1000));
-  if (runtime_.node != nullptr) flush_deps.writer = cold::NewFileMark();
+  if (runtime_.node != nullptr || data_.restored_millis != 0)
+    flush_deps.writer = cold::NewFileMark();
   auto segment_jobs =
       std::make_unique<cold::FlushJobs>(flush_deps, runtime_.config.flush.max_segments);
   segment_jobs->Register(services_.jobs.get(), data_.catalog.get());

@@ -30,8 +30,8 @@ struct FlushDeps {
   std::function<Result<std::string>(const std::string& user)> storage_of_user;
   // The lowest number for new files: no name is used again after a restore.
   uint64_t first_number = 0;
-  // Part of each file name in a cluster, where a former leader may still write files. It is random,
-  // because terms begin anew after a restore.
+  // Part of each file name in a cluster, where a former leader may still write files, and once the
+  // data has gone back in time, because later files may still be there. It is random.
   std::string writer;
 };
 
