@@ -16,6 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/ascii.h"
+#include "base/bytes.h"
 #include "base/error_words.h"
 #include "base/sql_scanner.h"
 #include "cli/progress_line.h"
@@ -119,6 +121,7 @@ bool SaysTo(std::string_view text) {
 struct TextRow {
   std::vector<std::string> columns;
   std::vector<std::optional<std::string>> values;
+  std::vector<size_t> arrays;  // the places of the values that were JSON arrays
 };
 
 // The rows of a file, whatever its format.
@@ -187,10 +190,28 @@ Status ReadObject(const boost::json::value& value, std::string_view text, uint64
     } else if (cell.is_string()) {
       row->values.emplace_back(std::string(cell.get_string()));
     } else {
+      if (cell.is_array()) row->arrays.push_back(row->values.size());
       row->values.emplace_back(own_text);
     }
   }
   return Status::Ok();
+}
+
+// The text of a BYTES value that HTTP and --json give as an array of numbers.
+Result<std::string> BytesOfArray(std::string_view json) {
+  KDB_ASSIGN_OR_RETURN(const boost::json::value array, client::ParseJson(json));
+  std::string bytes;
+  for (const boost::json::value& number : array.get_array()) {
+    if (!number.is_int64() || number.get_int64() < 0 || number.get_int64() > 255) {
+      return Wrong("an array for a BYTES column holds numbers from 0 to 255");
+    }
+    bytes += static_cast<char>(number.get_int64());
+  }
+  return "\\x" + HexEncode(bytes);
+}
+
+void DropByteOrderMark(std::string* text) {
+  if (text->starts_with(client::kByteOrderMark)) text->erase(0, client::kByteOrderMark.size());
 }
 
 class JsonLinesSource : public RowSource {
@@ -204,6 +225,7 @@ class JsonLinesSource : public RowSource {
       if (!more) return false;
       ++line_;
       position_ += text.size() + 1;
+      if (line_ == 1) DropByteOrderMark(&text);
     } while (Trim(text).empty());
     const Result<boost::json::value> value = client::ParseJson(text);
     if (!value.ok()) return Wrong(fmt::format("line {}: {}", line_, value.status().message()));
@@ -240,7 +262,8 @@ class JsonArraySource : public RowSource {
       return Wrong(
           "the file is too large for one JSON array; jsonl, an object a line, has no limit");
     }
-    KDB_ASSIGN_OR_RETURN(const std::string text, ReadFile(path, kMaxJsonFileBytes));
+    KDB_ASSIGN_OR_RETURN(std::string text, ReadFile(path, kMaxJsonFileBytes));
+    DropByteOrderMark(&text);
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
     return std::unique_ptr<RowSource>(new JsonArraySource(std::move(value.get_array()), text));
@@ -270,7 +293,23 @@ class Batch {
  public:
   Batch(Context* context, std::string table) : context_(context), table_(std::move(table)) {}
 
+  // Fails if there is no such table.
+  Status ReadColumns() {
+    if (shape_) return {};
+    KDB_ASSIGN_OR_RETURN(client::SqlReply reply,
+                         Execute(context_, fmt::format("SELECT * FROM {} LIMIT 0", table_)));
+    KDB_RETURN_IF_ERROR(reply.ToStatus());
+    shape_ = reply.results.empty() ? client::SqlResult() : std::move(reply.results[0]);
+    return {};
+  }
+
   Status Add(TextRow row) {
+    for (const size_t i : row.arrays) {
+      KDB_RETURN_IF_ERROR(ReadColumns());
+      const size_t at = shape_->Find(AsciiLower(row.columns[i]));
+      if (at == shape_->columns.size() || shape_->columns[at].data_type != "Bytes") continue;
+      KDB_ASSIGN_OR_RETURN(row.values[i], BytesOfArray(*row.values[i]));
+    }
     // The server keeps these by itself; `kalam --csv` writes them.
     for (size_t i = row.columns.size(); i-- > 0;) {
       if (!client::IsSystemColumn(row.columns[i])) continue;
@@ -335,6 +374,7 @@ class Batch {
 
   Context* context_;
   std::string table_;
+  std::optional<client::SqlResult> shape_;  // the table's columns, once they are needed
   std::vector<std::string> columns_;
   std::vector<std::string> rows_;  // each in parentheses
   size_t bytes_ = 0;
@@ -347,7 +387,7 @@ Status SendAll(const Context& context, RowSource* source, uint64_t bytes, Batch*
   TextRow row;
   for (;;) {
     KDB_ASSIGN_OR_RETURN(const bool more, source->Next(&row));
-    if (!more) return batch->Send();
+    if (!more) return batch->sent() + batch->waiting() == 0 ? batch->ReadColumns() : batch->Send();
     KDB_RETURN_IF_ERROR(batch->Add(row));
     if (progress.Due()) {
       progress.Show(fmt::format("{} rows, {}%", batch->sent(),

@@ -211,9 +211,9 @@ std::string RenderRows(const client::SqlResult& result, size_t width,
   return out;
 }
 
-// An empty text has quotes: without them it is NULL.
+// An empty text has quotes: without them it is NULL. So has \. since psql ends its input there.
 void AppendCsvText(std::string* out, std::string_view text) {
-  if (!text.empty() && text.find_first_of(",\"\r\n") == std::string_view::npos) {
+  if (!text.empty() && text != "\\." && text.find_first_of(",\"\r\n") == std::string_view::npos) {
     out->append(text);
     return;
   }

@@ -37,6 +37,14 @@ class TestCopy(ServedCase):
             self.assertEqual(self.ok("-c", "\\copy default.copy FROM '~/%s';" % name), "3 rows copied\n")
             self.assertEqual(self.rows("copy"), self.rows("origin"), name)
 
+    def test_files_of_other_programs_lose_nothing(self):
+        self.table("other")
+        self.ok("-c", "\\copy other FROM " + self.write("bytes.jsonl", '\ufeff{"id": 1, "y": [0, 255], "j": [1, 2]}'))
+        self.assertEqual(self.root.rows("SELECT y, j::text FROM other"), [[[0, 255], "[1,2]"]])
+        self.assertIn("0 to 255", self.fails("-c", "\\copy other FROM " + self.write("large.jsonl", '{"id": 2, "y": [256]}')))
+        self.assertIn("nosuch", self.fails("-c", "\\copy nosuch FROM " + self.write("empty.csv", "id\n")))
+        self.assertEqual(self.ok("--csv", "-c", "SELECT '\\.' AS a").split(), ["a", '"\\."'])
+
     def test_what_a_file_held_is_not_lost_by_accident(self):
         path = self.write("former.csv", "former\n")
         copy = self.command("-c", "\\copy (SELECT repeat('x', 100000)) TO " + path)
