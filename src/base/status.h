@@ -51,7 +51,7 @@ enum class ErrorCode : unsigned char {
   kCorruption,
   kInternal,
   // --- the caller tries again. A client sees only kRetry, as a conflict, when attempts run out
-  kRetry,           // the command was prepared against something that changed: prepare it again
+  kRetry,           // what the work relied on has changed, or is not ready yet: begin it again
   kPostponed,       // the commit thread runs the command again later; no sender sees this
   kDecideOutside,   // the writer cannot decide this command: decide it first, and submit it again
   kNeedsAnalytics,  // the row engine cannot answer this; the analytical engine can

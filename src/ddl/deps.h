@@ -38,7 +38,8 @@ struct Deps {
   Committer* committer = AtOnce();
   // False while the server takes back a change, which it must do whatever became of the account.
   bool checks_actor = true;
-  // Executes the command of a transaction. The account's next statement may begin meanwhile.
+  // Executes the command of a transaction, or of consumer offsets. The account's next statement may
+  // begin meanwhile.
   shard::CommandOutcome (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
 };
 

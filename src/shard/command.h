@@ -1,8 +1,9 @@
 // What a statement asks of the writer.
 //
 // A command is prepared outside, on a snapshot: rows are selected, encoded and coerced there. The
-// writer only compares versions by key, gives every changed row its _seq and commits. Scans
-// and the statement's time are settled in the command before it is submitted.
+// writer compares versions by key, applies mutations, gives every changed row its _seq, maintains
+// indexes, foreign keys and topics, and commits. Scans and the statement's time are settled in the
+// command before it is submitted.
 #pragma once
 
 #include <functional>
