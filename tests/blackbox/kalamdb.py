@@ -200,6 +200,11 @@ class Server(Address):
         self.process.wait()
         self.process.stderr.close()
 
+    def pause(self):
+        """SIGSTOP; returns when all threads have stopped, which takes a while on a busy machine."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WNOWAIT)
+
     def stop(self, timeout=60):
         """SIGTERM; returns the exit status."""
         if self.process.poll() is None:

@@ -233,7 +233,7 @@ class TestLeaders(ClusterTest):
     def test_lost_answer_retries_what_the_leader_never_did(self):
         leader, *others = self.serve()
         counters = [Counter(node, self.root.token, key) for key, node in enumerate(others)]
-        leader.process.send_signal(signal.SIGSTOP)
+        leader.pause()
         for counter in counters:
             counter.send()
         for counter in counters:
@@ -259,7 +259,7 @@ class TestLeaders(ClusterTest):
         leader, other, _ = self.serve()
         connection = leader.connect()
         connection.connect()
-        leader.process.send_signal(signal.SIGSTOP)
+        leader.pause()
         try:
             self.at(other).sql("UPDATE t SET n = 7 WHERE id = 0")
         except SqlError as error:
