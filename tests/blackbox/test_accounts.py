@@ -144,7 +144,8 @@ class TestAccounts(unittest.TestCase):
         self.root.sql("CREATE USER 'mailer' WITH PASSWORD 'pw' ROLE user")
         mailer = self.server.login("mailer", "pw")
         self.assertIn("512 bytes", mailer.error("ALTER USER mailer SET EMAIL '%s@x.org'" % ("a" * 9000)).message)
-        mailer.sql("ALTER USER mailer SET EMAIL '%s@x.org'" % ("\x01" * 506))
+        self.assertIn("control characters", mailer.error("ALTER USER mailer SET EMAIL '%s@x.org'" % ("\x01" * 506)).message)
+        mailer.sql("ALTER USER mailer SET EMAIL '%s@x.org'" % ('"' * 506))  # twice as long in JSON
         self.assertEqual(self.server.login("mailer", "pw").value("SELECT 1"), 1)
 
     def test_a_dropped_user_is_gone_at_once(self):
