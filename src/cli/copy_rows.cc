@@ -210,10 +210,6 @@ Result<std::string> BytesOfArray(std::string_view json) {
   return "\\x" + HexEncode(bytes);
 }
 
-void DropByteOrderMark(std::string* text) {
-  if (text->starts_with(client::kByteOrderMark)) text->erase(0, client::kByteOrderMark.size());
-}
-
 class JsonLinesSource : public RowSource {
  public:
   explicit JsonLinesSource(std::istream* in) : in_(in) {}
@@ -225,7 +221,7 @@ class JsonLinesSource : public RowSource {
       if (!more) return false;
       ++line_;
       position_ += text.size() + 1;
-      if (line_ == 1) DropByteOrderMark(&text);
+      if (line_ == 1) client::DropByteOrderMark(&text);
     } while (Trim(text).empty());
     const Result<boost::json::value> value = client::ParseJson(text);
     if (!value.ok()) return Wrong(fmt::format("line {}: {}", line_, value.status().message()));
@@ -263,7 +259,7 @@ class JsonArraySource : public RowSource {
           "the file is too large for one JSON array; jsonl, an object a line, has no limit");
     }
     KDB_ASSIGN_OR_RETURN(std::string text, ReadFile(path, kMaxJsonFileBytes));
-    DropByteOrderMark(&text);
+    client::DropByteOrderMark(&text);
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
     return std::unique_ptr<RowSource>(new JsonArraySource(std::move(value.get_array()), text));

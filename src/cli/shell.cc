@@ -304,8 +304,7 @@ Status RunPiped(Context* context) {
   Lines lines(context);
   std::string line;
   for (bool first = true; std::getline(std::cin, line); first = false) {
-    if (first && line.starts_with(client::kByteOrderMark))
-      line.erase(0, client::kByteOrderMark.size());
+    if (first) client::DropByteOrderMark(&line);
     if (!lines.Take(line, false)) return lines.gave_up() ? Output::Reported() : Status();
   }
   // Half of a statement must not run as a whole one.

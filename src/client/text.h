@@ -10,6 +10,9 @@ namespace kalamdb::client {
 
 // Some editors begin a UTF-8 file with it.
 inline constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
+inline void DropByteOrderMark(std::string* text) {
+  if (text->starts_with(kByteOrderMark)) text->erase(0, kByteOrderMark.size());
+}
 
 // Trimmed, and without the semicolons at its end.
 inline std::string_view WithoutSemicolon(std::string_view text) {
