@@ -16,6 +16,13 @@ MEASURES = True
 MARKUP = ["<img src=x onerror=\"window.hacked = 1\">", "<script>window.hacked = 1</script>", "</td><svg onload='window.hacked = 1'>", "javascript:window.hacked=1", "{{window.hacked = 1}}"]
 
 
+def problems_of(script, server, timeout):
+    """What a script of tests/page finds wrong."""
+    done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", script), "http://127.0.0.1:%d" % server.port, PASSWORD],
+                          env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=timeout)
+    return json.loads(done.stdout)
+
+
 class Page(unittest.TestCase):
     def test_every_view_for_everybody(self):
         with Server(extra=GENEROUS) as server:
@@ -49,9 +56,7 @@ class Page(unittest.TestCase):
             root.sql("INSERT INTO pairs VALUES (1, 4, $1), (1, 5, $2)", ["mixed\r\nb\nc", "lone\rb"])
             root.sql("CREATE TABLE blobs (id BYTES PRIMARY KEY, b BYTES, ok BOOLEAN, note TEXT); INSERT INTO blobs VALUES (X'00ff', X'01', false, 'x')")
             root.sql("CREATE TABLE instants (at TIMESTAMP PRIMARY KEY, v TEXT); INSERT INTO instants VALUES ('2026-01-02 03:04:05.123456', 'exact')")
-            done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "editor.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
-                                  env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
-            self.assertEqual(json.loads(done.stdout), [])
+            self.assertEqual(problems_of("editor.mjs", server, timeout=120), [])
             self.assertEqual(root.rows("SELECT b, v FROM pairs ORDER BY b"), [[1, "two\u00e9"], [3, "third"], [4, "mixed\r\nb\nc!"], [5, "lone\rb!"]])
             self.assertEqual(root.rows("SELECT b, ok, note FROM blobs"), [[[0, 254], True, None]])
             self.assertEqual(root.value("SELECT v FROM instants"), "found")
@@ -69,17 +74,13 @@ class Page(unittest.TestCase):
             root.sql("CREATE TABLE sorted (id TEXT PRIMARY KEY, gone INT); INSERT INTO sorted VALUES ('before', 1); CREATE TABLE lies (id INT PRIMARY KEY, f FILE)")
             cell = json.loads(insert(root, "default.lies", 1, bytes(3 << 20), "large.png", "image/png"))
             root.sql("UPDATE lies SET f = $1 WHERE id = 1", [json.dumps({**cell, "size": 0})])
-            done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "state.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
-                                  env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=120)
-            self.assertEqual(json.loads(done.stdout), [])
+            self.assertEqual(problems_of("state.mjs", server, timeout=120), [])
             self.assertEqual(root.value("EXECUTE AS USER 'bob' (SELECT v FROM notes)"), "of bob")
             self.assertEqual([root.rows("SELECT id FROM %s.t" % ns) for ns in ("default", "staging")], [[[1]], []])
 
     def test_answers_that_are_lost_late_or_refused(self):
         with Server(extra=GENEROUS) as server:
-            done = subprocess.run(["node", os.path.join(npm.ROOT, "tests", "page", "faults.mjs"), "http://127.0.0.1:%d" % server.port, PASSWORD],
-                                  env={**os.environ, "PACKAGES": npm.install("page")}, stdout=subprocess.PIPE, text=True, timeout=180)
-            self.assertEqual(json.loads(done.stdout), [])
+            self.assertEqual(problems_of("faults.mjs", server, timeout=180), [])
 
     def test_the_example_of_notes(self):
         with open(os.path.join(npm.ROOT, "examples", "notes", "index.html")) as page:
