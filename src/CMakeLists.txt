@@ -123,15 +123,16 @@ kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry 
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql
-         SELDOM catalog_words column_labels errors group_keys repeated_argument "session_(commands|copy|statements)" settings translation)
-list(APPEND server_rooms postgres)
-kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page postgres_login telemetry)
+         SELDOM array_constants catalog_words column_labels errors group_keys repeated_argument rewriter "session_(commands|copy|statements)"
+         set_functions settings translation)
+kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page telemetry)
+kdb_room(postgres_server DEPS server postgres SELDOM login)
 kdb_room(routes DEPS server SELDOM auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup sql_form web)
 add_dependencies(kdb_routes page)
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
 target_include_directories(kdb_routes PRIVATE ${web})
-kdb_room(assembly DEPS routes EXCLUDE main.cc operator_new.cc SELDOM ".*")
+kdb_room(assembly DEPS routes postgres_server EXCLUDE main.cc operator_new.cc SELDOM ".*")
 # The version, the commit and the features of this build (assembly/features.h).
 configure_file(assembly/features.h.in ${CMAKE_BINARY_DIR}/generated/assembly/features.h)
 target_include_directories(kdb_assembly PUBLIC ${CMAKE_BINARY_DIR}/generated)

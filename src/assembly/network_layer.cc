@@ -1,6 +1,7 @@
 #include "assembly/network_layer.h"
 
 #include "assembly/version.h"
+#include "postgres_server/sessions.h"
 #include "routes/routers.h"
 #include "system/memory_report.h"
 #include "system/stats.h"
@@ -60,6 +61,8 @@ Status NetworkLayer::Open(ProcessParts* process, OpenSockets* sockets) {
 #if KDB_LIVE
   deps.sessions = sql_.hub.get();
 #endif
+  if (config.postgres.port != 0)
+    deps.postgres = std::make_shared<PostgresSessions>(config.postgres.max_session_memory_bytes);
   deps.activity = runtime_.activity.get();
   deps.request_memory = runtime_.request_memory;
   deps.send_memory = runtime_.send_memory.get();

@@ -212,7 +212,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
   }
   impl->acceptors.push_back(
       std::make_unique<Acceptor>(std::move(sockets.http), Wire::kHttp, &impl->loops, &context));
-  if (config.postgres.port != 0) {
+  if (deps.postgres != nullptr) {
     if (!sockets.postgres.open()) {
       KDB_ASSIGN_OR_RETURN(sockets.postgres, Listen(config.server.host, config.postgres.port,
                                                     config.performance.backlog));
@@ -265,7 +265,7 @@ void HttpServer::EndSessions() {
 }
 
 void HttpServer::OnRightsChanged(std::string_view user) {
-  impl_->context.postgres_sessions->OnRightsChanged(user);
+  if (const auto& port = impl_->context.deps.postgres) port->OnRightsChanged(user);
 }
 
 uint16_t HttpServer::port() const { return impl_->port; }

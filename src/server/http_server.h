@@ -24,6 +24,7 @@
 #include "live/session.h"
 #include "net/tls.h"
 #include "server/open_sockets.h"
+#include "server/session_port.h"
 #include "workers/workers.h"
 
 namespace kalamdb::server {
@@ -46,6 +47,7 @@ struct ServerDeps {
   workers::Workers* workers = nullptr;
   engine::SqlService* sql = nullptr;
   live::SessionFactory* sessions = nullptr;
+  std::shared_ptr<SessionPort> postgres;  // serves postgres.port; null: that port is not opened
   // In a cluster; null: this server is alone.
   cluster::Gate* cluster = nullptr;
   bool follows = false;                          // another node decides

@@ -11,7 +11,6 @@
 #include "base/process_memory.h"
 #include "server/file_budget.h"
 #include "server/http_connection.h"
-#include "server/postgres_connection.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/response.h"
@@ -313,7 +312,7 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
     CloseOldest({DeadlineClass::kLinger, DeadlineClass::kNodeProof});
   if (wire == Wire::kPostgres)
-    return PostgresConnection::Begin(this, net::Transport(std::move(socket)), peer, crowded);
+    return context_->deps.postgres->Begin(this, net::Transport(std::move(socket)), peer, crowded);
   std::unique_ptr<net::TlsSession> tls;
   if (context_->deps.tls && !(tls = context_->deps.tls->Accept(fd))) return;
   net::Transport transport(std::move(socket), std::move(tls));

@@ -13,7 +13,6 @@
 #include "server/http_server.h"
 #include "server/io_loop.h"
 #include "server/live_tickets.h"
-#include "server/postgres_sessions.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
 #include "server/seen_nonces.h"
@@ -52,9 +51,6 @@ struct ServerContext {
   ConnectionCounts connections_per_address;
   LiveTickets live_tickets;
   SeenNonces nonces;
-  // Shared with commits that notify, which may outlive the server.
-  const std::shared_ptr<PostgresSessions> postgres_sessions =
-      std::make_shared<PostgresSessions>(config.postgres.max_session_memory_bytes);
   RequestMemory request_memory;
   UnreadAnswers unread_answers{config.performance.max_request_memory_bytes,
                                config.websocket.max_unsent_bytes};

@@ -63,7 +63,8 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
     }
   }
   const size_t open = context->websockets.fetch_add(1) + 1;
-  if (open + context->postgres_sessions->size() > context->max_websockets) {
+  const size_t sessions = context->deps.postgres ? context->deps.postgres->size() : 0;
+  if (open + sessions > context->max_websockets) {
     context->websockets.fetch_sub(1);
     return refuse(Response::Text(503, "Too many live connections"));
   }

@@ -1,4 +1,4 @@
-#include "server/postgres_channels.h"
+#include "postgres_server/channels.h"
 
 #include "server/server_context.h"
 

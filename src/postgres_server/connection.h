@@ -10,16 +10,18 @@
 #include "auth/authenticator.h"
 #include "base/memory_share.h"
 #include "postgres/session.h"
+#include "postgres_server/channels.h"
+#include "postgres_server/sessions.h"
 #include "server/answered_stream.h"
-#include "server/postgres_channels.h"
 #include "workers/worker_pool.h"
 
 namespace kalamdb::server {
 
 class PostgresConnection final : public AnsweredStream, public postgres::Host {
  public:
-  // `crowded`: the server has as many connections as it may have, and this one is told so.
-  static void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded);
+  // See SessionPort::Begin.
+  static void Begin(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
+                    const IpAddress& peer, bool crowded);
   // Ends the statement that runs, unless the writer has it already.
   void CancelStatement();
   // Tries the statement again that waits for the account's rate.
@@ -60,7 +62,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     bool cancelled = false;
   };
 
-  PostgresConnection(IoLoop* loop, net::Transport transport, const IpAddress& peer);
+  PostgresConnection(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
+                     const IpAddress& peer);
   ~PostgresConnection() override;
 
   // --- Stream
@@ -93,7 +96,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   std::optional<size_t> ReadMessage(std::string_view in);
   void ChooseWait() override;
 
-  // --- postgres_login.cc
+  // --- login.cc
   void OnGreeting(std::string_view body);
   void BeginLogin(postgres::StartUp start);
   void AskForPassword();
@@ -119,10 +122,11 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   // The session no longer counts among those of the server and of its account.
   void LeavePlace();
 
+  PostgresSessions* const sessions_;  // of the server, which outlives its connections
   Phase phase_ = Phase::kGreeting;
   bool revoked_ = false;          // its account has changed: it ends when it is idle
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
-  uint32_t process_ = 0;          // in ServerContext::postgres_sessions; 0: not there
+  uint32_t process_ = 0;          // in sessions_; 0: not there
   int64_t arrived_micros_ = 0;    // for the next SqlRequest, if a worker reads its message
   std::string kept_;              // bytes that wait
   MemoryShare memory_;            // of them

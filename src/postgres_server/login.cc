@@ -1,7 +1,7 @@
 // A connection of PostgreSQL's wire until its client is known: encryption, start-up, password.
 #include "auth/login_reporter.h"
+#include "postgres_server/connection.h"
 #include "server/file_budget.h"
-#include "server/postgres_connection.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -32,7 +32,7 @@ void PostgresConnection::OnGreeting(std::string_view body) {
   switch (start->kind) {
     case Kind::kCancel:
       // No answer, whether there was such a statement or not.
-      context.postgres_sessions->Cancel({start->process, start->secret});
+      sessions_->Cancel({start->process, start->secret});
       phase_ = Phase::kEnding;
       return;
     case Kind::kEncryptGss:
@@ -206,7 +206,7 @@ void PostgresConnection::OpenSession(Login* login) {
   const size_t most = context.max_websockets -
                       std::min(context.max_websockets, context.websockets.load()) +
                       (IsAdmin(user.role) ? kSocketsForAdmins : 0);
-  const std::optional<CancelKey> key = context.postgres_sessions->Add(loop_, this, most, &account);
+  const std::optional<CancelKey> key = sessions_->Add(loop_, this, most, &account);
   if (!key)
     return Refuse(postgres::kTooManyConnections, "too many sessions (performance.max_connections)");
   process_ = key->process;

@@ -1,11 +1,16 @@
-#include "server/postgres_sessions.h"
+#include "postgres_server/sessions.h"
 
 #include "base/id_source.h"
+#include "postgres_server/connection.h"
 #include "server/io_loop.h"
-#include "server/postgres_connection.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
+
+void PostgresSessions::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
+                             bool crowded) {
+  PostgresConnection::Begin(this, loop, std::move(transport), peer, crowded);
+}
 
 std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
                                                size_t most, postgres::Account* account) {

@@ -12,34 +12,37 @@
 
 #include "base/memory_budget.h"
 #include "postgres/session.h"
+#include "server/session_port.h"
 
 namespace kalamdb::server {
 
-class IoLoop;
 class PostgresConnection;
 
 struct CancelKey {
   uint32_t process = 0, secret = 0;
 };
 
-// Thread-safe.
-class PostgresSessions : public std::enable_shared_from_this<PostgresSessions> {
+// Thread-safe. Commits that notify share it, because they may outlive the server.
+class PostgresSessions final : public SessionPort,
+                               public std::enable_shared_from_this<PostgresSessions> {
  public:
   // `memory_bytes`: that all sessions may keep.
   explicit PostgresSessions(uint64_t memory_bytes)
       : memory_(std::make_shared<MemoryBudget>(memory_bytes)) {}
 
+  // --- SessionPort
+  void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded) override;
+  [[nodiscard]] size_t size() const override { return size_.load(std::memory_order_relaxed); }
+  void OnRightsChanged(std::string_view user) override;
+
   // Sets account->memory. Nothing: there are `most` sessions, or the account has its part of them.
   std::optional<CancelKey> Add(IoLoop* loop, PostgresConnection* connection, size_t most,
                                postgres::Account* account);
   void Remove(uint32_t process);
-  [[nodiscard]] size_t size() const { return size_.load(std::memory_order_relaxed); }
 
   // Calls Resume of the session after a pause; on its thread.
   void ResumeLater(uint32_t process);
   void Cancel(const CancelKey& key);
-  // Calls CheckAccount of the account's sessions, each on its thread.
-  void OnRightsChanged(std::string_view user);
   // From now on the session is offered the notifications of its account, or no longer.
   void SetListening(uint32_t process, bool listens);
   // Of the account of this session.

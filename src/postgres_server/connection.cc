@@ -1,4 +1,4 @@
-#include "server/postgres_connection.h"
+#include "postgres_server/connection.h"
 
 #include <utility>
 
@@ -52,10 +52,11 @@ class ChannelOutlet final : public postgres::Outlet {
 
 }  // namespace
 
-void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
-                               bool crowded) {
+void PostgresConnection::Begin(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
+                               const IpAddress& peer, bool crowded) {
   const AddressSlot slot = TakeAddressSlot(loop, peer);
-  auto* c = new PostgresConnection(loop, std::move(transport), peer);  // the loop's reference
+  auto* c =
+      new PostgresConnection(sessions, loop, std::move(transport), peer);  // the loop's reference
   c->counted_ = slot.counted;
   if (!c->Open()) return;
   if (crowded || slot.refused ||
@@ -68,9 +69,9 @@ void PostgresConnection::Begin(IoLoop* loop, net::Transport transport, const IpA
   c->WaitReadable();
 }
 
-PostgresConnection::PostgresConnection(IoLoop* loop, net::Transport transport,
-                                       const IpAddress& peer)
-    : AnsweredStream(loop, std::move(transport), peer) {
+PostgresConnection::PostgresConnection(PostgresSessions* sessions, IoLoop* loop,
+                                       net::Transport transport, const IpAddress& peer)
+    : AnsweredStream(loop, std::move(transport), peer), sessions_(sessions) {
   send_class_ = DeadlineClass::kSocketSlow;
 }
 
@@ -220,7 +221,7 @@ void PostgresConnection::Run(engine::SqlRequest request,
   if (context.unread_answers.HoldsTooMuch(request.user, request.role) ||
       !context.AllowStatement(request.user)) {
     throttled_ = std::make_unique<Throttled>(Throttled{std::move(request), std::move(writer)});
-    return context.postgres_sessions->ResumeLater(process_);
+    return sessions_->ResumeLater(process_);
   }
   if (context.deps.cluster != nullptr) {
     admitted_ = context.deps.cluster->Admit(std::nullopt);
@@ -367,7 +368,7 @@ void PostgresConnection::OnReadDeadline(DeadlineClass) { Close(); }
 
 void PostgresConnection::LeavePlace() {
   if (process_ == 0) return;
-  loop_->context()->postgres_sessions->Remove(std::exchange(process_, 0));
+  sessions_->Remove(std::exchange(process_, 0));
   // So that a quiet step gives its memory back.
   if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
 }
@@ -399,18 +400,17 @@ void PostgresConnection::Listen(const std::string& channel) {
     channels_ = std::make_unique<PostgresChannels>(loop_, this, &queue_, &session_->account(),
                                                    peer_.ToString());
   channels_->Listen(channel);
-  loop_->context()->postgres_sessions->SetListening(process_, channels_->has_names());
+  sessions_->SetListening(process_, channels_->has_names());
 }
 
 void PostgresConnection::Unlisten(const std::string& channel) {
   if (channels_ == nullptr) return;
   channel.empty() ? channels_.reset() : channels_->Unlisten(channel);
-  loop_->context()->postgres_sessions->SetListening(process_,
-                                                    channels_ != nullptr && channels_->has_names());
+  sessions_->SetListening(process_, channels_ != nullptr && channels_->has_names());
 }
 
 Status PostgresConnection::AdmitDelivery(size_t notifications) {
-  const size_t listeners = loop_->context()->postgres_sessions->Listeners(process_);
+  const size_t listeners = sessions_->Listeners(process_);
   const size_t price = notifications * listeners / kListenersPerStatement;
   // On credit, because the price of one commit may exceed what the account can ever save up.
   ServerContext& context = *loop_->context();
@@ -420,7 +420,7 @@ Status PostgresConnection::AdmitDelivery(size_t notifications) {
 }
 
 postgres::Host::Publisher PostgresConnection::publisher() {
-  return loop_->context()->postgres_sessions->PublisherOf(process_);
+  return sessions_->PublisherOf(process_);
 }
 
 void PostgresConnection::OnNotification(const std::string& channel,
