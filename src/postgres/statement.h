@@ -17,7 +17,8 @@ struct Statement {
   size_t before = 0;  // characters of the message in front of it
   std::unique_ptr<const SessionStatement> own;  // null: it is the engine's
 
-  // Whether it can be part of a transaction. It has to agree with engine::StatementTraits.
+  // Whether it can be part of a transaction. A test checks for every kind of statement that it
+  // agrees with engine::StatementTraits.
   [[nodiscard]] bool joins_blocks() const;
   // Whether it may run in a transaction that has failed.
   [[nodiscard]] bool repairs_block() const;
