@@ -326,6 +326,7 @@ void HttpConnection::TakeBack() {
 void HttpConnection::OnAnswer(Response&& response) {
   if (answered_ || closed()) return;
   if (channel_) TakeBack();
+  handled_before_ = false;  // the request that was given back may have been refused before its body
   // The request is still unread but got another answer: it must not be answered twice.
   if (std::exchange(asks_issuer_, false)) answer_.keep_alive = false;
   Write(std::move(response));

@@ -23,16 +23,25 @@ bool SeenNonces::Has(const Exchange& x) {
   const std::optional<uint64_t> digest = NonceDigest(x);
   if (!digest) return false;
   const std::lock_guard lock(mutex_);
-  return !buckets_.empty() && std::ranges::count(buckets_[*digest % kBuckets], *digest) != 0;
+  return Contains(*digest);
+}
+
+bool SeenNonces::Contains(uint64_t digest) const {
+  const auto is_in = [digest](const std::vector<Bucket>& buckets) {
+    return !buckets.empty() && std::ranges::count(buckets[digest % buckets.size()], digest) != 0;
+  };
+  return is_in(buckets_) || is_in(buckets_of_unknown_);
 }
 
 bool SeenNonces::Add(const Exchange& x) {
   const std::optional<uint64_t> digest = NonceDigest(x);
   if (!digest) return true;
   const std::lock_guard lock(mutex_);
-  buckets_.resize(kBuckets);
-  Bucket& bucket = buckets_[*digest % kBuckets];
-  if (std::ranges::count(bucket, *digest) != 0) return false;
+  if (Contains(*digest)) return false;
+  const bool unknown = x.identity.user.empty();
+  std::vector<Bucket>& buckets = unknown ? buckets_of_unknown_ : buckets_;
+  buckets.resize(unknown ? kBucketsOfUnknown : kBuckets);
+  Bucket& bucket = buckets[*digest % buckets.size()];
   std::shift_right(bucket.begin(), bucket.end(), 1);
   bucket.front() = *digest;
   return true;
