@@ -18,6 +18,9 @@ namespace fs = std::filesystem;
 constexpr const char* kReturned = "/.returned";
 constexpr const char* kReturnedOfEarlierVersions = "/RETURNED";
 
+// The same for one storage.
+std::string ReturnedTo(const std::string& storage_id) { return kReturned + ("-" + storage_id); }
+
 }  // namespace
 
 RestoredFiles::RestoredFiles(std::string directory, const std::string& trash)
@@ -39,6 +42,19 @@ bool RestoredFiles::pending() const {
   return fs::exists(directory_, error) || error;  // an operator may have deleted it
 }
 
+bool RestoredFiles::pending(const std::string& storage_id) const {
+  std::error_code error;
+  if (!pending() || fs::exists(directory_ + ReturnedTo(storage_id), error)) return false;
+  return fs::exists(directory_ + "/" + storage_id, error) || error;
+}
+
+Result<std::vector<fs::path>> RestoredFiles::Bases() const {
+  KDB_ASSIGN_OR_RETURN(std::vector<fs::path> entries, ListDirectory(directory_));
+  std::erase_if(entries,
+                [](const fs::path& entry) { return entry.filename().string().starts_with('.'); });
+  return entries;
+}
+
 std::optional<std::string> RestoredFiles::DirectoryWith(const std::string& storage_id,
                                                         const std::string& path) const {
   if (!present_) return std::nullopt;
@@ -58,7 +74,7 @@ Status RestoredFiles::Remove(const std::string& storage_id, const std::string& p
 
 Result<RestoredFiles::Names> RestoredFiles::List(const StopToken* stop) const {
   Names names;
-  KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
+  KDB_ASSIGN_OR_RETURN(const auto storages, Bases());
   for (const fs::path& base : storages) {
     KDB_ASSIGN_OR_RETURN(auto paths, DirectoryStore(base).List("", stop));
     for (std::string& path : paths) names.emplace(base.filename(), std::move(path));
@@ -93,11 +109,12 @@ Status RestoredFiles::ReturnTo(const OpenStorage& open, const std::string& stora
 Status RestoredFiles::Return(const OpenStorage& open, const std::function<Status()>& last_step,
                              const StopToken* stop) const {
   if (!pending()) return {};
-  KDB_ASSIGN_OR_RETURN(const auto storages, ListDirectory(directory_));
+  KDB_ASSIGN_OR_RETURN(const auto storages, Bases());
   // One storage that fails does not keep the files from the others.
   Status first_failure;
   for (const fs::path& base : storages) {
     Status returned = ReturnTo(open, base.filename(), stop);
+    if (returned.ok()) returned = WriteSmallFile(directory_ + ReturnedTo(base.filename()), "");
     if (first_failure.ok()) first_failure = std::move(returned);
   }
   KDB_RETURN_IF_ERROR(first_failure);

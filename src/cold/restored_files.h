@@ -3,12 +3,14 @@
 // starts once more.
 #pragma once
 
+#include <filesystem>
 #include <functional>
 #include <mutex>
 #include <optional>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/status.h"
 #include "base/stop_token.h"
@@ -25,6 +27,8 @@ class RestoredFiles {
 
   // Whether some files are not in their storages yet.
   [[nodiscard]] bool pending() const;
+  // The same for one storage, whatever happens to the others.
+  [[nodiscard]] bool pending(const std::string& storage_id) const;
   // The directory that `path` is relative to, with a slash at its end. None: the file is not here.
   [[nodiscard]] std::optional<std::string> DirectoryWith(const std::string& storage_id,
                                                          const std::string& path) const;
@@ -44,6 +48,9 @@ class RestoredFiles {
  private:
   Status ReturnTo(const OpenStorage& open, const std::string& storage_id,
                   const StopToken* stop) const;
+
+  // The directories of the storages.
+  [[nodiscard]] Result<std::vector<std::filesystem::path>> Bases() const;
 
   const std::string directory_;
   bool present_ = false;  // also if the disk could not tell

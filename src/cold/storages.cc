@@ -302,9 +302,10 @@ Status Storages::Remove(const std::string& storage_id, const std::string& path,
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
+  // The copies of this server go first, also if the storage refuses.
   if (!InDirectory(storage)) cache_.Remove(CacheName(storage_id, path));
   KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, path));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (IsReplicated(storage_id)) KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(path)));
   return files->Remove(path, stop);
 }
@@ -314,11 +315,11 @@ Status Storages::RemoveAll(const std::string& storage_id, const std::string& dir
   KDB_ASSIGN_OR_RETURN(const auto known, catalog_->FindStorage(storage_id));
   if (!known) return {};
   const catalog::StorageInfo& storage = *known;
-  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   // Reported last, so that a failing cache keeps no file in the storage.
   const Status uncached =
       InDirectory(storage) ? Status() : cache_.RemoveAll(CacheName(storage_id, directory));
   KDB_RETURN_IF_ERROR(restored_.Remove(storage_id, directory));
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<FileStore> files, OpenOwn(storage, stop));
   if (IsReplicated(storage_id))
     KDB_RETURN_IF_ERROR(options_.replicas->Remove(ReplicaPath(directory)));
   KDB_RETURN_IF_ERROR(files->RemoveAll(directory, stop));
@@ -338,7 +339,8 @@ Status Storages::Claim(const catalog::StorageInfo& storage, const StopToken* sto
 
 Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   // After a restore the files may be on their way to a new directory.
-  if (!InDirectory(storage) || restored_.pending() || options_.store == nullptr) return {};
+  if (!InDirectory(storage) || restored_.pending(storage.id) || options_.store == nullptr)
+    return {};
   KDB_ASSIGN_OR_RETURN(const bool empty, LooksUnmounted(storage.base_directory));
   if (!empty) return {};
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
