@@ -125,7 +125,10 @@ Result<json::object> Peer::Dispatch(const Message& request, int stop, const Send
   const std::string uri(client::StringMember(request.params, "uri"));
   if (method == "tools/list") return json::object{{"tools", DescribeTools(account_->settings())}};
   if (method == "tools/call") return Call(request.params, stop);
-  if (method == "resources/list") return ListResources(account_.get(), stop);
+  if (method == "resources/list") {
+    return ListResources(account_.get(),
+                         std::string(client::StringMember(request.params, "cursor")), stop);
+  }
   if (method == "resources/templates/list") return ListResourceTemplates();
   if (method == "resources/read") return ReadResource(account_.get(), uri, stop);
   if (!request.version.empty()) {

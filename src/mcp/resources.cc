@@ -3,7 +3,9 @@
 
 #include <fmt/format.h>
 
+#include <atomic>
 #include <thread>
+#include <vector>
 
 #include "base/percent.h"
 #include "client/json.h"
@@ -20,6 +22,7 @@ constexpr std::string_view kQueryUri = "kalam://query/";
 constexpr std::string_view kJsonType = "application/json";
 constexpr size_t kMaxUriBytes = 16384;
 constexpr int kResourceRows = 1000;
+constexpr size_t kResourcesOfPage = 200;
 // A busy table makes one notification in this time, not one for each row.
 constexpr std::chrono::milliseconds kBetweenNotifications{100};
 constexpr std::chrono::seconds kBetweenLooksAtToken{1};
@@ -37,16 +40,22 @@ Result<std::string> QueryOfResource(std::string_view uri) {
                               kTableUri, kQueryUri));
 }
 
-Result<json::object> ListResources(Account* account, int stop) {
-  KDB_ASSIGN_OR_RETURN(json::object listed, CallTool(account, "list_tables", {}, stop));
+Result<json::object> ListResources(Account* account, const std::string& cursor, int stop) {
+  KDB_ASSIGN_OR_RETURN(const std::set<std::string> names, TableNames(account, stop));
+  json::object page;
   json::array resources;
-  for (const json::value& table : listed["tables"].get_array()) {
-    const std::string_view name = client::StringMember(table.get_object(), "name");
+  for (auto next = names.lower_bound(cursor); next != names.end(); ++next) {
+    const std::string& name = *next;
+    if (resources.size() == kResourcesOfPage) {
+      page["nextCursor"] = name;
+      break;
+    }
     std::string uri(kTableUri);
     AppendPercentEncoded(name, /*keep_slashes=*/false, &uri);
     resources.push_back(json::object{{"uri", uri}, {"name", name}, {"mimeType", kJsonType}});
   }
-  return json::object{{"resources", std::move(resources)}};
+  page["resources"] = std::move(resources);
+  return page;
 }
 
 json::object ListResourceTemplates() {
@@ -87,6 +96,7 @@ struct Subscriptions::Watch {
   Quota::Slot slot;
   std::unique_ptr<Signal> stop;
   TableChanges table;
+  std::atomic<bool> ended{false};  // by an error; its thread finishes
   std::thread thread;
 };
 
@@ -105,6 +115,7 @@ Subscriptions::~Subscriptions() { watches_.clear(); }
 
 Status Subscriptions::Add(const std::string& uri) {
   KDB_ASSIGN_OR_RETURN(std::string sql, QueryOfResource(uri));
+  RemoveEnded();
   Quota::Slot slot = account_.service().watches()->Take(account_.user());
   if (slot == nullptr) {
     return LimitExceeded(fmt::format("Too many subscriptions: {} for each user, {} in all.",
@@ -134,16 +145,27 @@ void Subscriptions::Remove(const std::string& uri) {
   changed_.erase(uri);
 }
 
+void Subscriptions::RemoveEnded() {
+  std::vector<decltype(watches_)::node_type> ended;  // destroyed after the lock is released
+  const std::lock_guard lock(mutex_);
+  for (auto next = watches_.begin(); next != watches_.end();) {
+    const auto watch = next++;
+    if (watch->second->ended) ended.push_back(watches_.extract(watch));
+  }
+}
+
 void Subscriptions::Follow(const std::string& uri, Watch* watch) {
   const int stop = watch->stop->fd();
   for (;;) {
     const Result<std::optional<Step>> step = watch->table.Next(client::kNoDeadline);
     if (!step.ok() && !PauseUntil(client::Clock::now(), stop)) return;
     const std::string token = account_.token();
+    const bool awaits_token = step.code() == ErrorCode::kUnauthorized && listen_id_.is_null();
+    watch->ended = !step.ok() && !awaits_token;
     // An error is news too: the client learns what it is when it reads the resource.
     Note(uri, !step.ok());
     if (step.ok()) continue;
-    if (step.code() != ErrorCode::kUnauthorized || !listen_id_.is_null()) return;
+    if (!awaits_token) return;
     while (account_.token() == token) {
       if (!PauseUntil(client::In(kBetweenLooksAtToken), stop)) return;
     }

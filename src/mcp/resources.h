@@ -20,8 +20,9 @@ namespace kalamdb::mcp {
 // kNotFound when the URI is none of ours.
 Result<std::string> QueryOfResource(std::string_view uri);
 
-// The results of resources/list, resources/templates/list and resources/read.
-Result<boost::json::object> ListResources(Account* account, int stop);
+// The results of resources/list, resources/templates/list and resources/read. `cursor` is the first
+// name of a page, or empty.
+Result<boost::json::object> ListResources(Account* account, const std::string& cursor, int stop);
 boost::json::object ListResourceTemplates();
 Result<boost::json::object> ReadResource(Account* account, std::string_view uri, int stop);
 
@@ -51,6 +52,8 @@ class Subscriptions {
   struct Watch;
 
   Subscriptions(Account* account, boost::json::value listen_id, std::unique_ptr<Signal> news);
+  // Frees the places of subscriptions that an error has ended.
+  void RemoveEnded();
   void Follow(const std::string& uri, Watch* watch);
   void Note(const std::string& uri, bool ended);
 

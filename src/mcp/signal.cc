@@ -39,6 +39,8 @@ Signal::~Signal() {
   if (event_ >= 0) close(event_);
 }
 
+bool Signal::raised() const { return !PauseUntil(client::Clock::now(), any_); }
+
 void Signal::Raise() const { eventfd_write(event_, 1); }
 
 void Signal::Clear() const {

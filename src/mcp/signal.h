@@ -20,6 +20,7 @@ class Signal {
 
   // Readable from Raise() until Clear().
   [[nodiscard]] int fd() const { return any_; }
+  [[nodiscard]] bool raised() const;
   void Raise() const;
   void Clear() const;
   // It also counts as raised while `fd` is readable, or once the peer of `socket` has hung up.

@@ -85,8 +85,8 @@ json::object Shown(const client::SqlResult& result, size_t max_rows, ResultRoom*
   return shown;
 }
 
-// The parser keeps whole numbers of 64 bits. It rounds larger ones, and a rounded number could be the
-// key of another row.
+// The parser keeps whole numbers of 64 bits. Other numbers become doubles, which lose their
+// hundredths from 2^46 on, and a rounded number could be the key of another row.
 bool MayHaveLostDigits(const json::value& value) {
   if (const json::array* elements = value.if_array())
     return std::ranges::any_of(*elements, MayHaveLostDigits);
@@ -94,7 +94,7 @@ bool MayHaveLostDigits(const json::value& value) {
     return std::ranges::any_of(*members,
                                [](const auto& m) { return MayHaveLostDigits(m.value()); });
   }
-  return value.is_double() && std::abs(value.get_double()) >= 0x1p63;
+  return value.is_double() && std::abs(value.get_double()) >= 0x1p46;
 }
 
 ToolResult RunSql(const ToolCall& call, bool writes) {
@@ -103,11 +103,10 @@ ToolResult RunSql(const ToolCall& call, bool writes) {
     // JSON and EMBEDDING columns take their values as text.
     for (const json::value& param : *params) {
       if (MayHaveLostDigits(param)) {
-        return Status(
-            ErrorCode::kInvalidInput,
-            fmt::format("Parameter ${} has a number beyond 64 bits, which could lose digits. "
-                        "Pass the parameter as a string.",
-                        statement.params.size() + 1));
+        return Status(ErrorCode::kInvalidInput,
+                      fmt::format("Parameter ${} has a number so large that it could lose digits. "
+                                  "Pass the parameter as a string.",
+                                  statement.params.size() + 1));
       }
       statement.params.push_back(param.is_structured() ? json::value(client::CompactJson(param))
                                                        : param);
@@ -152,21 +151,48 @@ Statement IndexesOf(std::string table) {
   return select;
 }
 
+// `space` empty: of all namespaces.
+Result<Answer> ShowTables(Account* account, std::string_view space, int stop) {
+  Statement statement{space.empty() ? "SHOW TABLES" : "SHOW TABLES IN " + QuotedTable(space)};
+  statement.most_bytes = kTableListBytes;
+  return account->Run(statement, stop);
+}
+
+bool IsSystemTable(const client::SqlResult& shown, size_t row) {
+  return shown.TextOf(row, "table_type") == "system";
+}
+
+std::string NameOfTable(const client::SqlResult& shown, size_t row) {
+  return shown.TextOf(row, "namespace_id") + "." + shown.TextOf(row, "table_name");
+}
+
 }  // namespace
+
+Result<std::set<std::string>> TableNames(Account* account, int stop) {
+  KDB_ASSIGN_OR_RETURN(const Answer answer, ShowTables(account, {}, stop));
+  std::set<std::string> names;
+  bool whole = !answer.cut;
+  for (const client::SqlResult& result : answer.reply.results) {
+    whole = whole && !result.truncated;
+    for (size_t row = 0; result.rows() != nullptr && row < result.rows()->size(); ++row) {
+      if (!IsSystemTable(result, row)) names.insert(NameOfTable(result, row));
+    }
+  }
+  if (whole) return names;
+  return LimitExceeded("There are too many tables to list.");
+}
 
 ToolResult ListTables(const ToolCall& call) {
   const std::string_view space = client::StringMember(call.arguments, "namespace");
-  Statement statement{space.empty() ? "SHOW TABLES" : "SHOW TABLES IN " + QuotedTable(space)};
-  statement.most_bytes = kTableListBytes;
-  KDB_ASSIGN_OR_RETURN(const Answer answer, call.account.Run(statement, call.stop));
-  return Listed(call, answer, "tables", "There are more tables. Name a namespace.",
+  KDB_ASSIGN_OR_RETURN(const Answer answer, ShowTables(&call.account, space, call.stop));
+  return Listed(call, answer, "tables",
+                space.empty() ? "There are more tables. Name a namespace."
+                              : "There are more tables: see information_schema.tables.",
                 [&](const client::SqlResult& result, size_t row) {
                   json::object table;
-                  const std::string type = result.TextOf(row, "table_type");
-                  if (type == "system" && space.empty()) return table;
-                  table["name"] =
-                      result.TextOf(row, "namespace_id") + "." + result.TextOf(row, "table_name");
-                  table["type"] = type;
+                  if (IsSystemTable(result, row) && space.empty()) return table;
+                  table["name"] = NameOfTable(result, row);
+                  table["type"] = result.TextOf(row, "table_type");
                   SetUnlessEmpty(&table, "comment", result.TextOf(row, "table_comment"));
                   return table;
                 });

@@ -4,6 +4,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <future>
 
 #include "base/ascii.h"
 #include "mcp/peer.h"
@@ -74,11 +75,21 @@ class StdioTransport {
   Status Start(const Message& request) {
     KDB_ASSIGN_OR_RETURN(const Peer::Running running, peer_->Admit(request));
     KDB_RETURN_IF_ERROR(running->RaiseWith(end_->fd()));
-    const bool started = requests_.Start([this, request, running] {
+    // Subscriptions change in the order of the requests, each after the one before it.
+    const bool ordered =
+        request.method == "resources/subscribe" || request.method == "resources/unsubscribe";
+    const auto done = std::make_shared<std::promise<void>>();
+    const std::shared_future<void> before = ordered ? last_ordered_ : std::shared_future<void>();
+    const std::shared_future<void> own = done->get_future();
+    const bool started = requests_.Start([this, request, running, before, done] {
+      if (before.valid()) before.wait();
       const Reply reply = peer_->Respond(request, running, send_);
-      // A cancelled request gets no answer.
-      if (PauseUntil(client::Clock::now(), running->fd())) Write(reply.text);
+      done->set_value();
+      // A request that the client has cancelled gets no answer. One that the end of the input has
+      // stopped gets its error, which says whether a write may have taken effect.
+      if (!running->raised() || end_->raised()) Write(reply.text);
     });
+    if (started && ordered) last_ordered_ = own;
     if (started) return {};
     return LimitExceeded(fmt::format("{} requests are running already.", kStdioRequests));
   }
@@ -94,6 +105,7 @@ class StdioTransport {
   const std::unique_ptr<Signal> end_;
   const Sender send_ = [this](std::string_view message) { return Write(message); };
   std::mutex writing_;
+  std::shared_future<void> last_ordered_;  // see Start
   // They use the other members, so they are destroyed first.
   Threads notifier_{1};
   Threads requests_{kStdioRequests};

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/json/object.hpp>
+#include <set>
 #include <string_view>
 
 #include "mcp/account.h"
@@ -24,6 +25,8 @@ ToolResult CallTool(Account* account, std::string_view name, boost::json::object
                     int stop);
 
 // sql_tools.cc
+// `namespace.table` of all that the account may read, without the system tables.
+Result<std::set<std::string>> TableNames(Account* account, int stop);
 ToolResult ListTables(const ToolCall& call);
 ToolResult DescribeTable(const ToolCall& call);
 ToolResult Query(const ToolCall& call);

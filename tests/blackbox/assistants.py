@@ -57,7 +57,8 @@ class Pipe:
         self.notifications = []
 
     def close(self):
-        self.process.communicate()
+        if self.process.returncode is None:
+            self.process.communicate()
 
     def write(self, text):
         print(text, file=self.process.stdin, flush=True)

@@ -50,7 +50,7 @@ class TestMcpTools(McpCase):
             pipe.refused("execute", sql=sql)
         pipe.refused("describe_table", table="app.notes; SELECT 1")
         pipe.refused("execute", sql="INSERT INTO app.notes (id) VALUES (1); INSERT INTO app.notes (id) VALUES (1)", atomic=True)
-        for rounded in (10 ** 20 + 1, {"a": [-10 ** 20 - 1]}):
+        for rounded in (10 ** 20 + 1, 12345678901234567.89, {"a": [-10 ** 20 - 1]}):
             self.assertIn("as a string", pipe.refused("execute", sql="INSERT INTO app.notes (id, body) VALUES (2, $1)", params=[rounded]))
         self.assertEqual(pipe.tool("execute", sql="INSERT INTO app.notes (id, body) VALUES (1, $1) RETURNING body", params=[{"a": [1]}])["rows"], [['{"a":[1]}']])
 
@@ -217,6 +217,39 @@ class TestMcpStdio(McpCase):
         insert(self.ann, [0, 5])
         self.assertEqual(pipe.updated(), uris[5])
         self.assertEqual((pipe.process.communicate()[0], pipe.process.returncode), ("", 0))
+
+    def test_subscriptions_change_in_the_order_of_the_requests(self):
+        pipe = self.pipe()
+        pipe.send("resources/subscribe", uri=NOTES_URI)
+        pipe.send("resources/unsubscribe", uri=NOTES_URI)
+        self.assertEqual([pipe.read()["result"] for _ in range(2)], [{}, {}])
+        self.await_live_queries(0)
+
+    def test_a_subscription_that_has_ended_takes_no_place(self):
+        pipe = self.pipe()
+        for i in range(34):
+            self.root.sql("CREATE TABLE app.brief%d (id INT PRIMARY KEY) WITH (TYPE = 'USER')" % i)
+            self.assertIn("result", pipe.ask("resources/subscribe", uri="kalam://table/app.brief%d" % i))
+            self.root.sql("DROP TABLE app.brief%d" % i)
+            self.assertEqual(pipe.updated(), "kalam://table/app.brief%d" % i)
+
+    def test_a_request_that_the_end_of_the_input_stops_is_answered(self):
+        pipe = self.pipe()
+        waiting = pipe.send("tools/call", name="wait_for_changes", arguments={"sql": NOTES, "timeout_seconds": 300})
+        answer = json.loads(pipe.process.communicate()[0])
+        self.assertEqual((answer["id"], answer["result"]["isError"]), (waiting, True))
+
+    def test_the_list_of_resources_has_pages(self):
+        names = ["many.t%03d" % i for i in range(230)]
+        self.root.sql("CREATE NAMESPACE many")
+        self.addCleanup(self.root.sql, "DROP NAMESPACE many CASCADE")
+        for name in names:
+            self.root.sql("CREATE TABLE %s (id INT PRIMARY KEY) WITH (TYPE = 'USER')" % name)
+        pipe = self.pipe()
+        first = pipe.ask("resources/list")["result"]
+        second = pipe.ask("resources/list", cursor=first["nextCursor"])["result"]
+        self.assertNotIn("nextCursor", second)
+        self.assertEqual([r["name"] for r in first["resources"] + second["resources"] if r["name"].startswith("many.")], names)
 
     def test_it_stays_the_user_that_it_began_as(self):
         self.new_user("dan")
