@@ -30,9 +30,9 @@ constexpr size_t kMaxFileBytes = 64u << 20;
 constexpr size_t kSlack = 200;
 constexpr int kMaxReopens = 16;
 
-constexpr std::array<std::string_view, 10> kSecrets = {
-    "password", "authorization", "bearer ",     "refresh_token", "jwt_token",
-    "api_key",  "secret",        "credentials", "access_key",    "sas_token"};
+constexpr std::array<std::string_view, 12> kSecrets = {
+    "password", "authorization", "bearer ",    "refresh_token", "jwt_token",     "api_key",
+    "secret",   "credentials",   "access_key", "sas_token",     "session_token", "identified by"};
 constexpr std::array<std::string_view, 4> kNotKept = {"\\history", "\\h", "\\quit", "\\q"};
 
 Status Failed(const std::string& path) {

@@ -69,8 +69,10 @@ bool IsComplete(std::string_view text, size_t cursor) {
   if (!MetaCommandIn(text).empty() || EndsWithQuit(text)) return true;
   const client::TextEnd end = client::EndOf(text);
   if (end.terminated || end.blank) return true;
-  // An empty line behind the text.
-  return !end.open && cursor == text.size() && Trim(text.substr(text.rfind('\n') + 1)).empty();
+  // An empty line behind the text. If more input waits, the line is part of a paste that the
+  // terminal has not marked, and the rest of the statement may be its WHERE.
+  return !end.open && cursor == text.size() && Trim(text.substr(text.rfind('\n') + 1)).empty() &&
+         !InputIsWaiting();
 }
 
 }  // namespace

@@ -15,7 +15,7 @@ enum class AfterCommand { kContinue, kQuit };
 // The command that `text` is as a whole: what begins with a backslash, and `exit`, `quit` and
 // `help` with or without a semicolon. Empty for everything else.
 std::string_view MetaCommandIn(std::string_view text);
-// Whether the last line of an unfinished statement is `\q` or `\quit`, outside quotes and comments.
+// Whether the last line of several is `\q` or `\quit`, outside quotes and comments.
 bool EndsWithQuit(std::string_view text);
 
 // Runs one line that begins with a backslash.

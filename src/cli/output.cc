@@ -97,12 +97,15 @@ Status Output::WriteAnswer(std::string_view text) const {
   if (file_ != nullptr)
     return Write(file_.get(), text) ? Status::Ok() : WriteFailed("the file of \\o");
   const auto lines = static_cast<size_t>(std::count(text.begin(), text.end(), '\n'));
-  if (paging_ && lines >= TerminalHeight() && ShowInPager(text)) return Status::Ok();
+  if (paging_ && lines >= TerminalHeight() && ShowInPager(console::Printable(text)))
+    return Status::Ok();
   return WriteStandardOutput(text);
 }
 
 Status WriteStandardOutput(std::string_view text) {
-  return Write(stdout, text) ? Status::Ok() : WriteFailed("standard output");
+  const bool written =
+      OutputIsTerminal() ? Write(stdout, console::Printable(text)) : Write(stdout, text);
+  return written ? Status::Ok() : WriteFailed("standard output");
 }
 
 Status Output::Print(const client::SqlReply& reply, const std::string& user) const {
@@ -123,7 +126,7 @@ Status Output::Print(const client::SqlReply& reply, const std::string& user) con
   if (reply.http_status >= 400 && reply.http_status < 500) return reply.ToStatus();
   if (format_ == console::OutputFormat::kJsonLines) return reply.ToStatus();
   if (format_ == console::OutputFormat::kJson) {
-    Write(stdout, client::PrettyJson(reply.Document()) + "\n");
+    KDB_RETURN_IF_ERROR(WriteStandardOutput(client::PrettyJson(reply.Document()) + "\n"));
     return Reported();
   }
   std::string text = fmt::format("{}: {}\n", Red("ERROR " + reply.error->code),

@@ -1,6 +1,6 @@
 // What the command line prints, and where. Messages quote what servers and other users wrote, so
-// every Print function escapes control characters. The Write functions send their bytes as they
-// are.
+// every Print function escapes control characters. The Write functions do so at a terminal, and
+// send files and pipes their bytes as they are.
 #pragma once
 
 #include <cstdio>

@@ -67,15 +67,13 @@ class Lines {
  public:
   explicit Lines(Context* context) : context_(context) {}
 
-  // Takes one line; false when the shell is to end.
-  bool Take(const std::string& line, bool empty_line_submits) {
+  // Takes one line; false when the shell is to end. An empty line ends no statement, because nothing
+  // tells whether it was pasted.
+  bool Take(const std::string& line) {
     const std::string_view text = Trim(line);
     Status status;
     if (pending_.empty() && text.empty()) return true;
     if (pending_.empty() && !MetaCommandIn(text).empty()) return Run(context_, text, &status);
-    if (text.empty() && empty_line_submits && !client::EndOf(pending_).open) {
-      return Run(context_, std::exchange(pending_, {}), &status);
-    }
     // Scanning the whole text again after each of many lines would take minutes.
     const bool may_end = pending_.empty() || line.find(';') != std::string::npos ||
                          line.find("*/") != std::string::npos;
@@ -164,7 +162,11 @@ class TypedShell {
 
  private:
   bool Take(std::string_view text) {
-    if (EndsWithQuit(text)) text = "\\quit";
+    if (EndsWithQuit(text)) {
+      const std::string_view before = text.substr(0, text.rfind('\n'));
+      if (client::EndOf(before).terminated) Take(before);  // as a pasted script ends
+      text = "\\quit";
+    }
     const std::string_view whole_command = MetaCommandIn(text);
     if (const Status kept = history_.Add(whole_command.empty() ? text : whole_command);
         !kept.ok() && !history_failed_) {
@@ -288,7 +290,7 @@ void RunPlainTerminal(Context* context) {
     if (cancelled) {
       PrintCancelled(lines.pending());
       lines.Cancel();
-    } else if (!lines.Take(line, true)) {
+    } else if (!lines.Take(line)) {
       context->session->SetInterrupt(-1);
       return;
     } else {
@@ -305,7 +307,7 @@ Status RunPiped(Context* context) {
   std::string line;
   for (bool first = true; std::getline(std::cin, line); first = false) {
     if (first) client::DropByteOrderMark(&line);
-    if (!lines.Take(line, false)) return lines.gave_up() ? Output::Reported() : Status();
+    if (!lines.Take(line)) return lines.gave_up() ? Output::Reported() : Status();
   }
   // Half of a statement must not run as a whole one.
   if (std::ferror(stdin) != 0)

@@ -121,10 +121,6 @@ client::LiveQuery::Options QueryOptions(Context* context, std::string_view sql,
   options.longest_pause = milliseconds(config.max_reconnect_delay_ms);
   if (config.max_reconnect_attempts > 0) options.most_attempts = config.max_reconnect_attempts;
   if (!config.auto_reconnect) options.most_attempts = 0;
-  options.on_break = [context](const Status& why, int64_t attempt) {
-    context->Verbose(
-        fmt::format("Connection lost ({}), attempt {} to reconnect", why.message(), attempt));
-  };
   return options;
 }
 
@@ -181,6 +177,13 @@ Status RunSubscription(Context* context, std::string_view sql,
   Interruption interruption;
   client::LiveQuery::Options wanted = QueryOptions(context, sql, options);
   wanted.stop = interruption.fd();
+  bool told_of_break = false;
+  wanted.on_break = [context, &told_of_break](const Status& why, int64_t attempt) {
+    const std::string news =
+        fmt::format("Connection lost ({}), attempt {} to reconnect", why.message(), attempt);
+    if (std::exchange(told_of_break, true)) return context->Verbose(news);
+    PrintDiagnostic(news);
+  };
   const bool banner = !context->options.no_spinner;
   if (banner) PrintBanner(wanted, limits);
   const client::Deadline end =
@@ -205,6 +208,7 @@ Status RunSubscription(Context* context, std::string_view sql,
     } else if (!step.ok()) {
       return Ended(query, wanted.id, step.status());
     } else if (*step) {
+      if (std::exchange(told_of_break, false)) PrintDiagnostic("Connected again");
       if ((*step)->reload) printer.AddReload();
       for (const client::LiveEvent& event : (*step)->events) printer.Add(event);
       KDB_RETURN_IF_ERROR(printer.Flush());

@@ -92,6 +92,8 @@ std::optional<std::string> AskLine(std::string_view prompt) {
 }
 
 std::optional<std::string> AskPassword(std::string_view prompt) {
+  // Ctrl+Z is dropped: after `fg` the terminal would show what is typed.
+  const SignalQueue no_suspension({SIGTSTP});
   termios before{};
   const bool terminal = tcgetattr(STDIN_FILENO, &before) == 0;
   if (terminal) {

@@ -234,7 +234,7 @@ Result<SqlReply> Session::PostSql(HttpRequest request) {
     const Status renewed = Renew();
     if (renewed.ok()) continue;
     // The refusal stays the answer: a network error would leave open whether the statement has run.
-    if (IsTemporary(renewed.code()))
+    if (IsTemporary(renewed.code()) || !tokens_.refresh_token.empty())
       reply->error->message += fmt::format(" (no new token: {})", renewed.message());
     return reply;
   }
