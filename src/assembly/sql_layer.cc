@@ -73,7 +73,7 @@ void SqlLayer::OpenLive() {
       data_.executor->Submit(std::move(nothing));
     };
   }
-  hub_deps.run_blocking = [this](const std::string& user, std::function<void()> run) {
+  hub_deps.run_on_worker = [this](const std::string& user, std::function<void()> run) {
     return runtime_.workers->pages.TryRun(user, std::move(run));
   };
   hub_deps.run_answer = [this](const std::string& queue, std::function<void()> run) {
@@ -195,9 +195,13 @@ Status SqlLayer::Open() {
   sources.virtual_tables = system_tables.get();
   system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
   KDB_RETURN_IF_ERROR(OpenAnalytics());
+  const auto is_dropped = [users = services_.users.get()](const std::string& user) -> Result<bool> {
+    KDB_ASSIGN_OR_RETURN(const auth::UserPtr account, users->Find(user));
+    return account == nullptr || account->deleted();
+  };
   backup::RegisterBackupJobs(services_.jobs.get(),
                              {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data, &runtime_.stopping},
+                              &runtime_.clock, runtime_.data, &runtime_.stopping, is_dropped},
                              flush_jobs.get());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   data_.catalog->set_definition_share(MakeDefinitionShare());

@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "backup/backup_format.h"
-#include "base/bytes.h"
 #include "base/local_files.h"
 #include "base/secret_file.h"
 #include "cold/checksum.h"
@@ -18,6 +17,7 @@
 #include "storage/checkpoint_check.h"
 #include "storage/data_directory.h"
 #include "storage/format_file.h"
+#include "storage/prefix_walk.h"
 
 namespace kalamdb::backup {
 namespace {
@@ -160,6 +160,21 @@ class Backup {
     return intact.ok() && *intact;
   }
 
+  // Whether the part is of a dropped table or of an erased account. Some of its files may be gone
+  // while its records wait for the others.
+  [[nodiscard]] Result<bool> AwaitsDeletion(std::string_view scope,
+                                            const storage::Snapshot* snapshot) const {
+    storage::OwnedKey part;
+    if (!part.Read(scope)) return Corruption("the key of a segment is damaged");
+    if (source_.catalog->TableAt(part.table, *snapshot).code() == ErrorCode::kTableNotFound)
+      return true;
+    const storage::Iterator rows =
+        storage::WalkPrefix(*source_.store, storage::Family::kRows, scope, snapshot);
+    KDB_RETURN_IF_ERROR(rows.status());
+    if (rows.Valid() || part.owner.empty()) return false;
+    return source_.is_dropped_account(part.owner);
+  }
+
   Status CopySegments(const storage::Snapshot* snapshot) const {
     return cold::ForEachSegment(
         *source_.store, snapshot, "",
@@ -173,9 +188,8 @@ class Backup {
           }
           const Result<cold::LocalFile> from = source_.storages->Fetch(segment, &stop_);
           if (!from.ok()) {
-            // Files of a table that was dropped before are on their way out.
-            const auto table = source_.catalog->TableAt(LoadBigEndian32(scope.data()), *snapshot);
-            if (table.code() == ErrorCode::kTableNotFound) return true;
+            KDB_ASSIGN_OR_RETURN(const bool excused, AwaitsDeletion(scope, snapshot));
+            if (excused) return true;
             return from.status();
           }
           KDB_ASSIGN_OR_RETURN(const bool intact, cold::MatchesSegment(segment, **from));

@@ -7,7 +7,6 @@
 #include "base/bytes.h"
 #include "catalog/meta_keys.h"
 #include "cold/file_remover.h"
-#include "cold/manifest.h"
 #include "cold/segment.h"
 #include "storage/keys.h"
 #include "storage/prefix_walk.h"
@@ -23,28 +22,18 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
   const std::string last = catalog::SegmentPrefix(end);
   storage::Iterator it = store.NewIterator(Family::kMeta, first, last, nullptr);
   FileRemover remover(storages, &stop);
-  // A table id is never reused, but an owner id may be.
-  const bool whole_tables = begin.size() == storage::TablePrefix(0).size();
-  catalog::MetaChange change;
-  Status stopped;
   uint64_t number = 0;
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     KDB_ASSIGN_OR_RETURN(const Segment segment, DecodeSegment(it.key(), it.value()));
     number = std::max(number, segment.number + 1);
-    const Result<bool> gone = remover.RemoveAll(segment.storage_id, segment.directory());
-    if (gone.ok() && *gone) continue;
-    if (stopped.ok()) stopped = gone.status();
-    if (whole_tables) {
-      KDB_RETURN_IF_ERROR(stopped);
-      continue;
-    }
-    for (const std::string& path : {segment.path, segment.directory() + "/" + kManifestName})
-      change.batch.Put(Family::kMeta, catalog::OldFileKey(segment.storage_id, path), begin);
+    KDB_RETURN_IF_ERROR(remover.RemoveAll(segment.storage_id, segment.directory()).status());
   }
   KDB_RETURN_IF_ERROR(it.status());
-  if (whole_tables) KDB_RETURN_IF_ERROR(remover.first_failure());
+  KDB_RETURN_IF_ERROR(remover.first_failure());
   if (number == 0) return {};
-  // The new files of an owner must get other names.
+  catalog::MetaChange change;
+  // A table id is never reused, but an owner id may be: its new files must get other names.
+  const bool whole_tables = begin.size() == storage::TablePrefix(0).size();
   const std::string counter = catalog::CounterKey(catalog::kSegmentNumberCounter);
   std::string least;
   KDB_RETURN_IF_ERROR(store.Get(Family::kMeta, counter, nullptr, &least).status());
@@ -56,8 +45,7 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
   change.batch.DeleteRange(Family::kMeta, first, last);
   change.batch.DeleteRange(Family::kMeta, catalog::SupersededPrefix(begin),
                            catalog::SupersededPrefix(end));
-  KDB_RETURN_IF_ERROR(executor->Execute(std::move(change)));
-  return stopped.ok() ? remover.first_failure() : stopped;
+  return executor->Execute(std::move(change));
 }
 
 Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,

@@ -14,8 +14,6 @@ namespace kalamdb::cold {
 // Deletes the directories, and then the records, of all parts with a scope (storage::OwnerPrefix)
 // in [begin, end). Nobody may read or flush these parts any more. Safe to call again after an
 // interruption.
-// The records of an owner go even if it fails, because a backup needs the file of each. The files that
-// are left become old files, for RemoveOldFiles.
 Status RemoveSegments(const storage::HotStore& store, Storages* storages,
                       shard::CommandExecutor* executor, const std::string& begin,
                       const std::string& end, const StopToken& stop);

@@ -36,10 +36,10 @@ struct HubDeps : AnswerDeps {
   auth::Authenticator* authenticator = nullptr;
   topics::Broker* topics = nullptr;  // null: another node of the cluster leads
   // Runs a job of that user on a worker thread; false when the queue is full.
-  std::function<bool(const std::string& user, std::function<void()>)> run_blocking;
+  std::function<bool(const std::string& user, std::function<void()>)> run_on_worker;
   // Likewise for what waits for the issuers of tokens.
   std::function<bool(const std::string& client, std::function<void()>)> run_for_issuer;
-  // After a refusal of run_blocking: calls `f` once, on any thread, when the queue has room again.
+  // After a refusal of run_on_worker: calls `f` once, on any thread, when the queue has room again.
   // False when that would never come. `f` only posts to a loop. May be empty.
   std::function<bool(std::function<void()> f)> when_worker_free;
   // In a cluster: calls `f` once, on any thread, when the store has all that any node may have

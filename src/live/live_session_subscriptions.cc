@@ -128,18 +128,19 @@ void LiveSession::BindOnWorker(SubscribeRequest request) {
   const auto finish = [this, shared](const Binding& binding) {
     EndWait([&] { FinishSubscribe(std::move(*shared), binding); });
   };
-  const bool taken = deps().run_blocking(identity_.user, [finish, shared, link = Link(),
-                                                          sources = deps().sources, who = identity_,
-                                                          now = deps().clock->WallMicros()] {
-    Binding binding = Binding::Kind::kRefused;
-    try {
-      binding = BindSubscription(sources, shared->sql,
-                                 {who.user, who.role, /*on_loop=*/false, shared->default_ns}, now);
-    } catch (const std::exception&) {
-      binding = Refusal{kSubscriptionFailed, "not enough memory; retry"};
-    }
-    link.Post([finish, binding = std::move(binding)] { finish(binding); });
-  });
+  const bool taken =
+      deps().run_on_worker(identity_.user, [finish, shared, link = Link(), sources = deps().sources,
+                                            who = identity_, now = deps().clock->WallMicros()] {
+        Binding binding = Binding::Kind::kRefused;
+        try {
+          binding =
+              BindSubscription(sources, shared->sql,
+                               {who.user, who.role, /*on_loop=*/false, shared->default_ns}, now);
+        } catch (const std::exception&) {
+          binding = Refusal{kSubscriptionFailed, "not enough memory; retry"};
+        }
+        link.Post([finish, binding = std::move(binding)] { finish(binding); });
+      });
   if (!taken) finish(Refusal{kSubscriptionFailed, "too many reads are waiting; retry"});
 }
 

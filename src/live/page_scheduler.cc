@@ -73,7 +73,7 @@ void PageScheduler::ReadOnWorker(const RowSubscriptionPtr& s, const PageRequest&
   ++reads().on_workers;
   // The worker knows the sources only; the session may be gone before it ends.
   const HubDeps& deps = session_.deps();
-  const bool queued = deps.run_blocking(
+  const bool queued = deps.run_on_worker(
       session_.user(), [this, s, request, snapshot, link = session_.Link(),
                         now = deps.clock->WallMicros(), sources = deps.sources, clock = deps.clock,
                         seconds = deps.config->execution.handler_timeout_seconds] {

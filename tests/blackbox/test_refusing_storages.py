@@ -68,8 +68,7 @@ class TestRefusingStorages(unittest.TestCase):
         take_back = self.give_away(self.volume)
         erasure = self.begin_erasure()
         self.complete("BACKUP DATABASE TO '%s'" % self.backup)
-        self.assertEqual(segments_in(self.backup), [])
-        take_back()
+        self.restart(take_back)
         self.assertEqual(ended(self.root, erasure)["status"], "completed")
         self.assertEqual(os.listdir(self.volume + "/default/t") if os.path.exists(self.volume + "/default/t") else [], [])
 

@@ -110,7 +110,7 @@ class LiveTest : public query::QueryTest {
     deps.sources = sources_;
     deps.send_memory = &send_memory_;
     deps.authenticator = authenticator_.get();
-    deps.run_blocking = [this](const std::string&, std::function<void()> job) {
+    deps.run_on_worker = [this](const std::string&, std::function<void()> job) {
       if (workers_full_) {
         ++refused_jobs_;
         return false;
@@ -118,8 +118,8 @@ class LiveTest : public query::QueryTest {
       jobs_.push_back(std::move(job));
       return true;
     };
-    deps.run_answer = [this, run = deps.run_blocking](const std::string& account,
-                                                      std::function<void()> job) {
+    deps.run_answer = [this, run = deps.run_on_worker](const std::string& account,
+                                                       std::function<void()> job) {
       if (on_run_answer_) on_run_answer_(account);
       return run(account, std::move(job));
     };
