@@ -66,6 +66,7 @@ enum class Reason : unsigned char {
   kRowTooExpensive,  // for the expression of an index or a route
   kPageOfSegments,   // the row engine declines a run whose LIMIT or OFFSET may exclude rows
   kReported,         // the shell has printed the error already
+  kOutputLost,       // the shell could not write an answer
   kQueryMemory,      // the analytical engine has reached its limit
 };
 

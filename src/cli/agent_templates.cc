@@ -96,8 +96,12 @@ set -a
 . ./.env
 set +a
 sql() { kalam --url "$KALAMDB_URL" --user "$KALAMDB_USER" "$@"; }
-found=$(sql --jsonl --command "SELECT topic_id FROM system.topics WHERE topic_id = '{{TOPIC}}'")
-[ -n "$found" ] || sql --file setup.sql
+found=$(sql --jsonl --command "SELECT routes FROM system.topics WHERE topic_id = '{{TOPIC}}'")
+case "$found" in
+  '') sql --file setup.sql ;;
+  *'"insert'*'"update'* | *'"update'*'"insert'*) ;;
+  *) echo "The topic {{TOPIC}} lacks a source. Run the ADD SOURCE statements of setup.sql, then run this again." >&2; exit 1 ;;
+esac
 echo "Ready. Start the agent with: npm run start"
 )sh";
 

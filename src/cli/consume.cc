@@ -111,7 +111,7 @@ class Consumer {
       const auto left = std::chrono::ceil<seconds>(end - client::Clock::now());
       if (left.count() <= 0) {
         context_->output.PrintNote("⏱️  Timeout reached");
-        return Status::Ok();
+        return errors == 0 ? Status::Ok() : Output::Reported();
       }
       const uint64_t wanted = options_.limit ? *options_.limit - consumed_ : kBatchMessages;
       const auto begun = client::Clock::now();
@@ -119,8 +119,7 @@ class Consumer {
       seconds wait = kPollWait;
       if (partitions_.size() > 1 || (!answered && reads_all_)) wait = seconds(0);
       // A new group must begin in all partitions at one moment, which a restart does not forget.
-      const bool begins = !answered && reads_all_ && !options_.group.empty() &&
-                          start_.kind == client::TopicStart::Kind::kLatest;
+      const bool begins = !answered && reads_all_ && !options_.group.empty();
       const Partition asked = partitions_[turn];
       const Result<client::TopicBatch> batch = AcknowledgeAndPoll(
           asked.start, static_cast<uint32_t>(std::min<uint64_t>(wanted, kBatchMessages)),
@@ -149,7 +148,9 @@ class Consumer {
         KDB_RETURN_IF_ERROR(Print(message, &partitions_[from]));
       }
       if (begins) continue;
-      partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
+      // After a restart, a group would take a later offset for its beginning, and skip what is open.
+      if (options_.group.empty())
+        partitions_[turn].start = {client::TopicStart::Kind::kOffset, batch->next_offset};
       turn = (turn + 1) % partitions_.size();
       empty_in_a_row = batch->messages.empty() && !first ? empty_in_a_row + 1 : 0;
       const bool all_empty = empty_in_a_row == partitions_.size();

@@ -36,6 +36,8 @@ namespace {
 constexpr size_t kMaxText = 4u << 20;
 // An escape that nothing follows for this long is the key.
 constexpr int kEscapeMs = 50;
+// The pieces of a paste follow each other within this time, also over a network.
+constexpr int kPasteGapMs = 150;
 constexpr std::string_view kPasteEnd = "\x1b[201~";
 
 // A terminal that is gone is noticed when keys are read.
@@ -44,6 +46,11 @@ void Show(std::string_view bytes) { static_cast<void>(WriteAll(STDOUT_FILENO, by
 bool InputIsWaiting() {
   int bytes = 0;
   return ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
+bool InputComesWithin(int millis) {
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  return poll(&input, 1, millis) > 0;
 }
 
 // Line ends as \n, no control characters but those and tabs. `dropped`: there were others.
@@ -69,10 +76,10 @@ bool IsComplete(std::string_view text, size_t cursor) {
   if (!MetaCommandIn(text).empty() || EndsWithQuit(text)) return true;
   const client::TextEnd end = client::EndOf(text);
   if (end.terminated || end.blank) return true;
-  // An empty line behind the text. If more input waits, the line is part of a paste that the
+  // An empty line behind the text. If more input follows at once, the line is part of a paste that the
   // terminal has not marked, and the rest of the statement may be its WHERE.
   return !end.open && cursor == text.size() && Trim(text.substr(text.rfind('\n') + 1)).empty() &&
-         !InputIsWaiting();
+         !InputComesWithin(kPasteGapMs);
 }
 
 }  // namespace

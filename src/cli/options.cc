@@ -282,7 +282,9 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
     return std::nullopt;
   }
   const bool other_mode = options.subscribe || options.unsubscribe || options.list_subscriptions ||
-                          options.consume || options.init_agent;
+                          options.consume || options.init_agent || options.list_instances ||
+                          options.show_credentials || options.update_credentials ||
+                          options.delete_credentials || doctor->parsed() || mcp->parsed();
   const char* const conflict =
       *file && *command                                    ? "both --file and --command"
       : (*file || *command) && other_mode                  ? "--file or --command with another mode"

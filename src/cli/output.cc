@@ -29,7 +29,8 @@ bool Write(FILE* stream, std::string_view text) {
 Status WriteFailed(std::string_view where) {
   return {ErrorCode::kInvalidInput,
           fmt::format("File error: Failed to write {}: {}", where,
-                      errno == 0 ? "some of it is lost" : std::strerror(errno))};
+                      errno == 0 ? "some of it is lost" : std::strerror(errno)),
+          Reason::kOutputLost};
 }
 
 // Opening such a path would empty the file that the caller has redirected it to.

@@ -71,16 +71,15 @@ class Lines {
   // tells whether it was pasted.
   bool Take(const std::string& line) {
     const std::string_view text = Trim(line);
-    Status status;
     if (pending_.empty() && text.empty()) return true;
-    if (pending_.empty() && !MetaCommandIn(text).empty()) return Run(context_, text, &status);
+    if (pending_.empty() && !MetaCommandIn(text).empty()) return RunText(text);
     // Scanning the whole text again after each of many lines would take minutes.
     const bool may_end = pending_.empty() || line.find(';') != std::string::npos ||
                          line.find("*/") != std::string::npos;
     if (!pending_.empty()) pending_ += '\n';
     pending_ += line;
     const client::TextEnd end = may_end ? client::EndOf(pending_) : client::TextEnd{.blank = false};
-    if (end.terminated) return Run(context_, std::exchange(pending_, {}), &status);
+    if (end.terminated) return RunText(std::exchange(pending_, {}));
     if (end.blank) {
       pending_.clear();
     } else if (pending_.size() > kMaxPending) {
@@ -93,16 +92,21 @@ class Lines {
   }
 
   // Runs what no semicolon has ended.
-  void Finish() {
-    Status status;
-    Run(context_, std::exchange(pending_, {}), &status);
-  }
+  void Finish() { RunText(std::exchange(pending_, {})); }
 
   [[nodiscard]] bool pending() const { return !pending_.empty(); }
   [[nodiscard]] bool gave_up() const { return gave_up_; }
   void Cancel() { pending_.clear(); }
 
  private:
+  bool RunText(std::string_view text) {
+    Status status;
+    const bool go_on = Run(context_, text, &status);
+    // A script must not go on to commit what it has failed to save.
+    gave_up_ = context_->piped && status.reason() == Reason::kOutputLost;
+    return go_on && !gave_up_;
+  }
+
   Context* context_;
   std::string pending_;
   bool gave_up_ = false;
@@ -164,7 +168,12 @@ class TypedShell {
   bool Take(std::string_view text) {
     if (EndsWithQuit(text)) {
       const std::string_view before = text.substr(0, text.rfind('\n'));
-      if (client::EndOf(before).terminated) Take(before);  // as a pasted script ends
+      const client::TextEnd end = client::EndOf(before);
+      if (end.terminated) {
+        Take(before);  // as a pasted script ends
+      } else if (!end.blank) {
+        PrintDiagnostic("The text did not end with a semicolon, so nothing of it has run.");
+      }
       text = "\\quit";
     }
     const std::string_view whole_command = MetaCommandIn(text);
@@ -313,7 +322,7 @@ Status RunPiped(Context* context) {
   if (std::ferror(stdin) != 0)
     return {ErrorCode::kInvalidInput, "File error: Failed to read the standard input"};
   lines.Finish();
-  return {};
+  return lines.gave_up() ? Output::Reported() : Status();
 }
 
 }  // namespace

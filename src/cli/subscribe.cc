@@ -159,7 +159,7 @@ Status Ended(const client::LiveQuery& query, std::string_view id, const Status& 
     return Output::Reported();
   }
   PrintDiagnostic("Subscription ended by server");
-  if (code == "1000" || code == "1001") return Status::Ok();
+  if (code == "1000") return Status::Ok();
   return {why.code(), fmt::format("Subscription error: {}", why.message())};
 }
 

@@ -98,6 +98,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kVectorSearchArguments:
     case Reason::kPageOfSegments:
     case Reason::kReported:
+    case Reason::kOutputLost:
     case Reason::kQueryMemory:
       break;
   }

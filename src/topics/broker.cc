@@ -294,9 +294,10 @@ Result<bool> Broker::Admit(Polls* poll) {
 }
 
 // Without a stored start, a group that has acknowledged nothing in a partition would begin there at
-// a later "latest" after a restart, or with the next leader.
+// a later "latest" after a restart, or with the next leader. An offset is not stored: one beyond the
+// end would stop the group for good.
 Status Broker::StoreStart(const Fetch& fetch) {
-  if (fetch.group.empty() || fetch.start.kind != Start::Kind::kLatest) return {};
+  if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) return {};
   shard::Command command;
   {
     const std::lock_guard lock(mutex_);
@@ -306,7 +307,7 @@ Status Broker::StoreStart(const Fetch& fetch) {
     for (const uint32_t partition : PartitionsOf(state.info, fetch.partition)) {
       KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
                            state.CursorOf(fetch.group, partition, fetch.start, Now()));
-      if (cursor->stored || !cursor->began_at_latest) continue;
+      if (cursor->stored || cursor->began_at_offset) continue;
       command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kBegin, state.info, fetch.group,
                                            partition, cursor->claims.floor()));
     }

@@ -53,7 +53,7 @@ Result<Cursor*> TopicState::CursorOf(const std::string& group, uint32_t partitio
     KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> stored,
                          log_->OffsetOf({info.id, partition}, group));
     const Claims claims(stored.value_or(OffsetOf(start, span)));
-    const Cursor fresh{claims, stored, start.kind == Start::Kind::kLatest};
+    const Cursor fresh{claims, stored, start.kind == Start::Kind::kOffset};
     cursor = &cursors_.emplace(std::pair(group, partition), fresh).first->second;
   }
   cursor->used = now;

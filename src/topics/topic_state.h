@@ -19,9 +19,9 @@ namespace kalamdb::topics {
 struct Cursor {
   Claims claims;
   std::optional<int64_t> stored;  // its offset in the store
-  bool began_at_latest = false;
-  int64_t used = 0;   // monotonic ms
-  uint64_t turn = 0;  // when a fetch of any partition last took from it
+  bool began_at_offset = false;   // such a start is not stored
+  int64_t used = 0;               // monotonic ms
+  uint64_t turn = 0;              // when a fetch of any partition last took from it
 };
 
 // What a fetch has selected, before its messages are read.

@@ -390,6 +390,12 @@ class TestKalamSubscribe(ServedCase):
                 r = subprocess.run(self.command(*args), stdout=full, stderr=subprocess.PIPE, text=True, timeout=30, env=self.environment())
             self.assertEqual((r.returncode, "Failed to write standard output" in r.stderr), (1, True), r.stderr)
 
+    def test_piped_input_ends_where_its_output_is_lost(self):
+        self.root.sql("CREATE TABLE s.kept (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.kept VALUES (1)")
+        for saves in ("\\o /dev/full\nSELECT * FROM s.kept;\n", "\\copy s.kept TO /dev/full csv\n"):
+            self.assertEqual(self.kalam(text=saves + "DELETE FROM s.kept WHERE id = 1;\n").returncode, 1)
+        self.assertEqual(self.root.rows("SELECT id FROM s.kept"), [[1]])
+
     def test_it_ends_at_its_timeout(self):
         self.root.sql("CREATE TABLE s.w (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         p = self.follow("SELECT * FROM s.w", "--subscription-timeout", "1")
@@ -497,7 +503,7 @@ class TestKalamSubscribe(ServedCase):
         command = self.command("--consume", "--topic", "s.news", "--group", "g", "--from", "earliest", "--consume-limit", "1", "--jsonl")
         with open("/dev/full", "w") as full:
             self.assertEqual(subprocess.run(command, stdout=full, stderr=subprocess.DEVNULL, env=self.environment(), timeout=60).returncode, 1)
-        self.assertEqual(self.root.rows("SELECT group_id FROM system.topic_offsets WHERE topic_id = 's.news'"), [])
+        self.assertEqual(self.root.rows("SELECT group_id FROM system.topic_offsets WHERE topic_id = 's.news' AND last_acked_offset >= 0"), [])
 
     def test_an_answer_can_ask_for_a_live_query(self):
         self.root.sql("CREATE TABLE s.q (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")

@@ -175,7 +175,8 @@ class TestKalamCommands(ServedCase):
         self.assertIn("49", self.ok("-c", "\\i '%s' -- Bob's file" % self.write("a -- b.sql", "SELECT 49")))
         self.assertEqual(self.ok("-c", "\\q now"), "Goodbye!\n")
         self.assertIn("takes one line", self.fails("-c", "\\o out.txt\nSELECT 1;"))
-        self.assertIn("with another mode", self.fails("--list-subscriptions", "-c", "SELECT 1"))
+        for mode in ("--list-subscriptions", "--show-credentials", "--update-credentials", "doctor"):
+            self.assertIn("with another mode", self.fails("-c", "SELECT 1", mode))
         self.assertIn("--url with --host or --port", self.fails("-p", "1", "-c", "SELECT 1"))
         self.assertEqual(self.ok("--csv", "-c", "\\as root SELECT 1 AS a -- note"), "a\n1\n")
         self.root.sql("CREATE USER bracket WITH PASSWORD '[a,b-Password-1]' ROLE user")
@@ -337,7 +338,7 @@ class TestKalamConsume(ServedCase):
         self.assertRegex(r.stdout.splitlines()[-1], r"^Consumed 2 message\(s\)\. Last offset: 8\. Duration: \d+\.\d\ds$")
         self.assertEqual([(path, body.get("start"), body.get("limit")) for path, body in asked],
                          [("/v1/api/topics/consume", "Earliest", 2), ("/v1/api/topics/ack", None, None),
-                          ("/v1/api/topics/consume", {"Offset": 8}, 1), ("/v1/api/topics/ack", None, None)])
+                          ("/v1/api/topics/consume", "Earliest", 1), ("/v1/api/topics/ack", None, None)])
         self.assertEqual(asked[3][1], {"topic_id": "a.t", "group_id": "g", "partition_id": 0, "upto_offset": 8,
                                        "consumer_id": asked[0][1]["consumer_id"]})
 
@@ -377,6 +378,20 @@ class TestKalamConsume(ServedCase):
         root = self.server.login()
         self.assertIn("Consumed 20 message", self.kalam("--consume", "--topic", "default.parts", "--group", "g", "--consume-limit", "20", "--consume-timeout", "20").stdout)
         self.assertEqual(root.value("SELECT sum(lag) FROM system.consumer_groups WHERE topic_id = 'default.parts'"), "0")
+
+    def test_so_does_one_that_begins_at_the_earliest(self):
+        root = self.server.login()
+        self.addCleanup(lambda: self.server.login().sql("DROP TOPIC default.early"))
+        root.sql("CREATE SHARED TABLE default.many (id INT PRIMARY KEY); CREATE TOPIC default.early PARTITIONS 4;"
+                 "ALTER TOPIC default.early ADD SOURCE default.many ON INSERT; INSERT INTO default.many SELECT g FROM generate_series(1, 40) g")
+        consume = ("--consume", "--topic", "default.early", "--group", "g", "--consume-timeout", "20", "--consume-limit")
+        self.ok(*consume, "5", "--from", "earliest")
+        self.server.stop()
+        self.server.start()
+        self.assertIn("Consumed 35 message", self.ok(*consume, "35"))
+
+    def test_a_timeout_after_an_error_is_a_failure(self):
+        self.assertEqual(self.consume(self.topic(404, 404)[0], "--group", "g", "--consume-timeout", "1").returncode, 1)
 
     def test_three_errors_in_a_row_end_it(self):
         url, asked = self.topic(404, 404, [(1, "Insert", {})], 404, 404, 404)

@@ -7,6 +7,7 @@ import threading
 import time
 import unittest
 
+from consumers import Consumer, TopicError
 from kalamdb import Live, SqlError
 from test_history import flush
 from test_jobs import wait_for
@@ -87,12 +88,17 @@ class TestBudget(MemoryTest):
             connection.close()
         self.assertEqual(delayed.getresponse().status, 200)
 
-    def test_consumer_groups_have_a_share(self):
+    def test_consumer_groups_have_a_share_and_new_ones_do_not_lock_out_one_that_is_at_work(self):
         server, root = self.start(WITH_BUDGET)
-        root.sql("CREATE TOPIC default.t PARTITIONS 256")
-        statuses = [server.request("POST", "/v1/api/topics/consume", {"topic_id": "default.t", "group_id": "%0240d" % i, "partition_id": "any", "start": "Earliest"},
-                                   {"Authorization": "Bearer " + root.token})[0] for i in range(200)]
-        self.assertEqual(statuses, [200] * 28 + [429] * 172)
+        root.sql("CREATE TOPIC default.t PARTITIONS 256; RESET CONSUMER GROUP working ON default.t TO 0")
+        consumer = Consumer(root, "default.t", "working")
+        self.addCleanup(consumer.close)
+        # Only memory holds where these groups begin, so the server cannot give their places to others.
+        for i in range(7168):
+            consumer.poll(group_id="%0240d" % i, start={"Offset": 0})
+        with self.assertRaisesRegex(TopicError, "^429"):
+            consumer.poll(group_id="new", start="Earliest")
+        self.assertEqual(consumer.offsets(partition_id="any"), [])
         self.assertLess(anonymous(server), BUDGET / 2)
 
     def test_a_row_counts_while_it_is_encoded_and_sent(self):

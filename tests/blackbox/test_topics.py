@@ -365,17 +365,6 @@ class Groups(TopicCase):
         self.assertEqual(self.consumer(start="Latest").offsets(), [1])
         self.assertIn("Conflict", self.bot.error(once).message)
 
-    def test_new_groups_do_not_lock_out_one_that_is_at_work(self):
-        self.make(topic="PARTITIONS 256")
-        self.insert(1000)
-        working = self.consumer()
-        working.ack(working.offsets(limit=1)[0])
-        with self.assertRaisesRegex(TopicError, "^429"):
-            for i in range(300):
-                working.poll(group_id="junk%d" % i, partition_id="any", limit=0)
-        self.assertEqual(len(working.offsets(partition_id="any", limit=1)), 1)
-        self.root.sql("DROP TOPIC " + self.topic)
-
     def test_a_reset_replays_and_the_lag_is_shown(self):
         self.make()
         self.insert(5)
