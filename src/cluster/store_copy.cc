@@ -297,6 +297,8 @@ class Fetch {
 Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& before,
                                int interrupt_fd) {
   Status last(ErrorCode::kUnavailable, "the configuration names no other node");
+  // Each reason is told: nodes that wait too refuse connections, which would hide the real one.
+  std::string reasons;
   for (const Peer& peer : options.peers) {
     KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
     client::HttpClient http(endpoint, QuestionTimeouts());
@@ -304,7 +306,9 @@ Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& b
     Result<std::string> leader = AskNode(options, &http, "GET", PathFor(before, kLeaderPath), {});
     if (leader.ok()) return leader;
     last = leader.status();
-    if (last.code() == ErrorCode::kInvalidOperation) break;
+    if (last.code() == ErrorCode::kInvalidOperation) return last;
+    last = last.Prefixed(reasons);
+    reasons = fmt::format("{}; ", last.message());
   }
   return last;
 }

@@ -158,6 +158,7 @@ export function Listing({title, sql, seconds = 5, actions, identity}: {
     <section>
       <h2>{title}</h2>
       <Problem text={problem} />
+      {rows && problem && <p><strong>These rows are from before the error, and may be wrong now.</strong></p>}
       {rows && <Grid caption={title} columns={visible(rows.columns)} rows={rows} identity={identity} actions={actions && (row => actions(row, again))} />}
     </section>
   );

@@ -19,6 +19,7 @@ export const isAdmin = () => db.user?.role === 'dba' || db.user?.role === 'syste
 
 export const messageOf = (error: unknown) => {
   if (!(error instanceof KalamError)) return String(error);
+  if (error.code === 'FORWARD_FAILED') return 'This node reaches no leader. A cluster needs a majority of its voters.';
   const text = error.message.replace(/^Statement 1 failed: /, '');
   const place = error.details?.match(/^line \d+, column \d+/)?.[0];
   return place ? `${text.replace(/ at Line: \d+, Column: \d+$/, '')} (${place})` : text;
