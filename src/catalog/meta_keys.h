@@ -1,16 +1,16 @@
 // Keys of Family::kMeta, one byte of kind first.
 //
-//   'N' namespace name                     -> NamespaceRecord
+//   'N' namespace name                     -> its definition (records.h)
 //   'T' table id, 4 bytes big-endian       -> TableRecord
 //   'n' namespace, escaped | table name    -> table id, 4 bytes big-endian
-//   'V' namespace, escaped | view name     -> ViewRecord
-//   'Y' namespace, escaped | type name     -> TypeRecord
+//   'V' namespace, escaped | view name     -> its definition (records.h)
+//   'Y' namespace, escaped | type name     -> its definition (records.h)
 //   'Q' namespace, escaped | sequence name -> its definition (sequence.h)
 //   'q' counter id, 8 bytes big-endian     -> how far a sequence has counted (shard/counters.h)
 //   'P' topic name                         -> its definition (topic.h)
 //   'U' user id                            -> auth's user record
 //   'E' digest of an identity elsewhere    -> id of its account; stays when that is dropped
-//   'G' storage id                         -> StorageRecord
+//   'G' storage id                         -> its definition (records.h)
 //   'A' audit id                           -> audit record
 //   'H' owner's part of a table (storage::OwnerPrefix)
 //                                          -> _seq up to which its tombstones may be gone,

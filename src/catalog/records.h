@@ -1,16 +1,16 @@
 // Stored forms of namespaces, views, types and storages. Texts are a varint length and bytes.
 //
-//   NamespaceRecord   the key holds its name
+//   A namespace; the key holds its name
 //     byte version 1 | varint created, ms | text options JSON
 //
-//   ViewRecord
+//   A view
 //     byte version 1 | varint created, ms | texts namespace, name, text, default namespace,
 //       created by | varint number of column names, texts
 //
-//   TypeRecord
+//   A type
 //     byte version 1 | varint created, ms | texts namespace, name, definition, created by
 //
-//   StorageRecord     the key holds its id
+//   A storage; the key holds its id
 //     byte version 1 | varint created, updated, ms
 //     | texts name, description, type, base directory, credentials JSON, config JSON,
 //       template for shared tables, template for user tables

@@ -1,5 +1,5 @@
-// A table as the rest of the server sees it: immutable, shared, flagged when a newer version
-// replaces it.
+// A table as the rest of the server sees it. Threads share it, and its definition never changes: a
+// newer version replaces it, and flags it as stale.
 #pragma once
 
 #include <algorithm>
@@ -28,9 +28,9 @@ inline constexpr std::string_view kLocalStorage = "local";
 struct TableOptions {
   std::string storage_id{kLocalStorage};
   bool use_user_storage = false;
-  uint32_t flush_rows = 0;              // 0: not set
-  uint32_t flush_interval_seconds = 0;  // 0: not set
-  std::string compression = "snappy";
+  uint32_t flush_rows = 0;                           // 0: not set
+  uint32_t flush_interval_seconds = 0;               // 0: not set
+  std::string compression = "snappy";                // only shown to clients; files always use zstd
   AccessLevel access_level = AccessLevel::kPrivate;  // SHARED only
   uint64_t ttl_seconds = 0;                          // STREAM only
   std::string eviction_strategy = "time_based";      // STREAM only

@@ -14,7 +14,6 @@
 namespace kalamdb::engine {
 namespace {
 
-constexpr size_t kShownSqlBytes = 1000;
 // Longer requests, with their parameters, are not planned again for system.slow_statements.
 constexpr size_t kPlannedBytes = 16 << 10;
 
@@ -250,7 +249,7 @@ void Call::ReportIfSlow(double took_millis) const {
   slow.took_millis = took_millis;
   slow.user = request.user;
   slow.ns = session.caller.ns;
-  slow.sql = sql::RedactSecrets(CutAtCharacter(request.sql, kShownSqlBytes));
+  slow.sql = sql::RedactSecrets(CutAtCharacter(request.sql, system::kShownSqlBytes));
   LogSoon([took_millis, user = slow.user, text = slow.sql](Logger* log) {
     log->Warn("sql", "slow statement, {:.0f} ms, user {}: {}", took_millis, user, text);
   });

@@ -28,7 +28,7 @@ Result<RowPlanPtr> PlanForRows(const sql::Select& select, const Sources& sources
 
 // Whether another engine could do without this error. A timeout, a cancellation or a failure of the
 // disk ends the statement. So does a wrong value, unless its row may lie outside of the page.
-bool MayBeOfEngine(const Status& error, bool page) {
+bool OtherEngineMaySucceed(const Status& error, bool page) {
   const ErrorCode code = error.code();
   return (page && code == ErrorCode::kExecution) || code == ErrorCode::kInvalidSql ||
          code == ErrorCode::kNotImplemented || code == ErrorCode::kLimit;
@@ -75,7 +75,8 @@ bool EngineFallback::TryNext(Status* outcome, PlanOptions* options, RunContext* 
     page_ = outcome->reason() == Reason::kPageOfSegments;
     return true;
   }
-  if (outcome->reason() != Reason::kQueryMemory && !(moved_ && MayBeOfEngine(*outcome, page_)))
+  if (outcome->reason() != Reason::kQueryMemory &&
+      !(moved_ && OtherEngineMaySucceed(*outcome, page_)))
     return false;
   of_analytics_ = *outcome;
   options->engine = EngineChoice::kRowOnly;

@@ -390,8 +390,8 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   record_.writes().Delete(Family::kRows, row_key_);
   record_.writes().Delete(Family::kSeqs, SeqKey(to, newest->seq()));
   if (newest->cold()) AddSuperseded(to, newest->seq());
-  // Without `replaced`, the postings, and all entries of a cold row, go with all of their owner's
-  // (OwnerEraser).
+  // Without `replaced`, the postings and all index entries of a cold row stay here. OwnerEraser then
+  // deletes all entries of the owner at once.
   const bool with_owner = w.replaced.empty();
   const std::string_view before = with_owner ? newest->bytes() : w.replaced;
   if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(before)) {

@@ -12,7 +12,7 @@ namespace kalamdb::sql {
 
 // What a statement works on.
 enum class Subject : uint8_t {
-  kOrdinary,  // rows, tables, transactions, one's own account: only the handler can judge these
+  kOrdinary,  // anybody may have it parsed; the code that runs it checks the rights
   kSettings,
   kJobs,
   kNamespaces,

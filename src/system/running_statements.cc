@@ -6,11 +6,6 @@
 #include <charconv>
 
 namespace kalamdb::system {
-namespace {
-
-constexpr size_t kShownSqlBytes = 1000;
-
-}  // namespace
 
 std::unique_ptr<RunningStatements::Listed> RunningStatements::Begin(std::string_view user,
                                                                     std::string_view ns,

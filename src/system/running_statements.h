@@ -15,6 +15,9 @@
 
 namespace kalamdb::system {
 
+// The views of running and of slow statements show this much of a text.
+inline constexpr size_t kShownSqlBytes = 1000;
+
 struct RunningStatement {
   uint64_t id = 0;
   std::string user, ns, sql;  // the beginning of the text
