@@ -35,7 +35,8 @@ Status RunScript(Context* context, console::ScriptReader* reader, const std::str
                              statement->line, path)
                      .c_str(),
                  stderr);
-      return Output::Reported();
+      if (status.reason() != Reason::kOutputLost) return Output::Reported();
+      return {status.code(), fmt::format("The output of {} is incomplete", path), status.reason()};
     }
     if (line.Due()) line.Show(Progress(*reader, statement->number, begun));
   }

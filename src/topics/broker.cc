@@ -312,7 +312,10 @@ Status Broker::StoreStart(const Fetch& fetch) {
                                            partition, cursor->claims.floor()));
     }
   }
-  return command.empty() ? Status() : deps_.executor->Execute(std::move(command)).status;
+  if (command.empty()) return {};
+  const Status stored = deps_.executor->Execute(std::move(command)).status;
+  // "Earliest" means the same later, so a full disk need not stop the fetch: the next one stores it.
+  return fetch.start.kind == Start::Kind::kEarliest ? Status() : stored;
 }
 
 Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,

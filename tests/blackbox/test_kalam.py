@@ -392,7 +392,8 @@ class TestKalamSubscribe(ServedCase):
 
     def test_piped_input_ends_where_its_output_is_lost(self):
         self.root.sql("CREATE TABLE s.kept (id INT PRIMARY KEY) WITH (TYPE = 'SHARED'); INSERT INTO s.kept VALUES (1)")
-        for saves in ("\\o /dev/full\nSELECT * FROM s.kept;\n", "\\copy s.kept TO /dev/full csv\n"):
+        for saves in ("\\o /dev/full\nSELECT * FROM s.kept;\n", "\\copy s.kept TO /dev/full csv\n",
+                      "\\o /dev/full\n\\i %s\n" % self.write("saves.sql", "SELECT * FROM s.kept;")):
             self.assertEqual(self.kalam(text=saves + "DELETE FROM s.kept WHERE id = 1;\n").returncode, 1)
         self.assertEqual(self.root.rows("SELECT id FROM s.kept"), [[1]])
 

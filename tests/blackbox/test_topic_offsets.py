@@ -1,4 +1,5 @@
 """No wire moves the offset of a group over a message that nobody got, and all of them mean the same by an acknowledgement."""
+import resource
 import unittest
 
 from consumers import Consumer
@@ -45,6 +46,13 @@ class Offsets(unittest.TestCase):
         live.send({"type": "topic_ack", "subscription_id": "w", "upto_offset": 2})
         self.assertEqual(next(m for m in iter(lambda: queue.get(timeout=30), None) if m["type"] != "topic_batch")["type"], "error")
         self.assertEqual(self.offsets(), [0, 0])
+
+    def test_a_disk_that_refuses_writes_does_not_stop_a_group_at_the_earliest(self):
+        self.start(3)
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+        self.root.error("INSERT INTO a.t VALUES (0)")
+        self.assertEqual(len(self.root.rows("CONSUME FROM a.t GROUP g FROM EARLIEST")), 3)
+        resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
 
     def test_a_group_that_is_dropped_during_a_wait_keeps_its_new_start(self):
         self.start(3)
