@@ -89,7 +89,7 @@ TEST_F(ReturnOfFiles, TheNextServerOnlyMovesThemIfItHasATrash) {
   ASSERT_TRUE(Return(RestoredFiles(restored_)).ok());
   const RestoredFiles next(restored_, temp_.path() + "/trash");
   EXPECT_FALSE(next.pending() || next.DirectoryWith("bucket", "t/a"));
-  EXPECT_EQ(ListFilesBelow(temp_.path() + "/trash")->size(), 2U);  // with the mark
+  EXPECT_EQ(ListFilesBelow(temp_.path() + "/trash")->size(), 4U);  // with three marks
 }
 
 }  // namespace
