@@ -296,21 +296,21 @@ class Fetch {
 
 Result<std::string> FindLeader(const NodeOptions& options, const ReplicaState& before,
                                int interrupt_fd) {
-  Status last(ErrorCode::kUnavailable, "the configuration names no other node");
-  // Each reason is told: nodes that wait too refuse connections, which would hide the real one.
-  std::string reasons;
+  if (options.peers.empty())
+    return Status(ErrorCode::kUnavailable, "the configuration names no other node");
+  // It has the reason of each peer. Nodes that wait too refuse connections, and that alone would hide
+  // the real one.
+  Status failed;
   for (const Peer& peer : options.peers) {
     KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, client::ParseServerUrl(peer.address));
     client::HttpClient http(endpoint, QuestionTimeouts());
     http.SetInterrupt(interrupt_fd);
     Result<std::string> leader = AskNode(options, &http, "GET", PathFor(before, kLeaderPath), {});
-    if (leader.ok()) return leader;
-    last = leader.status();
-    if (last.code() == ErrorCode::kInvalidOperation) return last;
-    last = last.Prefixed(reasons);
-    reasons = fmt::format("{}; ", last.message());
+    if (leader.ok() || leader.code() == ErrorCode::kInvalidOperation) return leader;
+    failed = failed.ok() ? leader.status()
+                         : leader.status().Prefixed(fmt::format("{}; ", failed.message()));
   }
-  return last;
+  return failed;
 }
 
 CopySource::CopySource(CopySourceDeps deps)

@@ -158,7 +158,7 @@ void Subscriptions::Follow(const std::string& uri, Watch* watch) {
   const int stop = watch->stop->fd();
   for (;;) {
     const Result<std::optional<Step>> step = watch->table.Next(client::kNoDeadline);
-    if (!step.ok() && !PauseUntil(client::Clock::now(), stop)) return;
+    if (!step.ok() && watch->stop->raised()) return;
     const std::string token = account_.token();
     const bool awaits_token = step.code() == ErrorCode::kUnauthorized && listen_id_.is_null();
     watch->ended = !step.ok() && !awaits_token;
