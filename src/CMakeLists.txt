@@ -91,7 +91,8 @@ kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
-  kdb_room(analytics DEPS query libduckdb SELDOM "write_.*" "duckdb_(database|engine|spelling)" "aggregate_.*" cold_scan explain
+  kdb_room(analytics DEPS query libduckdb SELDOM "write_.*" ".*_spelling" "duckdb_(database|engine)" aggregate_call casts cold_scan
+           evaluated_calls explain fragment planning_size
            interval_arithmetic limit_parameters repeated_operands run_watch scope semi_joins vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   foreach(room libduckdb analytics)

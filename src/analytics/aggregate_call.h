@@ -10,7 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "analytics/sql_writer.h"
+#include "analytics/fragment.h"
+#include "expr/functions.h"
 
 namespace kalamdb::analytics {
 

@@ -1,5 +1,6 @@
 #include "analytics/aggregate_spelling.h"
 
+#include "analytics/call_spelling.h"
 #include "analytics/duckdb_functions.h"
 #include "base/ascii.h"
 

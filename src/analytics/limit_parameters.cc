@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "analytics/sql_writer.h"
+#include "analytics/planning_size.h"
 #include "base/whole_number.h"
 #include "types/convert.h"
 

@@ -1,7 +1,6 @@
 // Resolving names of a query from the inside out.
 #include "analytics/scope.h"
 
-#include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
 #include "sql/qualifier.h"
@@ -198,6 +197,24 @@ size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
   if (position == 0) return 0;
   const Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
   return input.ok() && input->local ? 0 : position;
+}
+
+void NameOutputs(std::vector<ScopeColumn>* columns) {
+  DistinctNames names;
+  for (ScopeColumn& column : *columns) {
+    const std::string wanted = column.name.empty() ? "column" : column.name;
+    column.sql = QuoteIdentifier(names.Take(ColumnName(wanted)));
+  }
+}
+
+Status RenameColumns(const std::vector<std::string>& names, std::string_view relation,
+                     std::vector<ScopeColumn>* columns) {
+  if (names.size() > columns->size()) {
+    return InvalidSql(fmt::format("\"{}\" has {} columns available but {} columns specified",
+                                  relation, columns->size(), names.size()));
+  }
+  for (size_t i = 0; i < names.size(); ++i) (*columns)[i].name = names[i];
+  return Status::Ok();
 }
 
 }  // namespace kalamdb::analytics

@@ -166,4 +166,19 @@ size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& column
 size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
                              const std::vector<ScopeColumn>& columns);
 
+// Hands out unique names: a name that is already taken gets a number appended.
+class DistinctNames {
+ public:
+  std::string Take(const std::string& wanted);
+
+ private:
+  // How often each name was requested. Like DuckDB, it ignores ASCII case.
+  std::map<std::string, int> taken_;
+};
+// Gives the outputs of a query distinct names for DuckDB.
+void NameOutputs(std::vector<ScopeColumn>* columns);
+// Gives the first columns of a relation the names of its column aliases.
+Status RenameColumns(const std::vector<std::string>& names, std::string_view relation,
+                     std::vector<ScopeColumn>* columns);
+
 }  // namespace kalamdb::analytics

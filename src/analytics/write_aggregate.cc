@@ -2,7 +2,10 @@
 #include <utility>
 
 #include "analytics/aggregate_spelling.h"
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
+#include "analytics/evaluated_calls.h"
+#include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
@@ -65,25 +68,8 @@ Status CheckClauses(const sql::Expr& e, const expr::FunctionInfo& function, cons
   return {};
 }
 
-}  // namespace
-
-OrderKey OrderKey::Of(const sql::OrderItem& item) {
-  const query::SortKey key = query::SortKey::Of(item);
-  return {.descending = key.descending, .nulls_first = key.nulls_first};
-}
-
-std::string OrderKey::Direction() const {
-  return fmt::format("{} NULLS {}", descending ? "DESC" : "ASC", nulls_first ? "FIRST" : "LAST");
-}
-
-std::string OrderBy(const std::vector<OrderKey>& keys) {
-  std::string sql;
-  for (const OrderKey& key : keys) {
-    sql += fmt::format("{}{} {}", sql.empty() ? "ORDER BY " : ", ", key.sql, key.Direction());
-  }
-  return sql;
-}
-
+// DuckDB also computes an aggregate's operands for the rows that its filter excludes. This gives
+// `value` in a form that is computed only where `filter` holds. An empty filter changes nothing.
 std::string Guarded(std::string_view filter, const Fragment& value, const sql::Expr& written) {
   if (filter.empty()) return value.sql;
   if (!NamesColumns(written) && !IsVolatile(written) && !query::ContainsAggregate(written)) {
@@ -92,7 +78,8 @@ std::string Guarded(std::string_view filter, const Fragment& value, const sql::E
   return OnlyIf(filter, value);
 }
 
-void SqlWriter::WriteJsonArguments(const sql::Expr& call, Args* args) {
+// Key and value of the JSON aggregates as JSON texts, by our own TO_JSON.
+void WriteJsonArguments(const sql::Expr& call, Args* args) {
   const DataType text = DataType::Of(TypeKind::kText);
   const auto as_json = [&](const Fragment& arg) {
     return EvaluatedCall(WithMarks("to_json", {&call}, {arg}), {arg.sql}, text,
@@ -107,9 +94,11 @@ void SqlWriter::WriteJsonArguments(const sql::Expr& call, Args* args) {
                      text);
 }
 
-Result<SqlWriter::Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
-                                                           const expr::FunctionInfo& function,
-                                                           const Scope& scope) {
+}  // namespace
+
+Result<Args> SqlWriter::WriteAggregateArguments(const sql::Expr& e,
+                                                const expr::FunctionInfo& function,
+                                                const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   if (e.name == "mode" && e.over != nullptr && !args.empty() && args[0].Is(TypeKind::kList)) {
     return NotImplemented("mode of arrays takes no OVER");  // it could not be interrupted

@@ -17,7 +17,50 @@ void SplitAnd(const sql::Expr& e, std::vector<const sql::Expr*>* out) {
   out->push_back(&e);
 }
 
-}  // namespace
+// Whether `e` names columns of one relation only, whose name is kept in `relation`.
+bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation) {
+  if (e.kind == sql::ExprKind::kSubquery) return false;
+  if (e.kind == sql::ExprKind::kColumn) {
+    const Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+    if (!resolved.ok() || !resolved->local) return false;
+    // "t"."c"
+    const std::string name = resolved->column.sql.substr(0, resolved->column.sql.find("\".\""));
+    if (!relation->empty() && *relation != name) return false;
+    *relation = name;
+    return true;
+  }
+  return sql::AllChildren(
+      e, [&](const sql::Expr& child) { return OfOneRelation(child, scope, relation); });
+}
+
+// Whether a condition compares columns of one table with those of another.
+bool JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
+  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2) return false;
+  bool comparison = false;
+  for (std::string_view op : {"=", "<", "<=", ">", ">="}) comparison |= conjunct.name == op;
+  std::string left, right;
+  return comparison && OfOneRelation(*conjunct.args[0], scope, &left) &&
+         OfOneRelation(*conjunct.args[1], scope, &right) && !left.empty() && !right.empty() &&
+         left != right;
+}
+
+// The scan whose columns are all that `expr` names; false when there are several, none, or
+// subqueries.
+bool SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
+  if (e.kind == sql::ExprKind::kSubquery || e.kind == sql::ExprKind::kStar || e.over != nullptr ||
+      e.filter != nullptr || e.within_group || !e.order_by.empty()) {
+    return false;
+  }
+  if (e.kind == sql::ExprKind::kColumn) {
+    Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
+    if (!resolved.ok() || !resolved->local || resolved->column.scan < 0) return false;
+    if (*scan >= 0 && *scan != resolved->column.scan) return false;
+    *scan = resolved->column.scan;
+    return true;
+  }
+  return sql::AllChildren(e,
+                          [&](const sql::Expr& child) { return SingleScan(child, scope, scan); });
+}
 
 bool MayFail(const sql::Expr& e) {
   static constexpr std::string_view kSafe[] = {"and",
@@ -67,6 +110,8 @@ bool MayFail(const sql::Expr& e) {
   }
   return sql::AnyChild(e, MayFail);
 }
+
+}  // namespace
 
 // AND and OR go from left to right, and no further once the result is settled. DuckDB evaluates all
 // operands, for all rows.
@@ -157,31 +202,6 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   return sql;
 }
 
-bool SqlWriter::JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
-  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2) return false;
-  bool comparison = false;
-  for (std::string_view op : {"=", "<", "<=", ">", ">="}) comparison |= conjunct.name == op;
-  std::string left, right;
-  return comparison && OfOneRelation(*conjunct.args[0], scope, &left) &&
-         OfOneRelation(*conjunct.args[1], scope, &right) && !left.empty() && !right.empty() &&
-         left != right;
-}
-
-bool SqlWriter::OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation) {
-  if (e.kind == sql::ExprKind::kSubquery) return false;
-  if (e.kind == sql::ExprKind::kColumn) {
-    const Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
-    if (!resolved.ok() || !resolved->local) return false;
-    // "t"."c"
-    const std::string name = resolved->column.sql.substr(0, resolved->column.sql.find("\".\""));
-    if (!relation->empty() && *relation != name) return false;
-    *relation = name;
-    return true;
-  }
-  return sql::AllChildren(
-      e, [&](const sql::Expr& child) { return OfOneRelation(child, scope, relation); });
-}
-
 bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
                          const std::vector<Relation*>& candidates) {
   int scan = -1;
@@ -211,12 +231,6 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   return !source.cold;
 }
 
-EqualSide EqualSide::Of(const TableColumn& found, const std::vector<Relation*>& droppable) {
-  if (found.relation == nullptr) return {};
-  return {ScanColumn{static_cast<size_t>(found.relation->scan), found.ordinal},
-          std::ranges::count(droppable, found.relation) != 0};
-}
-
 void SqlWriter::NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written,
                               const Scope& scope, const std::vector<Relation*>& candidates) {
   const auto side = [&](size_t i) {
@@ -240,22 +254,6 @@ void SqlWriter::NoteSemiJoins(const EqualSide& a, const EqualSide& b) {
       continue;
     if (CanSemiJoin(join, statement_.scans)) joins.push_back(join);
   }
-}
-
-bool SqlWriter::SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
-  if (e.kind == sql::ExprKind::kSubquery || e.kind == sql::ExprKind::kStar || e.over != nullptr ||
-      e.filter != nullptr || e.within_group || !e.order_by.empty()) {
-    return false;
-  }
-  if (e.kind == sql::ExprKind::kColumn) {
-    Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
-    if (!resolved.ok() || !resolved->local || resolved->column.scan < 0) return false;
-    if (*scan >= 0 && *scan != resolved->column.scan) return false;
-    *scan = resolved->column.scan;
-    return true;
-  }
-  return sql::AllChildren(e,
-                          [&](const sql::Expr& child) { return SingleScan(child, scope, scan); });
 }
 
 }  // namespace kalamdb::analytics

@@ -1,9 +1,14 @@
-// Expressions: columns, literals, comparisons, CASE and casts. Arithmetic stands in
-// write_arithmetic.cc.
+// Expressions: columns, literals, operators and CASE.
 #include <cmath>
 #include <utility>
 
+#include "analytics/arithmetic_spelling.h"
+#include "analytics/array_spelling.h"
+#include "analytics/call_spelling.h"
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
+#include "analytics/evaluated_calls.h"
+#include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
 #include "binder/binder.h"
@@ -98,9 +103,9 @@ Result<Fragment> SqlWriter::WriteExpr(const sql::Expr& e, const Scope& scope) {
   if (++depth_ > expr::kMaxDepth || ++expression_depth_ > kMaxExpressionDepth) {
     return InvalidSql("Expression is nested too deeply");
   }
-  ++expressions_;
-  if (e.kind == sql::ExprKind::kOperator || e.kind == sql::ExprKind::kCall) ++operations_;
-  KDB_RETURN_IF_ERROR(CheckSize().At(e.location));
+  ++size_.expressions;
+  if (e.kind == sql::ExprKind::kOperator || e.kind == sql::ExprKind::kCall) ++size_.operations;
+  KDB_RETURN_IF_ERROR(size_.Check().At(e.location));
   const bool outside = std::exchange(tainted_, false);
   Operands others = std::exchange(operands_, {});
   Result<Fragment> written = WriteNode(e, scope);
@@ -143,8 +148,7 @@ ValueShape SqlWriter::ShapeOf(const sql::Expr& e, const Fragment& written) const
   return shape;
 }
 
-Result<SqlWriter::Args> SqlWriter::WriteArgs(const std::vector<sql::ExprPtr>& args,
-                                             const Scope& scope) {
+Result<Args> SqlWriter::WriteArgs(const std::vector<sql::ExprPtr>& args, const Scope& scope) {
   Args written;
   written.reserve(args.size());
   for (const sql::ExprPtr& arg : args) {
@@ -184,7 +188,10 @@ Result<Fragment> SqlWriter::WriteNode(const sql::Expr& e, const Scope& scope) {
       return Fragment::Of(sql + ")");
     }
     case sql::ExprKind::kInterval:
-      if (!e.args.empty()) return WriteIntervalCast(*e.args[0], scope);
+      if (!e.args.empty()) {
+        KDB_ASSIGN_OR_RETURN(const Fragment value, WriteExpr(*e.args[0], scope));
+        return CastToInterval(value);
+      }
       KDB_RETURN_IF_ERROR(ParseInterval(e.text).status());
       return AsInterval(Fragment::Of(QuoteText(e.text), Text()));
     case sql::ExprKind::kExtract: {
@@ -323,8 +330,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       if (output->uses_outer && scope.parent != nullptr && scope.parent->level != nullptr)
         ++scope.parent->level->column_uses;
       if (output->uses_own) ++scope.level->column_uses;
-      expressions_ += output->sql.size() / kBytesPerExpression;
-      KDB_RETURN_IF_ERROR(CheckSize());
+      KDB_RETURN_IF_ERROR(size_.AddCopy(output->sql.size()));
       tainted_ = tainted_ || output->masked;
       Fragment fragment = Fragment::Of("(" + output->sql + ")", output->type);
       fragment.interval = output->interval;
@@ -505,28 +511,6 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   return WriteArithmetic(op, e, std::move(args));
 }
 
-// The result has the type of the first operand, which DuckDB computes twice.
-Result<Fragment> SqlWriter::WriteNullIf(const sql::Expr& e, Args args, const Scope& scope) {
-  const std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
-  Unify(asts, &args);
-  const std::optional<Result<DataType>> known = RowEngineType(e.name, asts, args);
-  if (known && !known->ok()) return known->status();
-  // DuckDB would bring a number beside a FLOAT to that.
-  if (args[0].Is(TypeKind::kFloat) != args[1].Is(TypeKind::kFloat) && args[0].type &&
-      args[1].type && IsNumeric(args[0].type->kind) && IsNumeric(args[1].type->kind)) {
-    args[1] = Cast(args[1], DataType::Of(TypeKind::kDouble), false);
-  }
-  RepeatedOperands operands(e, scope);
-  for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
-  if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
-  const Fragment& value = args[0];
-  std::string sql = fmt::format("nullif({}, {})", AsBranch(value), AsBranch(args[1]));
-  sql = OfBranches(operands.Wrap(std::move(sql)), value.type);
-  if (value.interval) return Fragment::Interval(std::move(sql));
-  if (known && !value.Is(TypeKind::kList)) return WithType(std::move(sql), **known);
-  return Fragment::Of(std::move(sql), value.type);
-}
-
 Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   std::string operand;
@@ -558,8 +542,8 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
   std::string sql = "(CASE ";
   // DuckDB computes the operand for each WHEN.
   constexpr size_t kBytesPerCopy = 4 * kBytesPerExpression;  // a long operand is mostly one literal
-  expressions_ += args.size() / 2 * (operand.size() / kBytesPerCopy);
-  KDB_RETURN_IF_ERROR(CheckSize());
+  size_.expressions += args.size() / 2 * (operand.size() / kBytesPerCopy);
+  KDB_RETURN_IF_ERROR(size_.Check());
   RepeatedOperands once(e, scope);
   if (e.operand != nullptr)
     sql += (IsVolatile(*e.operand) ? once.Add(operand, *e.operand) : operand) + " ";

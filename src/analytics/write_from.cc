@@ -2,6 +2,8 @@
 // table can decide by itself is taken out of WHERE and ON and evaluated while the table is scanned.
 #include <utility>
 
+#include "analytics/call_spelling.h"
+#include "analytics/casts.h"
 #include "analytics/cold_scan.h"
 #include "analytics/sql_writer.h"
 #include "analytics/vector_search.h"
@@ -40,37 +42,6 @@ std::string SqlWriter::UniqueName(std::string_view wanted) {
   constexpr size_t kMostBytes = 24;
   const std::string name = wanted.empty() ? "t" : AsciiLower(CutAtCharacter(wanted, kMostBytes));
   return fmt::format("{}#{}", name, ++relations_named_);
-}
-
-Status SqlWriter::CheckSize() const {
-  if (tables_ > kMaxTables) {
-    return InvalidSql(
-        fmt::format("Query reads more than {} tables; a WITH query counts wherever it is named, "
-                    "and a subquery without tables as one",
-                    kMaxTables));
-  }
-  if (operations_ > kMaxOperations) {
-    return InvalidSql(fmt::format("Query has more than {} operators and calls", kMaxOperations));
-  }
-  if (expressions_ > kMaxExpressions) {
-    return InvalidSql(fmt::format("Query has more than {} columns and values", kMaxExpressions));
-  }
-  if (with_queries_ * (expressions_ + kExpressionsPerOperation * operations_) >
-      kMaxCopiedExpressions) {
-    return InvalidSql("Query has too many WITH queries for its size");
-  }
-  return Status::Ok();
-}
-
-Status SqlWriter::CheckFrom(const TableCount& tables, size_t columns) {
-  if (tables.joined > kMaxJoinedTables) {
-    return InvalidSql(fmt::format("Query joins more than {} tables", kMaxJoinedTables));
-  }
-  if (columns > kMaxFromColumns) {
-    return InvalidSql(
-        fmt::format("The tables of a query have more than {} columns", kMaxFromColumns));
-  }
-  return Status::Ok();
 }
 
 Status SqlWriter::WriteFrom(const sql::Select& select, Scope* scope, std::string* sql,
@@ -119,11 +90,11 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableRef(const sql::TableRef& table,
 // `relation.columns[i].sql` are bare quoted names on entry.
 Result<SqlWriter::FromItem> SqlWriter::AddRelation(Relation relation, const sql::TableRef& table,
                                                    std::string sql, const TableCount& tables) {
-  tables_ += tables.all;
+  size_.tables += tables.all;
   for (const ScopeColumn& column : relation.columns) {
-    expressions_ += column.name.size() / kNameBytesPerExpression;
+    size_.expressions += column.name.size() / kNameBytesPerExpression;
   }
-  KDB_RETURN_IF_ERROR(CheckSize());
+  KDB_RETURN_IF_ERROR(size_.Check());
   const std::string alias = QuoteIdentifier(UniqueName(relation.alias));
   for (ScopeColumn& column : relation.columns) column.sql = alias + "." + column.sql;
   relation.renamed = !table.column_aliases.empty();
@@ -153,7 +124,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
           visible.parent != nullptr && visible.parent->common_tables.contains(table.table);
       const std::string& sql =
           is_own || common->written_out.empty() ? common->sql : common->written_out;
-      expressions_ += sql.size() / kBytesPerExpression;
+      size_.expressions += sql.size() / kBytesPerExpression;
       return AddRelation(std::move(relation), table, sql, common->tables);
     }
   }
@@ -212,7 +183,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteDerived(const sql::TableRef& table,
   relation.aliased = true;
   relation.columns = std::move(query.columns);
   // Its tables were counted when they were written.
-  tables_ -= query.tables.all;
+  size_.tables -= query.tables.all;
   return AddRelation(std::move(relation), table,
                      (table.lateral ? "LATERAL (" : "(") + query.sql + ")", query.tables);
 }
@@ -424,8 +395,7 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     KDB_RETURN_IF_ERROR(AlignPair("=", {&column, &column}, &pair));
     on += fmt::format("({} = {})", pair[0].sql, pair[1].sql);
     // After FULL joins a merged column names those of all tables before.
-    expressions_ += (l->sql.size() + r->sql.size()) / kBytesPerExpression;
-    KDB_RETURN_IF_ERROR(CheckSize());
+    KDB_RETURN_IF_ERROR(size_.AddCopy(l->sql.size() + r->sql.size()));
     NoteSemiJoins(EqualSide::Of(FindTableColumn(left.relations, *l), candidates),
                   EqualSide::Of(FindTableColumn(right.relations, *r), candidates));
     ScopeColumn merged = kind == sql::JoinKind::kRight ? *r : *l;

@@ -66,18 +66,4 @@ std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& s
   return sql;
 }
 
-// A result that nobody ordered comes by the key of the first stored table that shows it, else by
-// `_seq` of one without key.
-void SqlWriter::AppendDefaultOrder(const std::vector<ScopeColumn>& columns, std::string* sql) {
-  size_t position = 0;
-  for (size_t i = 0; i < columns.size(); ++i) {
-    if (columns[i].order == OrderRole::kKey) {
-      position = i + 1;
-      break;
-    }
-    if (columns[i].order == OrderRole::kSeqWithoutKey && position == 0) position = i + 1;
-  }
-  if (position != 0) *sql += fmt::format(" ORDER BY {} ASC NULLS LAST", position);
-}
-
 }  // namespace kalamdb::analytics

@@ -71,7 +71,7 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
                     [&](const std::string& name) { return SameName(column.name, name); });
     if (left_out || (column.system && scope.level->declared_columns)) continue;
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", items->size() + 1));
-    expressions_ += 1 + column.name.size() / kNameBytesPerExpression;
+    size_.expressions += 1 + column.name.size() / kNameBytesPerExpression;
     Fragment item;
     item.sql = column.sql;
     item.type = column.type;
@@ -83,14 +83,6 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
     columns->back().scan = -1;
   }
   return Status::Ok();
-}
-
-void SqlWriter::NameOutputs(std::vector<ScopeColumn>* columns) {
-  DistinctNames names;
-  for (ScopeColumn& column : *columns) {
-    const std::string wanted = column.name.empty() ? "column" : column.name;
-    column.sql = QuoteIdentifier(names.Take(ColumnName(wanted)));
-  }
 }
 
 }  // namespace kalamdb::analytics

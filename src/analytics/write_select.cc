@@ -1,7 +1,9 @@
 // Queries: SELECT, VALUES, set operations and what stands behind them.
 #include <utility>
 
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
+#include "analytics/evaluated_calls.h"
 #include "analytics/limit_parameters.h"
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
@@ -100,6 +102,20 @@ bool ReadsSortedSubquery(const sql::Select& select) {
          !joins(select.where) && std::ranges::none_of(select.items, joins, &sql::SelectItem::expr);
 }
 
+// A result that nobody ordered comes by the key of the first stored table that shows it, else by
+// `_seq` of one without key.
+void AppendDefaultOrder(const std::vector<ScopeColumn>& columns, std::string* sql) {
+  size_t position = 0;
+  for (size_t i = 0; i < columns.size(); ++i) {
+    if (columns[i].order == OrderRole::kKey) {
+      position = i + 1;
+      break;
+    }
+    if (columns[i].order == OrderRole::kSeqWithoutKey && position == 0) position = i + 1;
+  }
+  if (position != 0) *sql += fmt::format(" ORDER BY {} ASC NULLS LAST", position);
+}
+
 }  // namespace
 
 // A recursive query shows only in its second term that the first one needs wider types. The
@@ -143,9 +159,9 @@ Result<AnalyticalStatement> SqlWriter::WriteOnce(const sql::Select& select) {
 Result<SqlWriter::Query> SqlWriter::WriteQuery(const sql::Select& select, const Scope* outer,
                                                Rows rows) {
   if (++depth_ > kMaxQueryDepth) return InvalidSql("Query is nested too deeply");
-  ++operations_;
-  KDB_RETURN_IF_ERROR(CheckSize());
-  const size_t tables_before = tables_;
+  ++size_.operations;
+  KDB_RETURN_IF_ERROR(size_.Check());
+  const size_t tables_before = size_.tables;
   const int depth_before = std::exchange(expression_depth_, 0);
   Scope scope;
   scope.parent = outer;
@@ -155,7 +171,7 @@ Result<SqlWriter::Query> SqlWriter::WriteQuery(const sql::Select& select, const 
   KDB_ASSIGN_OR_RETURN(Query query, WriteBody(select, scope, rows));
   query.sql = with + query.sql;
   expression_depth_ = depth_before;
-  query.tables.all = std::max<size_t>(tables_ - tables_before, 1);
+  query.tables.all = std::max<size_t>(size_.tables - tables_before, 1);
   query.tables.joined = std::max<size_t>(query.tables.joined, 1);
   --depth_;
   return query;
@@ -386,8 +402,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
       } else {
         KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
       }
-      expressions_ += text.size() / kBytesPerExpression;
-      KDB_RETURN_IF_ERROR(CheckSize());
+      KDB_RETURN_IF_ERROR(size_.AddCopy(text.size()));
       query.sql += (i > 0 ? ", " : "") + text;
     }
     query.sql += ") ";
@@ -409,7 +424,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     having = written.sql;
   }
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
-  KDB_RETURN_IF_ERROR(CheckSize());
+  KDB_RETURN_IF_ERROR(size_.Check());
   // Without count(*), DuckDB may lose the one group of a correlated subquery that has no rows.
   if (!level.groups && (level.own_aggregates || !having.empty()) && !watch.UsedLevels().empty()) {
     having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
@@ -488,8 +503,8 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
         std::string text;
         if (position != 0) {
           text = NoPosition(items[position - 1].sql);
-          expressions_ += 1 + text.size() / kBytesPerExpression;
-          KDB_RETURN_IF_ERROR(CheckSize());
+          size_.expressions += 1 + text.size() / kBytesPerExpression;
+          KDB_RETURN_IF_ERROR(size_.Check());
         } else {
           KDB_ASSIGN_OR_RETURN(text, WriteKey(*group.sets[s][k], scope));
         }

@@ -1,56 +1,15 @@
 // Subqueries: those that may be joined, and in expressions EXISTS, a value, an array, IN, ANY and ALL.
 #include <utility>
 
+#include "analytics/casts.h"
 #include "analytics/sql_writer.h"
 
 namespace kalamdb::analytics {
-
-// DuckDB passes the range of a join's keys on to the scans below, also through LIMIT and DISTINCT
-// ON, which then choose among the wrong rows (duckdb#22924). It stops at a computed column, and
-// passes no range of intervals or nested values.
-Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, const Scope* outer,
-                                                  Rows rows) {
-  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(select, outer, rows));
-  if (select.limit == nullptr && select.offset == nullptr && select.distinct_on.empty())
-    return query;
-  std::vector<std::string> outputs;
-  for (const ScopeColumn& column : query.columns) {
-    const bool plain = column.interval || column.shape.levels != 0 || column.shape.embeddings ||
-                       column.type == DataType();
-    outputs.push_back(plain ? column.sql : fmt::format("[{0}][1] AS {0}", column.sql));
-  }
-  expressions_ += outputs.size();
-  query.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(outputs, ", "), query.sql,
-                          QuoteIdentifier(UniqueName("chosen")));
-  return query;
-}
-
-// For each member of a row: it and its column of `query`, in the types in which they are compared.
-// `alias` names the query.
-Result<std::vector<SqlWriter::Args>> SqlWriter::AlignRow(const sql::Expr& row, std::string_view op,
-                                                         const Query& query,
-                                                         const std::string& alias,
-                                                         const Scope& scope) {
-  if (row.args.size() != query.columns.size()) {
-    return InvalidSql("subquery has another number of columns than the row before it");
-  }
-  KDB_ASSIGN_OR_RETURN(const Args members, WriteArgs(row.args, scope));
-  std::vector<Args> pairs;
-  for (size_t i = 0; i < members.size(); ++i) {
-    sql::Expr column;
-    column.kind = sql::ExprKind::kColumn;
-    const ScopeColumn& other = query.columns[i];
-    Args& pair = pairs.emplace_back(
-        Args{members[i], Fragment::Of(fmt::format("{}.{}", alias, other.sql), other.type)});
-    KDB_RETURN_IF_ERROR(AlignPair(op, {row.args[i].get(), &column}, &pair));
-  }
-  return pairs;
-}
+namespace {
 
 // (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
-Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_view op,
-                                               const std::vector<Args>& pairs,
-                                               const std::string& from) {
+Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op,
+                                    const std::vector<Args>& pairs, const std::string& from) {
   const auto compare = [&](std::string_view how, size_t i) {
     return fmt::format("({} {} {})", pairs[i][0].sql, how, pairs[i][1].sql);
   };
@@ -68,6 +27,49 @@ Result<Fragment> SqlWriter::WriteRowQuantified(const sql::Expr& e, std::string_v
                   "CAST(NULL AS BOOLEAN) ELSE {2} END FROM (SELECT {3} AS same FROM {4}))",
                   any ? "" : "NOT ", any ? "TRUE" : "FALSE", any ? "FALSE" : "TRUE", same, from),
       DataType::Of(TypeKind::kBoolean));
+}
+
+}  // namespace
+
+// DuckDB passes the range of a join's keys on to the scans below, also through LIMIT and DISTINCT
+// ON, which then choose among the wrong rows (duckdb#22924). It stops at a computed column, and
+// passes no range of intervals or nested values.
+Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, const Scope* outer,
+                                                  Rows rows) {
+  KDB_ASSIGN_OR_RETURN(Query query, WriteQuery(select, outer, rows));
+  if (select.limit == nullptr && select.offset == nullptr && select.distinct_on.empty())
+    return query;
+  std::vector<std::string> outputs;
+  for (const ScopeColumn& column : query.columns) {
+    const bool plain = column.interval || column.shape.levels != 0 || column.shape.embeddings ||
+                       column.type == DataType();
+    outputs.push_back(plain ? column.sql : fmt::format("[{0}][1] AS {0}", column.sql));
+  }
+  size_.expressions += outputs.size();
+  query.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(outputs, ", "), query.sql,
+                          QuoteIdentifier(UniqueName("chosen")));
+  return query;
+}
+
+// For each member of a row: it and its column of `query`, in the types in which they are compared.
+// `alias` names the query.
+Result<std::vector<Args>> SqlWriter::AlignRow(const sql::Expr& row, std::string_view op,
+                                              const Query& query, const std::string& alias,
+                                              const Scope& scope) {
+  if (row.args.size() != query.columns.size()) {
+    return InvalidSql("subquery has another number of columns than the row before it");
+  }
+  KDB_ASSIGN_OR_RETURN(const Args members, WriteArgs(row.args, scope));
+  std::vector<Args> pairs;
+  for (size_t i = 0; i < members.size(); ++i) {
+    sql::Expr column;
+    column.kind = sql::ExprKind::kColumn;
+    const ScopeColumn& other = query.columns[i];
+    Args& pair = pairs.emplace_back(
+        Args{members[i], Fragment::Of(fmt::format("{}.{}", alias, other.sql), other.type)});
+    KDB_RETURN_IF_ERROR(AlignPair(op, {row.args[i].get(), &column}, &pair));
+  }
+  return pairs;
 }
 
 // DuckDB 1.4.4 joins a correlated subquery to rows of which some may have no match. It then reads
@@ -106,12 +108,12 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
   const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
   const ColumnUses before = CountColumnUses(scope);
-  const size_t tables_before = tables_;
+  const size_t tables_before = size_.tables;
   const bool joins = e.sublink == sql::SubLink::kAny || e.sublink == sql::SubLink::kAll;
   KDB_ASSIGN_OR_RETURN(Query query, joins ? WriteRelation(*e.subquery, &scope, rows)
                                           : WriteQuery(*e.subquery, &scope, rows));
   // DuckDB makes a join of each subquery, also of one without tables.
-  if (tables_ == tables_before) ++tables_;
+  if (size_.tables == tables_before) ++size_.tables;
   const ColumnUses after = CountColumnUses(scope);
   const bool correlated = after.own != before.own || after.outer != before.outer;
   --subquery_depth_;

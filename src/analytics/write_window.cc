@@ -11,6 +11,7 @@
 
 #include <algorithm>
 
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"
@@ -190,8 +191,7 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   }
   if (!call.over->refname.empty()) {
     // Each use repeats the text of a named window.
-    expressions_ += (sql.size() + frame.size()) / kBytesPerExpression;
-    KDB_RETURN_IF_ERROR(CheckSize());
+    KDB_RETURN_IF_ERROR(size_.AddCopy(sql.size() + frame.size()));
   }
   const bool has_one_input = scope.level != nullptr && scope.level->reads_sorted_subquery &&
                              !(call.name == "first_value" &&

@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "analytics/casts.h"
 #include "analytics/sql_writer.h"
 #include "sql/tree_walk.h"
 
@@ -63,7 +64,7 @@ Result<bool> Recurses(const sql::Select& select, const sql::CommonTable& table) 
 
 Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
   for (const sql::CommonTable& table : select.with) {
-    ++with_queries_;
+    ++size_.with_queries;
     const std::string name = QuoteIdentifier(UniqueName(table.name));
     if (scope->common_tables.contains(table.name)) {
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
@@ -95,16 +96,6 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
     scope->common_tables[table.name] = std::make_shared<CommonTableInfo>(std::move(info));
   }
   if (!sql->empty()) sql->push_back(' ');
-  return Status::Ok();
-}
-
-Status SqlWriter::RenameColumns(const std::vector<std::string>& names, std::string_view relation,
-                                std::vector<ScopeColumn>* columns) {
-  if (names.size() > columns->size()) {
-    return InvalidSql(fmt::format("\"{}\" has {} columns available but {} columns specified",
-                                  relation, columns->size(), names.size()));
-  }
-  for (size_t i = 0; i < names.size(); ++i) (*columns)[i].name = names[i];
   return Status::Ok();
 }
 

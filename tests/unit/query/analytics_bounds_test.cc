@@ -1,5 +1,5 @@
 // What DuckDB is not given because it could not be stopped in it, and what its texts may take.
-#include "analytics/sql_writer.h"
+#include "analytics/planning_size.h"
 #include "analytics_fixture.h"
 #include "base/process_memory.h"
 

@@ -1,11 +1,15 @@
-// Arithmetic of numbers, dates, times and intervals, where DuckDB's differs from PostgreSQL's.
-#include <cmath>
+#include "analytics/arithmetic_spelling.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
 #include <utility>
 
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
-#include "analytics/sql_writer.h"
+#include "analytics/evaluated_calls.h"
+#include "analytics/repeated_operands.h"
 #include "base/bytes.h"
-#include "binder/expr_binder.h"
 #include "expr/node.h"
 #include "types/convert.h"
 
@@ -19,6 +23,7 @@ bool IsKnownInstant(const Fragment& f) { return f.type && IsInstant(f.type->kind
 bool IsMinusOne(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && ToDouble(e.value.datum()) == -1;
 }
+
 bool IsNumberLiteral(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsNumeric(e.value.datum().kind);
 }
@@ -33,19 +38,9 @@ std::string OnSomeDay(const Fragment& time) {
   return fmt::format("(DATE '1970-01-01' + {})", time.sql);
 }
 
-}  // namespace
-
-Fragment AsInterval(Fragment value) {
-  if (!value.type || !IsTextual(value.type->kind)) return value;
-  Fragment interval =
-      Fragment::Interval(fmt::format("{}({})", kIntervalFunction, ForAnything(value.sql)));
-  interval.masked = value.masked;
-  return interval;
-}
-
 // If no operand has more than 18 digits, DuckDB computes within 18 digits, whatever the result
 // needs. So one operand is cast to a wider type.
-void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
+void WidenDecimals(std::string_view op, Args* args) {
   constexpr int kNarrow = 18;
   const DataType &a = *(*args)[0].type, &b = *(*args)[1].type;
   if (std::max(Digits(a), Digits(b)) > kNarrow) return;
@@ -56,13 +51,60 @@ void SqlWriter::WidenDecimals(std::string_view op, Args* args) {
   decimal = Cast(decimal, DataType::Decimal(kNarrow + 1, decimal.type->scale), false);
 }
 
-void SqlWriter::TypeTextBesideInstant(Fragment* a, Fragment* b) {
+// If one is a bare text and the other a date or timestamp, casts the text to that type.
+void TypeTextBesideInstant(Fragment* a, Fragment* b) {
   if (b->text_value) std::swap(a, b);
   if (a->text_value && (IsKnownInstant(*b) || b->Is(TypeKind::kTime)))
     *a = Cast(*a, *b->type, false);
 }
 
-Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr& e, Args args) {
+Result<Fragment> WriteIntervals(std::string_view op, const Args& args) {
+  const Fragment &interval = args[args[0].interval ? 0 : 1],
+                 &other = args[args[0].interval ? 1 : 0];
+  // To DuckDB a month equals 30 days, so it would compute two calls that differ only in this once.
+  // A further argument, which the functions ignore, tells them apart.
+  const auto call = [tag = Fnv1a64(interval.sql) >> 1](std::string_view function,
+                                                       std::string_view first,
+                                                       std::string_view second) {
+    return fmt::format("{}({}, {}, {})", function, first, second, tag);
+  };
+  if (op == "*" || (op == "/" && args[0].interval)) {
+    return Fragment::Interval(call(op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction,
+                                   interval.sql, fmt::format("CAST({} AS DOUBLE)", other.sql)));
+  }
+  if (IsKnownInstant(other) && (op == "+" || (op == "-" && args[1].interval))) {
+    // A shifted timestamp keeps its type; a date becomes a timestamp.
+    if (other.Is(TypeKind::kDate)) {
+      return Fragment::Of(call(op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,
+                               other.sql, interval.sql),
+                          DataType::Of(TypeKind::kTimestamp));
+    }
+    return Fragment::Of(call(op == "+" ? kLaterFunction : kEarlierFunction,
+                             fmt::format("CAST({} AS TIMESTAMP)", other.sql), interval.sql),
+                        other.type);
+  }
+  std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
+  if (other.interval || other.Is(TypeKind::kNull)) return Fragment::Interval(std::move(sql));
+  return Fragment::Of(std::move(sql), other.type);
+}
+
+// + - * / of floating point numbers: a result out of range is an error.
+Fragment WriteFloating(std::string_view op, const Args& args, const DataType& type) {
+  const std::string_view function = op == "+"   ? kAddFunction
+                                    : op == "-" ? kSubtractFunction
+                                    : op == "*" ? kMultiplyFunction
+                                                : kDivideFunction;
+  const auto operand = [&](const Fragment& arg) {
+    if (arg.type && arg.type->kind == type.kind) return arg.sql;
+    return fmt::format("CAST({} AS {})", arg.sql, DuckDbTypeName(type));
+  };
+  return Fragment::Of(fmt::format("{}({}, {})", function, operand(args[0]), operand(args[1])),
+                      type);
+}
+
+}  // namespace
+
+Result<Fragment> WriteArithmetic(std::string_view op, const sql::Expr& e, Args args) {
   std::vector<const sql::Expr*> asts{e.args[0].get(), e.args[1].get()};
   const bool additive = op == "+" || op == "-";
   if (!additive && op != "*" && op != "/" && op != "%" && op != "^" && op != "&" && op != "|" &&
@@ -149,8 +191,7 @@ Result<Fragment> SqlWriter::WriteArithmetic(std::string_view op, const sql::Expr
   return type ? WithType(std::move(sql), *type) : Fragment::Of(std::move(sql));
 }
 
-Result<Fragment> SqlWriter::WriteIntervalCast(const sql::Expr& e, const Scope& scope) {
-  KDB_ASSIGN_OR_RETURN(Fragment value, WriteExpr(e, scope));
+Result<Fragment> CastToInterval(const Fragment& value) {
   if (value.interval) return value;
   if (value.Is(TypeKind::kTime)) {
     return Fragment::Interval(
@@ -160,49 +201,6 @@ Result<Fragment> SqlWriter::WriteIntervalCast(const sql::Expr& e, const Scope& s
     return InvalidSql(fmt::format("cannot cast type {} to interval", SqlTypeName(*value.type)));
   }
   return Fragment::Interval(fmt::format("CAST({} AS INTERVAL)", AsInterval(value).sql));
-}
-
-Result<Fragment> SqlWriter::WriteIntervals(std::string_view op, const Args& args) {
-  const Fragment &interval = args[args[0].interval ? 0 : 1],
-                 &other = args[args[0].interval ? 1 : 0];
-  // To DuckDB a month equals 30 days, so it would compute two calls that differ only in this once.
-  // A further argument, which the functions ignore, tells them apart.
-  const auto call = [tag = Fnv1a64(interval.sql) >> 1](std::string_view function,
-                                                       std::string_view first,
-                                                       std::string_view second) {
-    return fmt::format("{}({}, {}, {})", function, first, second, tag);
-  };
-  if (op == "*" || (op == "/" && args[0].interval)) {
-    return Fragment::Interval(call(op == "*" ? kMultiplyIntervalFunction : kDivideIntervalFunction,
-                                   interval.sql, fmt::format("CAST({} AS DOUBLE)", other.sql)));
-  }
-  if (IsKnownInstant(other) && (op == "+" || (op == "-" && args[1].interval))) {
-    // A shifted timestamp keeps its type; a date becomes a timestamp.
-    if (other.Is(TypeKind::kDate)) {
-      return Fragment::Of(call(op == "+" ? kLaterThanDateFunction : kEarlierThanDateFunction,
-                               other.sql, interval.sql),
-                          DataType::Of(TypeKind::kTimestamp));
-    }
-    return Fragment::Of(call(op == "+" ? kLaterFunction : kEarlierFunction,
-                             fmt::format("CAST({} AS TIMESTAMP)", other.sql), interval.sql),
-                        other.type);
-  }
-  std::string sql = fmt::format("({} {} {})", args[0].sql, op, args[1].sql);
-  if (other.interval || other.Is(TypeKind::kNull)) return Fragment::Interval(std::move(sql));
-  return Fragment::Of(std::move(sql), other.type);
-}
-
-Fragment SqlWriter::WriteFloating(std::string_view op, const Args& args, const DataType& type) {
-  const std::string_view function = op == "+"   ? kAddFunction
-                                    : op == "-" ? kSubtractFunction
-                                    : op == "*" ? kMultiplyFunction
-                                                : kDivideFunction;
-  const auto operand = [&](const Fragment& arg) {
-    if (arg.type && arg.type->kind == type.kind) return arg.sql;
-    return fmt::format("CAST({} AS {})", arg.sql, DuckDbTypeName(type));
-  };
-  return Fragment::Of(fmt::format("{}({}, {})", function, operand(args[0]), operand(args[1])),
-                      type);
 }
 
 }  // namespace kalamdb::analytics

@@ -1,15 +1,17 @@
-// Operators on arrays: joining, containment and overlap, comparison with ANY.
+#include "analytics/array_spelling.h"
+
+#include <fmt/format.h>
+
 #include <utility>
 
+#include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
-#include "analytics/sql_writer.h"
-#include "expr/node.h"
 
 namespace kalamdb::analytics {
 
 // An array that is NULL adds nothing. DuckDB's operator would give NULL.
-Fragment SqlWriter::WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
-                                      RepeatedOperands operands) {
+Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
+                           RepeatedOperands operands) {
   Unify(asts, &args);
   const DataType type = ListType(args);
   if (!args[0].Is(TypeKind::kList) || !args[1].Is(TypeKind::kList)) {
@@ -24,8 +26,8 @@ Fragment SqlWriter::WriteJoinedArrays(const std::vector<const sql::Expr*>& asts,
       type);
 }
 
-Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
-                                 RepeatedOperands operands) {
+Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
+                      RepeatedOperands operands) {
   if (args[0].text_value || args[1].text_value) Unify(asts, &args);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
   const std::string a = operands.Add(args[0].sql, *asts[0]);
@@ -42,8 +44,7 @@ Fragment SqlWriter::WriteOverlap(bool all, const std::vector<const sql::Expr*>& 
 
 // DuckDB would make a table of the elements and join it with the rows. Instead, the value is
 // looked up in the array, or compared with its least or greatest element.
-Fragment SqlWriter::WriteAny(std::string_view comparison, const sql::Expr& e, Args args,
-                             const Scope& scope) {
+Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope) {
   TypeTextAsElement(*e.args[0], 0, args[1], &args[0]);
   RepeatedOperands operands(e, scope);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *e.args[i]);

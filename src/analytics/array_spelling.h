@@ -1,0 +1,22 @@
+// Operators on arrays: joining, containment and overlap, comparison with ANY. Internal to the
+// analytical engine.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "analytics/fragment.h"
+#include "analytics/repeated_operands.h"
+
+namespace kalamdb::analytics {
+
+// a || b
+Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
+                           RepeatedOperands operands);
+// Whether one array holds all or any elements of the other.
+Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
+                      RepeatedOperands operands);
+// x = ANY (array), x < ALL (array)
+Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope);
+
+}  // namespace kalamdb::analytics
