@@ -108,37 +108,50 @@ constexpr ColumnSpec kConsumerGroups[] = {{"topic_id", T, kKey},
                                           {"in_flight", B},
                                           {"acked_at", Ts, kNullable}};
 
-// What the store knows of the groups, and above it what the broker knows.
-Status FillConsumerGroups(const ScanContext& context, RowWriter& rows) {
-  struct Progress {
-    int64_t next = 0, in_flight = 0, acked_millis = 0;
-  };
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
+// Gives what the store knows of the groups, and above it what the broker knows. False: the reader
+// wants no more rows. Only the broker's part has a bound, so the store's is not collected.
+Result<bool> EmitGroups(const ScanContext& context, const catalog::TopicInfo& topic,
+                        RowWriter& rows) {
   const shard::TopicLog log(context.sources.store);
+  std::map<uint32_t, shard::Extent> extents;
+  const auto emit = [&](const topics::GroupProgress& group, int64_t acked_millis) -> Result<bool> {
+    const auto [at, is_new] = extents.try_emplace(group.partition);
+    if (is_new) {
+      KDB_ASSIGN_OR_RETURN(at->second, log.ExtentOf({topic.id, group.partition}));
+    }
+    const int64_t next = std::max(group.floor, at->second.begin.offset);
+    rows.Text(topic.name).Text(group.group).Number(group.partition).Number(next);
+    rows.Number(std::max<int64_t>(0, at->second.end.offset - next)).Number(group.pending);
+    return rows.MillisOrNull(acked_millis).Emit();
+  };
+  std::vector<topics::GroupProgress> known;
+  if (context.sources.topics != nullptr) known = context.sources.topics->GroupsOf(topic.name);
+  const auto key = [](const auto& g) {
+    return std::pair<std::string_view, uint32_t>(g.group, g.partition);
+  };
+  std::vector<bool> is_stored(known.size());
+  Result<bool> more = true;
+  KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset& offset) {
+    const auto at = std::ranges::lower_bound(known, key(offset), {}, key);
+    if (at != known.end() && key(*at) == key(offset)) {
+      is_stored[static_cast<size_t>(at - known.begin())] = true;
+      more = emit(*at, offset.updated_millis);
+    } else {
+      more = emit({offset.group, offset.partition, offset.next}, offset.updated_millis);
+    }
+    return more.ok() && *more;
+  }));
+  for (size_t i = 0; more.ok() && *more && i < known.size(); ++i) {
+    if (!is_stored[i]) more = emit(known[i], 0);
+  }
+  return more;
+}
+
+Status FillConsumerGroups(const ScanContext& context, RowWriter& rows) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
   for (const catalog::TopicInfo& topic : all) {
-    std::map<std::pair<std::string, uint32_t>, Progress> groups;
-    KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset& offset) {
-      groups[{offset.group, offset.partition}] = {offset.next, 0, offset.updated_millis};
-      return true;
-    }));
-    if (const topics::Broker* const broker = context.sources.topics) {
-      for (const topics::GroupProgress& known : broker->GroupsOf(topic.name)) {
-        Progress& progress = groups[{known.group, known.partition}];
-        progress.next = known.floor;
-        progress.in_flight = known.pending;
-      }
-    }
-    std::map<uint32_t, shard::Extent> extents;
-    for (const auto& [key, progress] : groups) {
-      const auto [at, is_new] = extents.try_emplace(key.second);
-      if (is_new) {
-        KDB_ASSIGN_OR_RETURN(at->second, log.ExtentOf({topic.id, key.second}));
-      }
-      const int64_t next = std::max(progress.next, at->second.begin.offset);
-      rows.Text(topic.name).Text(key.first).Number(key.second).Number(next);
-      rows.Number(std::max<int64_t>(0, at->second.end.offset - next)).Number(progress.in_flight);
-      if (!rows.MillisOrNull(progress.acked_millis).Emit()) return {};
-    }
+    KDB_ASSIGN_OR_RETURN(const bool more, EmitGroups(context, topic, rows));
+    if (!more) break;
   }
   return {};
 }

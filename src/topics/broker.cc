@@ -3,10 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <numeric>
 #include <utility>
 
-#include "base/json_text.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::topics {
@@ -38,27 +36,6 @@ Batch EmptyBatch(const Fetch& fetch, int64_t next_offset) {
   return batch;
 }
 
-// The partition that a request names, or all.
-std::vector<uint32_t> PartitionsOf(const catalog::TopicInfo& topic, std::optional<uint32_t> named) {
-  std::vector<uint32_t> partitions(named ? 1 : topic.partitions);
-  std::iota(partitions.begin(), partitions.end(), named.value_or(0));
-  return partitions;
-}
-
-shard::TopicWrite OffsetWrite(shard::TopicWrite::Op op, const catalog::TopicInfo& topic,
-                              const std::string& group, uint32_t partition, int64_t next) {
-  return {op, topic.name, topic.id, partition, group, 0, next, {}};
-}
-
-// Adds the group's progress, if the store does not have it yet.
-void AddProgress(const catalog::TopicInfo& topic, const std::string& group, uint32_t partition,
-                 const Cursor& cursor, shard::Command* command) {
-  const int64_t next = cursor.claims.progress();
-  if (next <= cursor.stored.value_or(0)) return;
-  command->topics.push_back(
-      OffsetWrite(shard::TopicWrite::Op::kAcknowledge, topic, group, partition, next));
-}
-
 }  // namespace
 
 // ---- what is in memory
@@ -81,20 +58,24 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
                         std::optional<uint32_t> partition) {
   if (group.empty()) return {};
   size_t missing = 0;
-  for (const uint32_t each : PartitionsOf(state->info, partition))
+  for (const uint32_t each : state->PartitionsOf(partition))
     missing += state->Find(group, each) == nullptr ? 1 : 0;
   const size_t most = deps_.cursor_bytes / kBytesPerCursor;
-  const auto full = [&] { return missing != 0 && cursors_at_most_ + missing > most; };
-  if (full() && Now() >= next_trim_) {
+  const auto exceeds = [&](size_t limit) {
+    return missing != 0 && cursors_at_most_ + missing > limit;
+  };
+  // Trimming looks at every cursor, so it waits for some time or for many new ones.
+  if (exceeds(most) && (Now() >= next_trim_ || cursors_at_most_ > cursors_at_trim_ + most / 2)) {
     Trim(kUnusedWhenFullMillis, state);
     next_trim_ = Now() + 1000;
   }
-  if (full()) {
-    // New groups do not lock out those that are at work.
+  if (exceeds(most)) {
+    // New groups do not lock out those that are at work, which have as much room again.
     KDB_ASSIGN_OR_RETURN(const bool established, log_.HasGroup(state->info.id, group));
-    if (!established) {
+    if (!established || exceeds(2 * most)) {
       return {ErrorCode::kTooMany,
-              fmt::format("Consumer groups may have {} partitions open together", most)};
+              fmt::format("Consumer groups may have {} partitions open together",
+                          established ? 2 * most : most)};
     }
   }
   cursors_at_most_ += missing;
@@ -107,7 +88,7 @@ void Broker::Trim(int64_t unused_millis, const TopicState* keep) {
     Topic& topic = at->second;
     const int64_t now = Now();
     for (const Poll& poll : topic.waiting) topic.state.NoteUse(poll.fetch.group, now);
-    topic.state.Trim(now - unused_millis);
+    topic.state.Trim(now, unused_millis);
     cursors_at_most_ += topic.state.cursors().size();
     if (&topic.state == keep || !topic.waiting.empty() || !topic.state.cursors().empty()) {
       ++at;
@@ -116,6 +97,7 @@ void Broker::Trim(int64_t unused_millis, const TopicState* keep) {
     ids_.erase(topic.state.info.name);
     at = topics_.erase(at);
   }
+  cursors_at_trim_ = cursors_at_most_;
 }
 
 void Broker::ReleaseMemory() {
@@ -293,31 +275,6 @@ Result<bool> Broker::Admit(Polls* poll) {
   return false;
 }
 
-// Without a stored start, a group that has acknowledged nothing in a partition would begin there at
-// a later "latest" after a restart, or with the next leader. An offset is not stored: one beyond the
-// end would stop the group for good.
-Status Broker::StoreStart(const Fetch& fetch) {
-  if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) return {};
-  shard::Command command;
-  {
-    const std::lock_guard lock(mutex_);
-    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
-    TopicState& state = topic->state;
-    KDB_RETURN_IF_ERROR(MakeRoom(&state, fetch.group, fetch.partition));
-    for (const uint32_t partition : PartitionsOf(state.info, fetch.partition)) {
-      KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
-                           state.CursorOf(fetch.group, partition, fetch.start, Now()));
-      if (cursor->stored || cursor->began_at_offset) continue;
-      command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kBegin, state.info, fetch.group,
-                                           partition, cursor->claims.floor()));
-    }
-  }
-  if (command.empty()) return {};
-  const Status stored = deps_.executor->Execute(std::move(command)).status;
-  // "Earliest" means the same later, so a full disk need not stop the fetch: the next one stores it.
-  return fetch.start.kind == Start::Kind::kEarliest ? Status() : stored;
-}
-
 Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,
                                  bool has_waited) {
   const bool shares = has_waited && !fetch.partition;
@@ -435,114 +392,12 @@ void Broker::WakeBy(Topic* topic, const std::string& group, int64_t when) {
   }
 }
 
-Status Broker::MoveToDeadLetters(const catalog::TopicInfo& topic, const Fetch& fetch,
-                                 uint32_t partition, int64_t offset, std::string_view stored) {
-  KDB_ASSIGN_OR_RETURN(shard::TopicMessage message, shard::TopicMessage::Parse(stored));
-  std::string origin = R"({"topic_id":)";
-  AppendJsonString(&origin, topic.name);
-  origin += R"(,"group_id":)";
-  AppendJsonString(&origin, fetch.group);
-  origin += fmt::format(R"(,"partition_id":{},"offset":{}}})", partition, offset);
-  message.origin = origin;
-  shard::Command move;
-  shard::TopicWrite& letter = move.topics.emplace_back();
-  letter.op = shard::TopicWrite::Op::kAppend;
-  letter.topic = topic.dead_letter_topic;
-  message.AppendTo(&letter.message);
-  KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(move)).status);
-
-  // A crash between the two commits lets the message begin its deliveries again.
-  shard::Command progress;
-  {
-    const std::lock_guard lock(mutex_);
-    Topic* const open = Find(topic.name);
-    Cursor* const cursor = open == nullptr || open->state.info.id != topic.id
-                               ? nullptr
-                               : open->state.Find(fetch.group, partition);
-    if (cursor == nullptr) return {};
-    cursor->claims.Remove(offset);
-    AddProgress(topic, fetch.group, partition, *cursor, &progress);
-    Wake(open);
-  }
-  return progress.empty() ? Status() : deps_.executor->Execute(std::move(progress)).status;
-}
-
 void Broker::Release(const Fetch& fetch) {
   const std::lock_guard lock(mutex_);
   if (Topic* const topic = Find(fetch.topic)) {
     topic->state.Release(fetch);
     Wake(topic);
   }
-}
-
-// ---- offsets
-
-void Broker::Acknowledge(const Acknowledgement& ack, std::function<void(const Status&)> done) {
-  Result<shard::Command> command = BeginAcknowledge(ack);
-  if (!command.ok() || command->empty()) return done(command.status());
-  command->done = [done = std::move(done)](const shard::CommandOutcome& outcome) {
-    done(outcome.status);
-  };
-  deps_.executor->Submit(command.Take());
-}
-
-Result<shard::Command> Broker::BeginAcknowledge(const Acknowledgement& ack) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
-  TopicState& state = topic->state;
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, state.SpanOf(ack.partition));
-  shard::Command command;
-  // Messages that are not there yet are not acknowledged in advance.
-  const int64_t upto = std::min(ack.upto, span.end - 1);
-  if (upto < 0) return command;
-  KDB_RETURN_IF_ERROR(MakeRoom(&state, ack.group, ack.partition));
-  KDB_ASSIGN_OR_RETURN(Cursor* const cursor,
-                       state.CursorOf(ack.group, ack.partition, {Start::Kind::kEarliest}, Now()));
-  const size_t ranges = cursor->claims.ranges();
-  cursor->claims.Acknowledge(upto, ack.consumer);
-  if (ack.upto > upto) cursor->claims.SkipTo(upto + 1);  // that offset was never given
-  if (cursor->claims.ranges() < ranges) Wake(topic);
-  AddProgress(state.info, ack.group, ack.partition, *cursor, &command);
-  return command;
-}
-
-Result<shard::TopicWrite> Broker::PrepareAcknowledgeOnce(const Acknowledgement& ack,
-                                                         int64_t first) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(ack.partition));
-  if (ack.upto >= span.end) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("Topic '{}' has no message at offset {} yet", ack.topic, ack.upto));
-  }
-  int64_t next = ack.upto + 1;
-  if (const Cursor* const cursor = topic->state.Find(ack.group, ack.partition)) {
-    Claims after = cursor->claims;
-    after.Acknowledge(ack.upto, 0);
-    if (after.floor() < next) {
-      return Status(ErrorCode::kConflict,
-                    fmt::format("another consumer of group '{}' has not acknowledged offset {}; "
-                                "retry, or fetch in order",
-                                ack.group, after.floor()));
-    }
-    next = after.progress();  // later messages may be acknowledged already
-  }
-  shard::TopicWrite write = OffsetWrite(shard::TopicWrite::Op::kAcknowledgeOnce, topic->state.info,
-                                        ack.group, ack.partition, next);
-  write.first = first;
-  return write;
-}
-
-Result<shard::TopicWrite> Broker::PrepareReset(const std::string& name, const std::string& group,
-                                               uint32_t partition, int64_t next) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(name));
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(partition));
-  if (next > span.end) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("Partition {} of '{}' ends at offset {}", partition, name, span.end));
-  }
-  return OffsetWrite(shard::TopicWrite::Op::kReset, topic->state.info, group, partition, next);
 }
 
 // ---- news of commits

@@ -85,6 +85,7 @@ class Broker final : public catalog::MetaListener {
   void Stop();
   // Drops the state that can be read from the store again; for the quiet step.
   void ReleaseMemory();
+  // Ordered by group and partition.
   [[nodiscard]] std::vector<GroupProgress> GroupsOf(std::string_view topic) const;
   [[nodiscard]] size_t memory_bytes() const;
 
@@ -153,6 +154,7 @@ class Broker final : public catalog::MetaListener {
   Polls delayed_;               // until the next step of the timer
   size_t waiting_ = 0;          // in all topics
   size_t cursors_at_most_ = 0;  // they are counted when this reaches the limit
+  size_t cursors_at_trim_ = 0;
   int64_t next_trim_ = 0;
   int workers_ = 0;
   int64_t timer_ = kNoTime;

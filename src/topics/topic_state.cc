@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <numeric>
 
 namespace kalamdb::topics {
 namespace {
@@ -20,6 +21,12 @@ int64_t OffsetOf(const Start& start, const TopicState::Span& span) {
 }
 
 }  // namespace
+
+std::vector<uint32_t> TopicState::PartitionsOf(std::optional<uint32_t> named) const {
+  std::vector<uint32_t> partitions(named ? 1 : info.partitions);
+  std::iota(partitions.begin(), partitions.end(), named.value_or(0));
+  return partitions;
+}
 
 Result<TopicState::Span> TopicState::SpanOf(uint32_t partition) {
   if (const auto known = spans_.find(partition); known != spans_.end()) return known->second;
@@ -153,11 +160,26 @@ void TopicState::NoteUse(const std::string& group, int64_t now) {
   ForEachCursor(group, [now](Cursor& cursor) { cursor.used = now; });
 }
 
-void TopicState::Trim(int64_t before) {
-  std::erase_if(cursors_, [before](const Cursors::value_type& entry) {
+void TopicState::ForgetUnstoredStarts(const Fetch& fetch) {
+  for (const uint32_t partition : PartitionsOf(fetch.partition)) {
+    const Cursor* const cursor = Find(fetch.group, partition);
+    if (cursor != nullptr && !cursor->stored && !cursor->began_at_offset &&
+        cursor->claims.ranges() == 0) {
+      cursors_.erase({fetch.group, partition});
+    }
+  }
+}
+
+void TopicState::Trim(int64_t now, int64_t unused_millis) {
+  std::erase_if(cursors_, [&](const Cursors::value_type& entry) {
     const Cursor& cursor = entry.second;
-    const bool in_store = cursor.claims.ranges() == 0 && cursor.stored == cursor.claims.floor();
-    return in_store || cursor.used < before;
+    if (cursor.claims.NextExpiry(now) != kNoTime) return false;
+    if (cursor.used < now - unused_millis) return true;
+    if (cursor.claims.ranges() != 0 || !cursor.stored) return false;
+    // A cursor skips deleted messages without storing that.
+    const auto span = spans_.find(entry.first.second);
+    const int64_t first = span == spans_.end() ? 0 : span->second.begin;
+    return cursor.claims.floor() <= std::max(*cursor.stored, first);
   });
 }
 

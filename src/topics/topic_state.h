@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "catalog/topic.h"
 #include "shard/topic_log.h"
@@ -41,6 +42,8 @@ class TopicState {
 
   catalog::TopicInfo info;
 
+  // The partition that a request names, or all.
+  [[nodiscard]] std::vector<uint32_t> PartitionsOf(std::optional<uint32_t> named) const;
   // With a limit of 0 in `request` it only looks.
   Result<Selection> Select(const Fetch& fetch, const Claims::Request& request);
   // `start` counts for a group that is new there. kInvalidInput: there is no such partition.
@@ -62,9 +65,11 @@ class TopicState {
   void Alter(catalog::TopicInfo now);
   void Release(const Fetch& fetch);
   void NoteUse(const std::string& group, int64_t now);
-  // Forgets cursors that can be read from the store again, and those that nobody used since
-  // `before`.
-  void Trim(int64_t before);
+  // Forgets the cursors of a fetch whose start the store has refused.
+  void ForgetUnstoredStarts(const Fetch& fetch);
+  // Forgets cursors that can be read from the store again, and those that nobody has used for so
+  // long and in which nobody holds a claim.
+  void Trim(int64_t now, int64_t unused_millis);
 
   using Cursors = std::map<std::pair<std::string, uint32_t>, Cursor>;  // by group and partition
   [[nodiscard]] const Cursors& cursors() const { return cursors_; }

@@ -101,6 +101,20 @@ class TestBudget(MemoryTest):
         self.assertEqual(consumer.offsets(partition_id="any"), [])
         self.assertLess(anonymous(server), BUDGET / 2)
 
+    def test_stored_groups_take_no_memory_while_they_hold_no_message(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE source (id INT PRIMARY KEY); CREATE TOPIC default.t PARTITIONS 256; ALTER TOPIC default.t ADD SOURCE default.source ON INSERT")
+        consumer = Consumer(root, "default.t", "g")
+        self.addCleanup(consumer.close)
+        groups = ["%0240d" % i for i in range(300)]
+        for group in groups:
+            consumer.poll(group_id=group, partition_id="any", start="Earliest")
+        root.sql("INSERT INTO source SELECT i FROM generate_series(1, 4000) g(i); CLEAR TOPIC default.t")
+        for group in groups:
+            consumer.poll(group_id=group, partition_id="any")
+        self.assertLess(int(root.value("SELECT max(bytes) FROM system.memory WHERE subsystem = 'topics'")), 8 << 20)
+        self.assertEqual(int(root.value("SELECT count(*) FROM system.consumer_groups")), 256 * len(groups))
+
     def test_a_row_counts_while_it_is_encoded_and_sent(self):
         server, root = self.start(WITH_BUDGET)
         root.sql("INSERT INTO m.rows VALUES (1, repeat('a', 500000), repeat(chr(1), 500000))")

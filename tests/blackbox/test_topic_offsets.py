@@ -47,12 +47,17 @@ class Offsets(unittest.TestCase):
         self.assertEqual(next(m for m in iter(lambda: queue.get(timeout=30), None) if m["type"] != "topic_batch")["type"], "error")
         self.assertEqual(self.offsets(), [0, 0])
 
-    def test_a_disk_that_refuses_writes_does_not_stop_a_group_at_the_earliest(self):
+    def test_a_start_that_cannot_be_stored_is_refused_and_does_not_count(self):
         self.start(3)
+        self.root.sql("CONSUME FROM a.t GROUP old FROM EARLIEST LIMIT 1")
         resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
         self.root.error("INSERT INTO a.t VALUES (0)")
-        self.assertEqual(len(self.root.rows("CONSUME FROM a.t GROUP g FROM EARLIEST")), 3)
+        self.assertEqual(len(self.root.rows("CONSUME FROM a.t GROUP old")), 2)
+        for start in ("LATEST", "EARLIEST"):
+            self.assertEqual(self.root.error("CONSUME FROM a.t GROUP g FROM " + start).status, 503)
         resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+        wait_for(lambda: self.root.post({"sql": "CREATE NAMESPACE recovered"})[0] == 200)
+        self.assertEqual(len(self.root.rows("CONSUME FROM a.t GROUP g FROM EARLIEST")), 3)
 
     def test_a_group_that_is_dropped_during_a_wait_keeps_its_new_start(self):
         self.start(3)
