@@ -160,18 +160,30 @@ class Backup {
     return intact.ok() && *intact;
   }
 
-  // Whether the part is of a dropped table or of an erased account. Some of its files may be gone
-  // while its records wait for the others.
-  [[nodiscard]] Result<bool> AwaitsDeletion(std::string_view scope,
+  // Whether the segment is of a dropped table, or its rows were erased with their account. Its file
+  // may be gone while the record waits for other files. A service may have written new rows since.
+  [[nodiscard]] Result<bool> AwaitsDeletion(std::string_view scope, const cold::Segment& segment,
                                             const storage::Snapshot* snapshot) const {
     storage::OwnedKey part;
     if (!part.Read(scope)) return Corruption("the key of a segment is damaged");
     if (source_.catalog->TableAt(part.table, *snapshot).code() == ErrorCode::kTableNotFound)
       return true;
-    const storage::Iterator rows =
-        storage::WalkPrefix(*source_.store, storage::Family::kRows, scope, snapshot);
-    KDB_RETURN_IF_ERROR(rows.status());
-    if (rows.Valid() || part.owner.empty()) return false;
+    if (part.owner.empty()) return false;
+    // An erasure takes all rows, so what is left is newer than the segment.
+    std::string newer(scope);
+    storage::AppendSeqKey(&newer, segment.until + 1);
+    const storage::Iterator oldest =
+        storage::WalkPrefix(*source_.store, storage::Family::kSeqs, scope, snapshot);
+    KDB_RETURN_IF_ERROR(oldest.status());
+    if (oldest.Valid() && oldest.key() < newer) return false;
+    // Rows that were changed after their flush are newer too. The store has a note of each.
+    bool superseded = false;
+    KDB_RETURN_IF_ERROR(cold::ForEachSuperseded(*source_.store, snapshot, scope, segment.after,
+                                                segment.until, [&superseded](int64_t) {
+                                                  superseded = true;
+                                                  return Status();
+                                                }));
+    if (superseded && oldest.Valid()) return false;
     return source_.is_dropped_account(part.owner);
   }
 
@@ -188,7 +200,7 @@ class Backup {
           }
           const Result<cold::LocalFile> from = source_.storages->Fetch(segment, &stop_);
           if (!from.ok()) {
-            KDB_ASSIGN_OR_RETURN(const bool excused, AwaitsDeletion(scope, snapshot));
+            KDB_ASSIGN_OR_RETURN(const bool excused, AwaitsDeletion(scope, segment, snapshot));
             if (excused) return true;
             return from.status();
           }

@@ -18,7 +18,7 @@ class TestRefusingStorages(unittest.TestCase):
         self.root = self.server.login()
         self.volume, self.backup = self.server.directory + "/volume", self.server.directory + "/backup"
         self.root.sql("""CREATE STORAGE volume TYPE filesystem PATH '%s';
-            CREATE TABLE t (id INT PRIMARY KEY) WITH (TYPE = 'USER', STORAGE_ID = 'volume', USE_USER_STORAGE = TRUE);
+            CREATE TABLE t (id INT PRIMARY KEY, v INT) WITH (TYPE = 'USER', STORAGE_ID = 'volume', USE_USER_STORAGE = TRUE);
             CREATE USER ann WITH PASSWORD '%s' ROLE user""" % (self.volume, PASSWORD))
         self.flush_row(1)
 
@@ -27,7 +27,7 @@ class TestRefusingStorages(unittest.TestCase):
         self.assertEqual(done["status"], "completed", done)
 
     def flush_row(self, key):
-        self.root.sql("EXECUTE AS USER ann (INSERT INTO t VALUES (%d))" % key)
+        self.root.sql("EXECUTE AS USER ann (INSERT INTO t (id) VALUES (%d))" % key)
         self.complete("STORAGE FLUSH TABLE default.t")
 
     def give_away(self, directory):
@@ -68,9 +68,17 @@ class TestRefusingStorages(unittest.TestCase):
         take_back = self.give_away(self.volume)
         erasure = self.begin_erasure()
         self.complete("BACKUP DATABASE TO '%s'" % self.backup)
+        # A service may write for the account between two tries of the job.
+        wait_for(lambda: self.root.post({"sql": "EXECUTE AS USER ann (INSERT INTO t (id) VALUES (3))"})[0] == 200)
+        self.complete("BACKUP DATABASE TO '%s'" % self.backup)
         self.restart(take_back)
         self.assertEqual(ended(self.root, erasure)["status"], "completed")
         self.assertEqual(os.listdir(self.volume + "/default/t") if os.path.exists(self.volume + "/default/t") else [], [])
+
+    def test_a_backup_needs_the_files_of_an_account_that_is_only_dropped(self):
+        self.root.sql("EXECUTE AS USER ann (UPDATE t SET v = 1 WHERE id = 1); DROP USER ann")
+        os.remove(*segments_in(self.volume))
+        self.assertIn("is missing", ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.backup)))["message"])
 
     def test_an_erasure_deletes_restored_copies_although_their_storage_refuses(self):
         self.complete("BACKUP DATABASE TO '%s'" % self.backup)
