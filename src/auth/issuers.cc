@@ -208,9 +208,8 @@ Result<VerifiedClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
                         age < kKeysLastSeconds ? kKeysLastSeconds - age : kPauseSeconds};
 }
 
-Result<std::string> Issuers::AuthorizationEndpoint(std::string_view issuer) {
-  Issuer* const asked = Find(issuer);
-  KDB_ASSIGN_OR_RETURN(const PublishedPtr published, Get(asked, {}, Patience::kSome));
+Result<std::string> Issuers::AuthorizationEndpoint(std::string_view issuer, Patience patience) {
+  KDB_ASSIGN_OR_RETURN(const PublishedPtr published, Get(Find(issuer), {}, patience));
   if (published->authorization_endpoint.empty()) return Unavailable("it has no page for logins");
   return published->authorization_endpoint;
 }

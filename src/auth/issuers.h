@@ -56,8 +56,8 @@ class Issuers {
   // kUnauthorized: refused, with the reason. kUnavailable: the keys could not be fetched.
   // kNeedsPool: the issuer must be asked, so call again with Patience::kSome.
   Result<VerifiedClaims> Verify(const Jwt& jwt, Patience patience);
-  // Where people log in. Waits for the issuer.
-  Result<std::string> AuthorizationEndpoint(std::string_view issuer);
+  // Where people log in. kNeedsPool: as for Verify.
+  Result<std::string> AuthorizationEndpoint(std::string_view issuer, Patience patience);
   // Exchanges `code` for the ID token of its login. kUnauthorized: the code is invalid. Waits for
   // the issuer.
   Result<std::string> TradeCode(std::string_view issuer, const std::string& client_secret,

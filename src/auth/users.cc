@@ -271,7 +271,7 @@ Status Users::AddCreation(User* user, catalog::MetaChange* with) {
   user->created_millis = user->updated_millis = impl_->clock->WallMillis();
   if (const auto link = ExternalLink::Parse(user->auth_data)) {
     KDB_ASSIGN_OR_RETURN(const UserPtr other, FindLinked(*link));
-    if (other != nullptr) {
+    if (other != nullptr && !other->deleted()) {
       return AlreadyExists(fmt::format("User '{}' already has this identity", other->id));
     }
     with->batch.Put(Family::kMeta, LinkKey(*link), user->id);

@@ -56,7 +56,8 @@ Status Login::Renew() {
   const bool first = session_.tokens().access_token.empty();
   const std::optional<Credential> stored = shared() && !first ? OwnProfile() : std::nullopt;
   const bool saves = shared() && (first || stored);
-  if (stored && stored->CanRefresh()) session_.SetTokens(TokensFrom(*stored));
+  if (stored && stored->CanRefresh() && stored->refresh_token != spent_refresh_token_)
+    session_.SetTokens(TokensFrom(*stored));
   Status status = session_.Refresh();
   if (status.code() == ErrorCode::kUnauthorized) {
     if (!password_) {
@@ -73,6 +74,7 @@ Status Login::Renew() {
     status = session_.Login(user_, password);
   }
   KDB_RETURN_IF_ERROR(status);
+  if (stored) spent_refresh_token_ = stored->refresh_token;
   if (const Status saved = saves ? Save() : Status(); !saved.ok()) PrintDiagnostic(saved.message());
   return {};
 }

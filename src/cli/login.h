@@ -50,6 +50,8 @@ class Login {
   const Password password_;
   CredentialStore* store_ = nullptr;
   std::string instance_;
+  // The one that the profile had at the last renewal. It stays there if the file cannot be written.
+  std::string spent_refresh_token_;
 };
 
 }  // namespace kalamdb::cli

@@ -20,24 +20,33 @@ class LoginOptionsRoute final : public AuthRoute {
     const ServerDeps& deps = x->context->deps;
     if (!deps.config->auth.oidc.enabled) return x->Answer(Options("null"));
     if (!WithinRate(*x)) return x->Answer(RateLimited());
-    x->AnswerFrom(&deps.workers->identities, x->network(), [&deps] {
-      const OidcSection& oidc = deps.config->auth.oidc;
-      const Result<std::string> page =
-          deps.authenticator->issuers().AuthorizationEndpoint(oidc.issuer);
-      if (!page.ok()) return Options("null");
-      std::string out = "{\"display_name\":";
-      AppendJsonString(&out, oidc.display_name);
-      out += ",\"authorization_endpoint\":";
-      AppendJsonString(&out, *page);
-      out += ",\"client_id\":";
-      AppendJsonString(&out, oidc.client_id);
-      out += ",\"scope\":";
-      AppendJsonString(&out, fmt::format("{}", fmt::join(oidc.scopes, " ")));
-      return Options(out + "}");
-    });
+    // The workers may all wait for the issuer, and logins with a password need this answer too.
+    const Result<std::string> page = LoginPage(deps, auth::Patience::kNone);
+    if (page.code() != ErrorCode::kNeedsPool) return x->Answer(OptionsWith(deps, page));
+    x->AnswerFrom(&deps.workers->identities, x->network(),
+                  [&deps] { return OptionsWith(deps, LoginPage(deps, auth::Patience::kSome)); });
   }
 
  private:
+  static Result<std::string> LoginPage(const ServerDeps& deps, auth::Patience patience) {
+    return deps.authenticator->issuers().AuthorizationEndpoint(deps.config->auth.oidc.issuer,
+                                                               patience);
+  }
+
+  static Response OptionsWith(const ServerDeps& deps, const Result<std::string>& page) {
+    if (!page.ok()) return Options("null");
+    const OidcSection& oidc = deps.config->auth.oidc;
+    std::string out = "{\"display_name\":";
+    AppendJsonString(&out, oidc.display_name);
+    out += ",\"authorization_endpoint\":";
+    AppendJsonString(&out, *page);
+    out += ",\"client_id\":";
+    AppendJsonString(&out, oidc.client_id);
+    out += ",\"scope\":";
+    AppendJsonString(&out, fmt::format("{}", fmt::join(oidc.scopes, " ")));
+    return Options(out + "}");
+  }
+
   static Response Options(std::string_view oidc) {
     return Response::Json(200, fmt::format(R"({{"password":true,"oidc":{}}})", oidc));
   }

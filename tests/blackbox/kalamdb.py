@@ -77,7 +77,9 @@ def faketime_library():
 
 
 def settable_clock(server, monotonic_too=False):
-    """For a server that has not started yet. Returns a function that sets its clock so many seconds ahead of the machine's."""
+    """For a server that has not started yet. Returns a function that sets its clock so many seconds ahead of the machine's.
+
+    libfaketime does not correct the deadlines of condition variables. So with `monotonic_too`, a write that waits for others may hang."""
     path = os.path.join(server.directory, "clock")
 
     def set_clock(ahead):

@@ -9,7 +9,7 @@ import time
 from assistants import USER_PASSWORD, McpCase, Pipe
 from clusters import Cluster, until
 from kalamcli import KalamCase
-from kalamdb import Address, Server, faketime_library, free_port
+from kalamdb import Address, Server, faketime_library, free_port, settable_clock
 from models import Models
 
 NOTES = "SELECT id, body FROM app.notes"
@@ -279,6 +279,17 @@ class TestMcpStdio(McpCase):
         self.assertIn("credentials of 'eve' have ended", pipe.refused("query", sql=who))
         save()
         self.assertEqual(pipe.tool("query", sql=who)["rows"], [["eve"]])
+
+    def test_it_sends_no_refresh_token_twice_if_its_profile_cannot_be_written(self):
+        server = Server()
+        set_clock = settable_clock(server)
+        self.enterContext(server)
+        url = "http://127.0.0.1:%d" % server.port
+        self.ok("--save-credentials", "-c", "SELECT 1", url=url)
+        pipe = self.pipe(command=["sh", "-c", 'trap "" XFSZ; ulimit -f 0; exec "$@"', "sh", *self.command("mcp", login=False, url=url)])
+        for hours in (0, 25, 50, 75):
+            set_clock(hours * 3600)
+            self.assertEqual(pipe.tool("query", sql="SELECT 1")["rows"], [[1]])
 
     def test_it_needs_credentials(self):
         self.assertIn("no credentials", self.fails("mcp", login=False))

@@ -165,6 +165,8 @@ class OpenId(unittest.TestCase):
             boss = Client(server, "boss", provider.token("ann"))
             self.assertEqual(boss.rows("SELECT CURRENT_USER()"), [["boss"]])
             self.assertIn("already has this identity", self.root.error("CREATE USER 'second' WITH OAUTH '%s' ROLE user" % link).message)
+            self.root.sql("DROP USER boss; CREATE USER 'second' WITH OAUTH '%s' ROLE user" % link)
+            self.assertEqual(Client(server, "second", provider.token("ann")).rows("SELECT CURRENT_USER()"), [["second"]])
 
     def test_a_login_elsewhere_is_traded_for_tokens(self):
         with Provider() as provider:
