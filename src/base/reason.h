@@ -60,6 +60,7 @@ enum class Reason : unsigned char {
   kCardinality,  // more than one row where one is expected
   kReadOnlyTransaction,
   kActiveTransaction,
+  kStalePlan,        // a prepared statement would give other columns than its client was told
   kAccountChanged,   // the token would no longer be accepted
   kNothingStored,    // an object store has refused the request, or never got it
   kNameRefused,      // likewise, because of the name of the object

@@ -321,8 +321,8 @@ class Inference {
       // As a text, the backslashes and zeros of binary data would be read as escapes and errors.
       const DataType common = CommonType(e.args);
       const DataType joined = common.kind == TypeKind::kNull ? expected : common;
-      const bool is_bytes = joined.kind == TypeKind::kBytes;
-      for (const sql::ExprPtr& arg : e.args) Visit(arg, is_bytes ? joined : text);
+      const bool is_typed = joined.kind == TypeKind::kBytes || common.kind == TypeKind::kJson;
+      for (const sql::ExprPtr& arg : e.args) Visit(arg, is_typed ? joined : text);
       return;
     }
     if (op.find("like") != std::string_view::npos || op.find('~') != std::string_view::npos ||
@@ -474,6 +474,8 @@ class Inference {
       if (either([](TypeKind k) { return k == TypeKind::kList; })) return kUnknownType;
       return DataType::Of(TypeKind::kText);
     }
+    if (e.name == "||" && left.kind == TypeKind::kJson && right.kind == TypeKind::kText)
+      return right;
     if (e.name == "^" && IsInteger(common.kind)) return DataType::Of(TypeKind::kDouble);
     if (!IsOneOf(e.name, {"+", "-"}) || !either(IsInstant)) return common;
     if (IsInstant(left.kind) && IsInstant(right.kind)) {

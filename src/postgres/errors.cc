@@ -16,6 +16,7 @@ namespace {
 std::string_view StateOfReason(Reason reason) {
   switch (reason) {
     case Reason::kUnsupportedSyntax:
+    case Reason::kStalePlan:
       return kNotSupported;
     case Reason::kUndefinedFunction:
       return "42883";
@@ -176,7 +177,7 @@ void AppendError(std::string* out, const ErrorFields& fields) {
   MessageWriter message(out, error ? 'E' : 'N');
   message.Byte('S').Text(fields.severity).Byte('V').Text(fields.severity);
   message.Byte('C').Text(fields.state).Byte('M').Text(text);
-  if (fields.message == kStalePlan) message.Byte('R').Text("RevalidateCachedQuery");
+  if (!fields.routine.empty()) message.Byte('R').Text(fields.routine);
   if (!fields.hint.empty()) message.Byte('H').Text(fields.hint);
   if (fields.position != 0) message.Byte('P').Text(std::to_string(fields.position));
   if (const Violation* const v = fields.violation) {
@@ -197,6 +198,8 @@ void AppendError(std::string* out, const Status& status, Role reader, std::strin
   ErrorFields fields;
   std::string worded;
   fields.state = SqlStateOf(status);
+  // Drivers that read this name prepare their statement anew.
+  if (status.reason() == Reason::kStalePlan) fields.routine = "RevalidateCachedQuery";
   fields.message = WithheldAs(status, reader);
   if (fields.message.empty()) {
     fields.message = status.message();

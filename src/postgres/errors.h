@@ -29,9 +29,6 @@ inline constexpr std::string_view kCannotConnect = "57P03";
 inline constexpr std::string_view kTooManyConnections = "53300";
 inline constexpr std::string_view kNotSupported = "0A000";
 
-// Drivers that read this message prepare their statement anew.
-inline constexpr std::string_view kStalePlan = "cached plan must not change result type";
-
 inline constexpr std::string_view kCancelledByUser = "canceling statement due to user request";
 
 Status SessionsHoldTooMuch();
@@ -46,6 +43,7 @@ struct ErrorFields {
   std::string_view hint = {};
   size_t position = 0;  // in characters of the query, from 1; 0: not known
   const Violation* violation = nullptr;
+  std::string_view routine = {};  // the function of PostgreSQL that reports such an error
 };
 // 'E', or 'N' for severities below.
 void AppendError(std::string* out, const ErrorFields& fields);

@@ -95,7 +95,8 @@ void ResultWriter::Start(Pace pace, StopToken* stop) {
 
 Status ResultWriter::Accepts(const std::vector<query::ResultColumn>& columns) const {
   if (options_.promised.empty() || options_.promised == SignatureOf(columns)) return {};
-  return NotImplemented(std::string(kStalePlan));
+  return {ErrorCode::kNotImplemented, "cached plan must not change result type",
+          Reason::kStalePlan};
 }
 
 Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
@@ -113,6 +114,15 @@ Status ResultWriter::Begin(const std::vector<query::ResultColumn>& columns) {
   return Keep();
 }
 
+std::string ResultWriter::TakeBody() {
+  if (std::exchange(options_.owes_bind_complete, false)) {
+    std::string bind_complete;
+    MessageWriter(&bind_complete, '2');
+    body_.insert(0, bind_complete);
+  }
+  return std::exchange(body_, {});
+}
+
 Status ResultWriter::Keep() {
   return outcome_.kept->memory.Resize(options_.keeps_in, column_bytes_ + body_.capacity())
              ? Status()
@@ -127,7 +137,7 @@ Status ResultWriter::Row(std::span<const Datum> cells) {
   if (outcome_.kept != nullptr) return Keep();
   if (pace_ != Pace::kStreamed || body_.size() < kStreamChunkBytes) return {};
   streaming_ = true;
-  std::string chunk = std::exchange(body_, {});
+  std::string chunk = TakeBody();
   body_.reserve(kStreamChunkBytes + 4096);
   if (!outlet_->Write(std::move(chunk), stop_)) return {ErrorCode::kUnavailable, "client gone"};
   return stop_ != nullptr ? stop_->Check() : Status();
@@ -180,12 +190,13 @@ void ResultWriter::End(const engine::Ending& ending) {
     options_.keeper->id = ending.transaction;
   options_.keeper = nullptr;
   if (options_.on_success && !outcome_.failed) std::exchange(options_.on_success, nullptr)();
-  streaming_ ? outlet_->End(std::move(body_)) : outlet_->Complete(std::move(body_));
+  streaming_ ? outlet_->End(TakeBody()) : outlet_->Complete(TakeBody());
 }
 
 void ResultWriter::Fail(const engine::Failure& failure, const engine::Ending& ending) {
   outcome_.failed = true;
   body_.clear();  // it may say that the rows are complete
+  if (failure.status.reason() == Reason::kStalePlan) options_.owes_bind_complete = false;
   if (failure.status.code() == ErrorCode::kUnavailable && gone()->load(std::memory_order_relaxed)) {
     AppendError(&body_, {.state = kCancelled, .message = kCancelledByUser});
   } else {

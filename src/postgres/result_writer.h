@@ -96,6 +96,7 @@ class ResultWriter final : public engine::Answer {
     std::unique_ptr<RowFormat> format;  // null: only the columns are wanted
     Signature promised;                 // what the client was told before, if anything
     bool notes_signature = false;
+    bool owes_bind_complete = false;            // it goes before all else, unless the plan is stale
     bool tells_no_data = false;                 // 'n' is owed if there are no rows
     bool tells_message = false;                 // what the engine says in words is a notice
     Role reader = Role::kAnonymous;             // of errors
@@ -129,6 +130,8 @@ class ResultWriter final : public engine::Answer {
 
  private:
   void Complete(std::string_view tag);
+  // Empties body_, for sending.
+  std::string TakeBody();
   // Counts what body_ holds as kept rows.
   Status Keep();
 

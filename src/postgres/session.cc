@@ -15,7 +15,7 @@ Session::Session(Host* host, engine::SqlService* engine, Account account, Settin
       settings_(std::move(settings)) {}
 
 void Session::Open(uint32_t secret, const Settings::Entries& asked) {
-  std::string& out = host_->out();
+  std::string& out = Out();
   MessageWriter(&out, 'R').Int32(0);
   for (const auto& [name, value] : asked) WarnIfIgnored(name, value);
   settings_->Report(nullptr, &out);
@@ -65,7 +65,9 @@ bool Session::OnMessage(char type, std::string_view body) {
     case 'S':
       owes_ready_ = true;
       return true;
-    case 'H':  // what there is to send is sent in any case
+    case 'H':
+      Out();  // the host sends it in any case
+      return true;
     case 'd':  // these three are the rest of a COPY that has failed
     case 'c':
     case 'f':
@@ -79,6 +81,11 @@ bool Session::OnMessage(char type, std::string_view body) {
   Fail({.severity = "FATAL", .state = kProtocolViolation, .message = "invalid frontend message"});
   host_->End();
   return true;
+}
+
+std::string& Session::Out() {
+  if (std::exchange(owes_bind_complete_, false)) MessageWriter(&host_->out(), '2');
+  return host_->out();
 }
 
 void Session::Await(std::function<void()> then) {
@@ -125,8 +132,8 @@ void Session::RunNextOfScript() {
 void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   const Statement& statement = portal->prepared->statement;
   if (statement.sql.empty()) {
-    if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&host_->out(), 'n');
-    MessageWriter(&host_->out(), 'I');
+    if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');
+    MessageWriter(&Out(), 'I');
     return;
   }
   if (!CheckBlock(statement)) return;
@@ -139,9 +146,9 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     }
     SendRows(portal, most == 0 ? UINT64_MAX : most, false, [this, portal](uint64_t sent) {
       if (portal->rows->sent < portal->rows->messages.size()) {
-        MessageWriter(&host_->out(), 's');
+        MessageWriter(&Out(), 's');
       } else {
-        AppendComplete(&host_->out(), TagOfRows(portal->prepared->statement.tag, sent));
+        AppendComplete(&Out(), TagOfRows(portal->prepared->statement.tag, sent));
       }
     });
   };
@@ -153,7 +160,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
         [=, this] { CommitInBetween([=, this] { RunPortal(portal, alone, most); }); }, portal->ns);
   }
   if (std::exchange(portal->ran, true)) {
-    if (statement.tag == "SELECT") return AppendComplete(&host_->out(), TagOfRows("SELECT", 0));
+    if (statement.tag == "SELECT") return AppendComplete(&Out(), TagOfRows("SELECT", 0));
     return Fail(InvalidOperation("the portal has run already"));
   }
   if (block_ == nullptr && !alone && statement.joins_blocks()) OpenBlock(/*implicit=*/true);
@@ -237,6 +244,7 @@ void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, 
     request.transaction = options.keeper->id;
     request.begins_transaction = request.transaction.empty();
   }
+  options.owes_bind_complete = std::exchange(owes_bind_complete_, false);
   const auto writer = std::make_shared<ResultWriter>(std::move(options));
   Await([this, writer, then = std::move(then)] {
     if (writer->outcome().failed) return Abort();
@@ -254,7 +262,7 @@ void Session::SendRows(const PortalPtr& portal, uint64_t count, bool skips,
   for (; more() && rows.sent - begin < kPieceBytes; ++sent) {
     rows.sent += 1 + LoadBigEndian32(rows.messages.data() + rows.sent + 1);
   }
-  if (!skips) host_->out().append(rows.messages, begin, rows.sent - begin);
+  if (!skips) Out().append(rows.messages, begin, rows.sent - begin);
   if (!more()) return then(sent);
   next_ = [=, this] { SendRows(portal, count, skips, then, sent); };
 }
@@ -266,17 +274,17 @@ bool Session::Hold(MemoryShare* share, size_t bytes) {
 }
 
 void Session::Complete(const Portal& portal, std::string_view tag) {
-  if (portal.owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&host_->out(), 'n');
-  AppendComplete(&host_->out(), tag);
+  if (portal.owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');
+  AppendComplete(&Out(), tag);
 }
 
 void Session::Fail(const ErrorFields& fields) {
-  AppendError(&host_->out(), fields);
+  AppendError(&Out(), fields);
   Abort();
 }
 
 void Session::Fail(const Status& status) {
-  AppendError(&host_->out(), status, account_.role, {});
+  AppendError(&Out(), status, account_.role, {});
   Abort();
 }
 
@@ -297,7 +305,7 @@ bool Session::FailIfCancelled() {
 }
 
 void Session::Warn(std::string_view state, std::string_view message) {
-  AppendError(&host_->out(), {.severity = "WARNING", .state = state, .message = message});
+  AppendError(&Out(), {.severity = "WARNING", .state = state, .message = message});
 }
 
 void Session::Ready() {
@@ -305,7 +313,7 @@ void Session::Ready() {
     return Commit([] {});  // the next Step comes here again
   if (block_ == nullptr) ClosePortals();
   skipping_ = owes_ready_ = cancelled_ = false;
-  MessageWriter(&host_->out(), 'Z').Byte(block_ == nullptr ? 'I' : block_->failed ? 'E' : 'T');
+  MessageWriter(&Out(), 'Z').Byte(block_ == nullptr ? 'I' : block_->failed ? 'E' : 'T');
 }
 
 }  // namespace kalamdb::postgres

@@ -169,6 +169,8 @@ class Session {
   // worker.
   template <typename T, typename Reader, typename Next>
   void Read(std::string_view body, Reader read, Next then);
+  // Host::out(), behind a BindComplete that is owed.
+  std::string& Out();
   void Await(std::function<void()> then);
   // False: the account's sessions hold too much memory, and the statement has failed.
   bool Hold(MemoryShare* share, size_t bytes);
@@ -268,8 +270,11 @@ class Session {
   const SettingsPtr initial_;
   SettingsPtr settings_;
   bool busy_ = false;
-  bool skipping_ = false;      // after an error, until Sync
-  bool owes_ready_ = false;    // once the work at hand is done
+  bool skipping_ = false;    // after an error, until Sync
+  bool owes_ready_ = false;  // once the work at hand is done
+  // BindComplete goes out with whatever follows it. PostgreSQL finds a stale plan at Bind, and some
+  // drivers prepare their statement anew only if that error comes without a BindComplete.
+  bool owes_bind_complete_ = false;
   bool pending_runs_ = false;  // pending_ was executed, and not only described
   bool cancelled_ = false;
   uint32_t pending_rows_ = 0;  // that it may give; 0: all

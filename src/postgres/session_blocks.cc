@@ -85,7 +85,7 @@ void Session::EndBlock(SettingsPtr settings) {
 }
 
 void Session::Adopt(SettingsPtr settings) {
-  if (settings != settings_) settings->Report(settings_.get(), &host_->out());
+  if (settings != settings_) settings->Report(settings_.get(), &Out());
   settings_ = std::move(settings);
 }
 

@@ -48,7 +48,7 @@ Session::Columns Session::ColumnsOf(const SessionStatement& statement) const {
 
 void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::string>>& rows,
                        std::string_view tag) {
-  std::string& out = host_->out();
+  std::string& out = Out();
   RowMessages format(portal.formats, portal.owes != Portal::Owes::kNothing);
   format.Begin(&out, ColumnsOf(*portal.prepared->statement.own));
   for (const std::vector<std::string>& row : rows) {

@@ -6,7 +6,7 @@
 namespace kalamdb::postgres {
 
 void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
-  if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&host_->out(), 'n');
+  if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');
   engine::SqlRequest request;
   request.sql = s.query;
   if (!s.from_client) {
@@ -16,7 +16,7 @@ void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
   request.describes = true;
   Submit(std::move(request), {}, [this, s](Outcome& outcome) {
     if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock(/*implicit=*/true);
-    AppendCopyResponse(&host_->out(), 'G', s.format, outcome.columns.size());
+    AppendCopyResponse(&Out(), 'G', s.format, outcome.columns.size());
     copying_ = std::make_shared<Copying>(Copying{CopyReader(s.format, s.table, outcome.columns)});
     Hold(&copying_->memory, copying_->reader.memory_bytes());
   });
@@ -61,7 +61,7 @@ void Session::StoreCopied() {
     }
     if (!copying_->reader.ended()) return;
     const auto tell = [this, stored = std::exchange(copying_, nullptr)->stored] {
-      AppendComplete(&host_->out(), TagOfRows("COPY", stored));
+      AppendComplete(&Out(), TagOfRows("COPY", stored));
     };
     // Clients take the tag as success, but keys are checked only at the commit.
     const bool last = script_ != nullptr && script_->next == script_->statements.size();

@@ -30,7 +30,7 @@ void Session::OnParse(std::string_view body) {
     return Named(parse.name, std::move(prepared));
   };
   Read<Named>(body, read, [this](const Named& made) {
-    if (Keep(made.first, made.second)) MessageWriter(&host_->out(), '1');
+    if (Keep(made.first, made.second)) MessageWriter(&Out(), '1');
   });
 }
 
@@ -117,7 +117,8 @@ bool Session::OnBind(std::string_view body) {
   Read<PortalPtr>(body, read, [this, name](const PortalPtr& portal) {
     portal->ns = settings_->ns();
     if (!Keep(name, portal)) return;
-    MessageWriter(&host_->out(), '2');
+    Out();  // completes the Bind before this one
+    owes_bind_complete_ = true;
     DropOffsets(portal, [] {});
   });
   return true;
@@ -214,7 +215,7 @@ void Session::OnDescribe(char kind, std::string_view name) {
   } else if (const PreparedPtr prepared = FindPrepared(name)) {
     Describe(prepared, [this, prepared] {
       {
-        MessageWriter message(&host_->out(), 't');
+        MessageWriter message(&Out(), 't');
         message.Int16(static_cast<int>(prepared->types.size()));
         for (const int32_t type : prepared->types) message.Int32(type);
       }
@@ -264,8 +265,8 @@ bool Session::Remember(Prepared* prepared, Signature told, size_t other_bytes) {
 }
 
 void Session::SendRowDescription(const Columns& columns, const std::vector<int16_t>& formats) {
-  if (!columns.empty()) return AppendRowDescription(&host_->out(), columns, formats);
-  MessageWriter(&host_->out(), 'n');
+  if (!columns.empty()) return AppendRowDescription(&Out(), columns, formats);
+  MessageWriter(&Out(), 'n');
 }
 
 engine::SqlRequest Session::DescribingRequest(const Prepared& prepared) {
@@ -307,7 +308,7 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then,
 
 void Session::OnClose(char kind, std::string_view name) {
   kind == 'S' ? prepared_.erase(std::string(name)) : portals_.erase(std::string(name));
-  MessageWriter(&host_->out(), '3');
+  MessageWriter(&Out(), '3');
 }
 
 }  // namespace kalamdb::postgres

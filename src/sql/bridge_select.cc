@@ -37,6 +37,23 @@ std::string_view BareName(const PgNode* node) {
   return CaseOf(field) == PG_QUERY__NODE__NODE_STRING ? field->string->sval : "";
 }
 
+// The column after which an output is named, through casts, subscripts and ELSE; empty: none.
+std::string_view NamingColumn(const PgNode* node) {
+  for (;;) {
+    if (CaseOf(node) == PG_QUERY__NODE__NODE_TYPE_CAST) {
+      node = node->type_cast->arg;
+    } else if (CaseOf(node) == PG_QUERY__NODE__NODE_CASE_EXPR) {
+      node = node->case_expr->defresult;
+    } else if (CaseOf(node) == PG_QUERY__NODE__NODE_A_INDIRECTION) {
+      node = node->a_indirection->arg;
+    } else if (CaseOf(node) == PG_QUERY__NODE__NODE_COLUMN_REF) {
+      node = node->column_ref->fields[node->column_ref->n_fields - 1];
+    } else {
+      return CaseOf(node) == PG_QUERY__NODE__NODE_STRING ? node->string->sval : "";
+    }
+  }
+}
+
 // A bare name in ORDER BY or DISTINCT ON means an output before anything in FROM. So where an
 // output is called like the query of TakeNamedQuery, `key` gets back the name that `written` is.
 void PreferOutput(const PgNode* written, const Select& select, ExprPtr* key) {
@@ -198,11 +215,9 @@ std::vector<SelectItem> Bridge::ToItems(PgNodes targets) {
     }
     // Names are folded, and clients look for "createdAt" as they wrote it.
     if (dialect_ == Dialect::kPostgres && item.alias.empty() && !failed() &&
-        CaseOf(target.val) == PG_QUERY__NODE__NODE_COLUMN_REF &&
-        item.expr->kind == ExprKind::kColumn) {
-      const PgQuery__ColumnRef& column = *target.val->column_ref;
-      std::string written = AliasName(column.fields[column.n_fields - 1]->string->sval);
-      if (written != item.expr->path.back()) item.alias = std::move(written);
+        item.expr->kind != ExprKind::kCall) {
+      std::string written = AliasName(NamingColumn(target.val));
+      if (written != AsciiLower(written)) item.alias = std::move(written);
     }
     items.push_back(std::move(item));
   }

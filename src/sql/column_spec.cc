@@ -137,6 +137,9 @@ Result<ColumnDefault> ParseFunctionDefault(TokenCursor* cursor, const ColumnSpec
       today || IsWord(word, "CURRENT_TIMESTAMP") || IsWord(word, "CURRENT_USER");
   if (cursor->IsSymbol('(') && cursor->IsSymbol(')', 1)) {
     cursor->Skip(2);
+  } else if (IsWord(word, "CURRENT_TIMESTAMP") && cursor->IsSymbol('(') &&
+             cursor->Peek(1).kind == TokenKind::kNumber && cursor->IsSymbol(')', 2)) {
+    cursor->Skip(3);  // a precision, which is ignored as in expressions
   } else if (cursor->IsSymbol('(') || !bare_allowed) {
     return cursor->Expected("()");
   }

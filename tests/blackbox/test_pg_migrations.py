@@ -389,6 +389,24 @@ class TestMeanings(PgTest):
             self.db.pgconn.prepare(b"", sql.encode())
             self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, sql)
 
+    def test_a_parameter_that_is_joined_with_json_is_json(self):
+        self.db.execute("CREATE TABLE documents (name TEXT, meta JSONB)")
+        for value, oid in {"meta || $1": 3802, "$1 || meta": 3802, "(meta -> 'a') || $1": 3802, "'[]'::jsonb || $1": 3802,
+                           "(meta ->> 'a') || $1": 25, "(meta #>> '{a}') || $1": 25, "name || meta || $1": 25, "meta || name || $1": 25}.items():
+            self.db.pgconn.prepare(b"", b"SELECT %s FROM documents" % value.encode())
+            self.assertEqual(self.db.pgconn.describe_prepared(b"").param_type(0), oid, value)
+
+    def test_a_default_may_have_a_precision(self):
+        self.db.execute("CREATE TABLE stamped (id INT PRIMARY KEY, at TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3), later TIMESTAMP)")
+        self.db.execute("ALTER TABLE stamped ALTER COLUMN later SET DEFAULT current_timestamp(6)")
+        self.assertEqual(self.value("INSERT INTO stamped (id) VALUES (1) RETURNING at = later"), True)
+
+    def test_an_output_keeps_the_spelling_of_the_column_that_names_it(self):
+        self.db.execute('CREATE TABLE spelled (id INT PRIMARY KEY, "roomId" INT, "Meta" JSONB)')
+        items = 'spelled."roomId"::text, CASE WHEN id = 1 THEN 0 ELSE "roomId" END, "Meta"[0], roomId::text, CASE WHEN id = 1 THEN "roomId" END'
+        for sql in ("SELECT %s FROM spelled", "INSERT INTO spelled VALUES (1, 2) RETURNING %s"):
+            self.assertEqual([column.name for column in self.db.execute(sql % items).description], ["roomId", "roomId", "Meta", "roomid", "case"])
+
     def test_float_has_64_bits(self):
         self.db.execute("""CREATE TABLE prices (p numeric(10, 2), x float8 CHECK (x::float <= 0.1));
                            INSERT INTO prices VALUES (1234567.89, 0.1);

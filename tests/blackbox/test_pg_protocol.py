@@ -210,7 +210,11 @@ class TestMessages(PgTest):
         self.wire.ask(parse("SELECT * FROM t", "limited"), bind(statement="limited"), message("D", b"P", ""), execute(most=1), SYNC)
         self.db.execute("ALTER TABLE t ADD COLUMN v TEXT")
         for name in ("all", "by portal", "limited"):
-            self.assertEqual(self.wire.ask(bind(statement=name), execute(), SYNC), "2 E0A000 Z")
+            self.assertEqual(self.wire.ask(bind(statement=name), execute(), SYNC), "E0A000 Z")
+        # As in PostgreSQL, it is the Bind that fails, and only that of the stale statement.
+        self.assertEqual(self.wire.ask(bind(statement="all"), execute(most=1), SYNC), "E0A000 Z")
+        self.assertEqual(self.wire.ask(parse("SELECT 1"), bind(), bind(statement="all"), execute(), SYNC), "1 2 E0A000 Z")
+        self.assertEqual(self.wire.ask(parse("SELECT 1 / 0"), bind(), execute(), SYNC), "1 2 E22012 Z")
         self.assertEqual(self.wire.ask(bind(statement="by portal"), message("D", b"P", ""), execute(most=1), SYNC), "2 T D s Z")
 
     def test_errors_have_a_state_and_a_position(self):
