@@ -96,6 +96,11 @@ void Assembly::Impl::Stop() {
   if (data.store != nullptr) keeps_store ? data.store->EndWaits() : data.store->PrepareToClose();
   if (runtime.workers != nullptr) runtime.workers->Stop();
   stops = "commits";
+  if (services.authenticator != nullptr &&
+      (runtime.node == nullptr || runtime.node->gate().HoldsLeaderLease())) {
+    const Status saved = services.authenticator->SaveLogins();
+    if (!saved.ok()) runtime.log->Warn("auth", "logins are not saved: {}", saved.message());
+  }
   data.StopCommits();
   stops = "nothing";
 }

@@ -195,13 +195,13 @@ Status SqlLayer::Open() {
   sources.virtual_tables = system_tables.get();
   system::RegisterRetention(system_tables->sources(), data_.executor.get(), services_.jobs.get());
   KDB_RETURN_IF_ERROR(OpenAnalytics());
-  const auto is_dropped = [users = services_.users.get()](const std::string& user) -> Result<bool> {
+  const auto is_erased = [users = services_.users.get()](const std::string& user) -> Result<bool> {
     KDB_ASSIGN_OR_RETURN(const auth::UserPtr account, users->Find(user));
-    return account == nullptr || account->deleted();
+    return account == nullptr || account->erased();
   };
   backup::RegisterBackupJobs(services_.jobs.get(),
                              {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data, &runtime_.stopping, is_dropped},
+                              &runtime_.clock, runtime_.data, &runtime_.stopping, is_erased},
                              flush_jobs.get());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   data_.catalog->set_definition_share(MakeDefinitionShare());

@@ -397,6 +397,8 @@ LoginResult Authenticator::Refresh(std::string_view token) {
   return result;
 }
 
+Status Authenticator::SaveLogins() { return impl_->logins.SaveAllNow(); }
+
 Result<UserPtr> Authenticator::EndLogin(std::string_view refresh_token,
                                         const std::function<bool(const User&)>& may_end) {
   UserPtr user;

@@ -116,6 +116,9 @@ class Authenticator {
   // function shows a token to the leader, and may block.
   void set_leader_refuses(std::function<bool(std::string_view token)> leader_refuses);
 
+  // Writes the records of logins that a disk has refused, or that still wait. Blocks.
+  Status SaveLogins();
+
   // A bearer token for SQL, /me and the WebSocket. Microseconds when the token was seen before (a
   // bounded cache keyed by the token's digest; the user's current record decides each time). I/O
   // threads. `last`: the thread's own; may be null.

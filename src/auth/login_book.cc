@@ -175,6 +175,16 @@ Status LoginBook::SaveNow(const std::string& id) {
   return {};
 }
 
+Status LoginBook::SaveAllNow() {
+  std::vector<std::string> ids;
+  {
+    const std::lock_guard lock(mutex_);
+    for (const auto& [id, entry] : entries_) ids.push_back(id);
+  }
+  for (const std::string& id : ids) KDB_RETURN_IF_ERROR(SaveNow(id));
+  return {};
+}
+
 void LoginBook::SaveSoon() {
   {
     const std::lock_guard lock(mutex_);

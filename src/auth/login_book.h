@@ -2,7 +2,7 @@
 // state of each login's refresh tokens.
 //
 // They are kept in memory and written to the accounts later. So no login waits for the disk, and a
-// full disk locks nobody out. Records that are unwritten when the process ends are lost.
+// full disk locks nobody out. Records that are unwritten when the process is killed are lost.
 #pragma once
 
 #include <cstdint>
@@ -50,6 +50,8 @@ class LoginBook {
   void EndFamily(const User& user, TokenFamily token);
   // Writes what the account does not hold yet, and waits for the disk.
   Status SaveNow(const std::string& id);
+  // The same for all accounts, up to the first failure.
+  Status SaveAllNow();
 
  private:
   struct Entry {

@@ -74,6 +74,10 @@ struct User {
   std::vector<TokenFamily> families;
 
   [[nodiscard]] bool deleted() const { return deleted_millis != 0; }
+  // As Users::EraseDetails leaves it.
+  [[nodiscard]] bool erased() const {
+    return deleted() && password_hash.empty() && auth_data.empty();
+  }
   [[nodiscard]] AccountState state() const {
     return {.active = !deleted(),
             .exists = true,

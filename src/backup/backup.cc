@@ -176,15 +176,7 @@ class Backup {
         storage::WalkPrefix(*source_.store, storage::Family::kSeqs, scope, snapshot);
     KDB_RETURN_IF_ERROR(oldest.status());
     if (oldest.Valid() && oldest.key() < newer) return false;
-    // Rows that were changed after their flush are newer too. The store has a note of each.
-    bool superseded = false;
-    KDB_RETURN_IF_ERROR(cold::ForEachSuperseded(*source_.store, snapshot, scope, segment.after,
-                                                segment.until, [&superseded](int64_t) {
-                                                  superseded = true;
-                                                  return Status();
-                                                }));
-    if (superseded && oldest.Valid()) return false;
-    return source_.is_dropped_account(part.owner);
+    return source_.is_erased_account(part.owner);
   }
 
   Status CopySegments(const storage::Snapshot* snapshot) const {

@@ -23,7 +23,7 @@ struct BackupSource {
   const Clock* clock = nullptr;
   storage::DataDirectory data;
   const std::atomic<bool>* stopping = nullptr;  // of the server; may be null
-  std::function<Result<bool>(const std::string& user)> is_dropped_account;
+  std::function<Result<bool>(const std::string& user)> is_erased_account;
 };
 
 // Returns the size of the backup in bytes. No flush, compaction or file collection may run

@@ -130,6 +130,7 @@ void Session::RunNextOfScript() {
 }
 
 void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
+  if (portal->number != last_portal_) Out();  // the Bind of another portal has succeeded
   const Statement& statement = portal->prepared->statement;
   if (statement.sql.empty()) {
     if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');

@@ -118,8 +118,7 @@ bool Session::OnBind(std::string_view body) {
     portal->ns = settings_->ns();
     if (!Keep(name, portal)) return;
     Out();  // completes the Bind before this one
-    owes_bind_complete_ = true;
-    DropOffsets(portal, [] {});
+    DropOffsets(portal, [this] { owes_bind_complete_ = true; });
   });
   return true;
 }

@@ -68,6 +68,20 @@ class TestTokens(unittest.TestCase):
             count = self.root.value("SELECT count(*) FROM system.audit_log WHERE action = 'REFRESH_TOKEN_REUSED' AND target = 'user:robbed'")
         self.assertEqual(count, "1")
 
+    def test_a_login_that_ends_while_the_disk_is_full_stays_ended_after_a_restart(self):
+        with Server() as self.server:
+            self.root = self.server.login()
+            _, first = self.login(self.account("unlucky"))
+            newest = self.refresh(forge({**claims_of(first), "turn": 5}))
+            resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (1, resource.RLIM_INFINITY))
+            self.root.error("CREATE NAMESPACE refused")
+            self.server.request("POST", "/v1/api/auth/refresh", headers={"Authorization": "Bearer " + first})
+            resource.prlimit(self.server.process.pid, resource.RLIMIT_FSIZE, (resource.RLIM_INFINITY,) * 2)
+            wait_for(lambda: self.root.post({"sql": "CREATE NAMESPACE recovered"})[0] == 200)
+            self.server.stop()
+            self.server.start()
+            self.assertIsNone(self.refresh(newest))
+
     def test_logout_ends_the_refresh_token_of_that_login(self):
         access, refresh = self.login(self.account("leaving"))
         _, other_device = self.login("leaving")

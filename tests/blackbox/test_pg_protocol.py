@@ -214,6 +214,7 @@ class TestMessages(PgTest):
         # As in PostgreSQL, it is the Bind that fails, and only that of the stale statement.
         self.assertEqual(self.wire.ask(bind(statement="all"), execute(most=1), SYNC), "E0A000 Z")
         self.assertEqual(self.wire.ask(parse("SELECT 1"), bind(), bind(statement="all"), execute(), SYNC), "1 2 E0A000 Z")
+        self.assertEqual(self.wire.ask(bind(statement="all", portal="p"), parse("SELECT 1"), bind(), execute("p"), SYNC), "2 1 2 E0A000 Z")
         self.assertEqual(self.wire.ask(parse("SELECT 1 / 0"), bind(), execute(), SYNC), "1 2 E22012 Z")
         self.assertEqual(self.wire.ask(bind(statement="by portal"), message("D", b"P", ""), execute(most=1), SYNC), "2 T D s Z")
 

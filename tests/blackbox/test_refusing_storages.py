@@ -68,9 +68,15 @@ class TestRefusingStorages(unittest.TestCase):
         take_back = self.give_away(self.volume)
         erasure = self.begin_erasure()
         self.complete("BACKUP DATABASE TO '%s'" % self.backup)
-        # A service may write for the account between two tries of the job.
-        wait_for(lambda: self.root.post({"sql": "EXECUTE AS USER ann (INSERT INTO t (id) VALUES (3))"})[0] == 200)
-        self.complete("BACKUP DATABASE TO '%s'" % self.backup)
+
+        def backs_up_a_late_row():
+            """A service may write for the account between two tries of the job. The next try erases the row."""
+            insert = {"sql": "EXECUTE AS USER ann (INSERT INTO t (id) VALUES (3))"}
+            if self.root.post(insert)[0] != 200:
+                return False
+            self.complete("BACKUP DATABASE TO '%s'" % self.backup)
+            return "Already exists" in str(self.root.post(insert))
+        wait_for(backs_up_a_late_row)
         self.restart(take_back)
         self.assertEqual(ended(self.root, erasure)["status"], "completed")
         self.assertEqual(os.listdir(self.volume + "/default/t") if os.path.exists(self.volume + "/default/t") else [], [])
