@@ -148,6 +148,14 @@ class TestCatalog(PgTest):
         self.assertEqual([column.type_code for column in self.db.execute("SELECT oid, typarray FROM pg_type").description], [23, 23])
         self.assertIn(("1",), self.rows("SELECT ix.indkey FROM pg_index ix GROUP BY ix.indkey"))
 
+    def test_sequences_in_the_standard_views(self):
+        self.addCleanup(self.db.execute, "DROP SCHEMA counted CASCADE")
+        for sql in ("CREATE SCHEMA counted", "CREATE SEQUENCE counted.ids START 7 INCREMENT 50 MAXVALUE 900",
+                    "CREATE TABLE counted.t (id INT GENERATED ALWAYS AS IDENTITY PRIMARY KEY)"):
+            self.db.execute(sql)
+        self.assertEqual(self.rows("select * from information_schema.sequences WHERE sequence_schema = 'counted'"),
+                         [("kalam", "counted", "ids", "bigint", "7", "1", "900", "50", "NO")])
+
     def test_keys_in_the_standard_views(self):
         self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
                                    "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "
