@@ -69,11 +69,11 @@ Status ApplyOptions(const catalog::Catalog& catalog, const sql::TopicOptions& op
 }
 
 Status CheckNoDeadLettersOf(const catalog::Catalog& catalog, const std::string& name) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, catalog.ListTopics());
-  const auto user = std::ranges::find(all, name, &catalog::TopicInfo::dead_letter_topic);
-  if (user == all.end()) return {};
-  return InvalidOperation(fmt::format(
-      "Topic '{}' takes the dead letters of '{}': change or drop that first", name, user->name));
+  return catalog.ForEachTopic([&](const catalog::TopicInfo& other) -> Result<bool> {
+    if (other.dead_letter_topic != name) return true;
+    return InvalidOperation(fmt::format(
+        "Topic '{}' takes the dead letters of '{}': change or drop that first", name, other.name));
+  });
 }
 
 // A topic's wire calls it invalid input; in a statement that runs it is an invalid operation.

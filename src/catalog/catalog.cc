@@ -32,6 +32,13 @@ Catalog::~Catalog() = default;
 
 bool Catalog::Keeps(std::string_view key) const { return IsTableKey(key) || IsViewKey(key); }
 
+// Empty, except for a table that may have files.
+std::string Catalog::Abridge(std::string_view key, std::string record) {
+  if (IsViewKey(key)) return {};
+  const auto table = DecodeTable(TableOfKey(key), record, &impl_->interner);
+  return table.ok() && !(*table)->schema->has_files() ? "" : "files";
+}
+
 void Catalog::OnRecordChanged(const MetaRecordChange& change) {
   if (IsViewKey(change.key)) {
     impl_->views_version.fetch_add(1, std::memory_order_release);
@@ -39,17 +46,20 @@ void Catalog::OnRecordChanged(const MetaRecordChange& change) {
     return;
   }
   const TableId id = TableOfKey(change.key);
-  if (!change.after) impl_->ready_moments.Forget(id);
-  if (!change.after && std::exchange(impl_->emptied, 0) == id) return;  // told with its successor
+  if (!change.after) {
+    impl_->ready_moments.Forget(id);
+    if (std::exchange(impl_->emptied, 0) == id) return;  // told with its successor
+    impl_->cache.Replace(id, nullptr);
+    if (change.before)
+      impl_->unreported.emplace_back(FormerTable{id, !change.before->empty()}, nullptr);
+    return;
+  }
   TablePtr old = impl_->cache.Find(id);
   if (old == nullptr && change.before) old = impl_->Decode(id, *change.before);
-  TablePtr current;
-  if (change.after) {
-    current = impl_->prepared.Take(id, *change.after);
-    if (current == nullptr) current = impl_->Decode(id, *change.after);
-    if (old != nullptr && current != nullptr && NoteNewIndexes(*old, *current)) {
-      current = impl_->Decode(id, *change.after);
-    }
+  TablePtr current = impl_->prepared.Take(id, *change.after);
+  if (current == nullptr) current = impl_->Decode(id, *change.after);
+  if (old != nullptr && current != nullptr && NoteNewIndexes(*old, *current)) {
+    current = impl_->Decode(id, *change.after);
   }
   if (old != nullptr && current != nullptr) {
     for (const IndexInfo& index : old->indexes) {

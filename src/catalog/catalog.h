@@ -117,17 +117,19 @@ class Catalog : public MetaListener {
   Result<size_t> CountTables(std::string_view ns);
   // Views are not cached, but the plans that use them are (see views_version).
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
-  // In order of namespace and name, until `visit` returns false or an error. One at a time, because
-  // their texts may be long.
-  Status ForEachView(const std::function<Result<bool>(const ViewInfo&)>& visit) const;
+  // These walks go in order of namespace and name, until `visit` returns false or an error. They
+  // hold one record at a time, because all of them may not fit into memory.
+  template <typename T>
+  using Visitor = std::function<Result<bool>(const T&)>;
+  Status ForEachView(const Visitor<ViewInfo>& visit) const;
+  Status ForEachType(const Visitor<TypeInfo>& visit) const;
+  Status ForEachSequence(const Visitor<SequenceInfo>& visit) const;
+  Status ForEachTopic(const Visitor<TopicInfo>& visit) const;
   Result<std::optional<TypeInfo>> FindType(std::string_view ns, std::string_view name) const;
-  Result<std::vector<TypeInfo>> ListTypes() const;
   Result<std::optional<SequenceInfo>> FindSequence(std::string_view ns,
                                                    std::string_view name) const;
-  Result<std::vector<SequenceInfo>> ListSequences() const;
   // kNotFound: there is none of that name.
   Result<TopicInfo> FindTopic(std::string_view name) const;
-  Result<std::vector<TopicInfo>> ListTopics() const;
   // kAlreadyExists: a table, a view or a sequence has the name.
   Status CheckFree(std::string_view ns, std::string_view name) const;
   // Rises with every change of a view.
@@ -145,6 +147,7 @@ class Catalog : public MetaListener {
 
   [[nodiscard]] bool Keeps(std::string_view key) const override;
   // Updates the cache, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
+  [[nodiscard]] std::string Abridge(std::string_view key, std::string record) override;
   void OnRecordChanged(const MetaRecordChange& change) override;
   // Tells of those changes (set_on_table_changed, set_on_view_changed). On the commit thread.
   void ReportChanges();

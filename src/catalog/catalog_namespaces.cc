@@ -93,14 +93,14 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
     if (view.ns == ns) change.batch.Delete(Family::kMeta, ViewKey(ns, view.name));
     return true;
   }));
-  KDB_ASSIGN_OR_RETURN(const std::vector<TypeInfo> types, ListTypes());
-  for (const TypeInfo& type : types) {
+  KDB_RETURN_IF_ERROR(ForEachType([&](const TypeInfo& type) {
     if (type.ns == ns) change.batch.Delete(Family::kMeta, TypeKey(ns, type.name));
-  }
-  KDB_ASSIGN_OR_RETURN(const std::vector<SequenceInfo> sequences, ListSequences());
-  for (const SequenceInfo& sequence : sequences) {
+    return true;
+  }));
+  KDB_RETURN_IF_ERROR(ForEachSequence([&](const SequenceInfo& sequence) {
     if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
-  }
+    return true;
+  }));
   for (const TableExtent& table : tables) dropped->push_back(table.id);
   DeleteRows(tables, &change.batch);
   return change;

@@ -22,14 +22,25 @@ Result<std::optional<T>> FindDecoded(const Catalog& catalog, std::string_view ke
 
 // All records of one kind; decode(rest of the key, record).
 template <typename T, typename Decode>
+Status WalkDecoded(const Catalog& catalog, char kind, Decode&& decode,
+                   const Catalog::Visitor<T>& visit) {
+  bool more = true;
+  return catalog.WalkRecords(std::string(1, kind),
+                             [&](std::string_view key, std::string_view record) -> Status {
+                               if (!more) return {};
+                               KDB_ASSIGN_OR_RETURN(const T decoded, decode(key.substr(1), record));
+                               KDB_ASSIGN_OR_RETURN(more, visit(decoded));
+                               return {};
+                             });
+}
+
+template <typename T, typename Decode>
 Result<std::vector<T>> ListDecoded(const Catalog& catalog, char kind, Decode&& decode) {
   std::vector<T> all;
-  const auto add = [&](std::string_view key, std::string_view record) -> Status {
-    KDB_ASSIGN_OR_RETURN(T decoded, decode(key.substr(1), record));
-    all.push_back(std::move(decoded));
-    return {};
-  };
-  KDB_RETURN_IF_ERROR(catalog.WalkRecords(std::string(1, kind), add));
+  KDB_RETURN_IF_ERROR(WalkDecoded<T>(catalog, kind, decode, [&all](const T& one) {
+    all.push_back(one);
+    return true;
+  }));
   return all;
 }
 
@@ -64,14 +75,10 @@ Result<std::optional<ViewInfo>> Catalog::FindView(std::string_view ns, std::stri
   return FindDecoded<ViewInfo>(*this, ViewKey(ns, name), DecodeView);
 }
 
-Status Catalog::ForEachView(const std::function<Result<bool>(const ViewInfo&)>& visit) const {
-  bool more = true;
-  return WalkRecords("V", [&](std::string_view, std::string_view record) -> Status {
-    if (!more) return {};
-    KDB_ASSIGN_OR_RETURN(const ViewInfo view, DecodeView(record));
-    KDB_ASSIGN_OR_RETURN(more, visit(view));
-    return {};
-  });
+Status Catalog::ForEachView(const Visitor<ViewInfo>& visit) const {
+  return WalkDecoded(
+      *this, 'V', [](std::string_view, std::string_view record) { return DecodeView(record); },
+      visit);
 }
 
 Result<TopicInfo> Catalog::FindTopic(std::string_view name) const {
@@ -80,8 +87,8 @@ Result<TopicInfo> Catalog::FindTopic(std::string_view name) const {
   return DecodeTopic(name, *record);
 }
 
-Result<std::vector<TopicInfo>> Catalog::ListTopics() const {
-  return ListDecoded<TopicInfo>(*this, 'P', DecodeTopic);
+Status Catalog::ForEachTopic(const Visitor<TopicInfo>& visit) const {
+  return WalkDecoded(*this, 'P', DecodeTopic, visit);
 }
 
 MetaChange Catalog::PrepareTopic(const TopicInfo& topic) {
@@ -131,9 +138,10 @@ Result<std::optional<TypeInfo>> Catalog::FindType(std::string_view ns,
   return FindDecoded<TypeInfo>(*this, TypeKey(ns, name), DecodeType);
 }
 
-Result<std::vector<TypeInfo>> Catalog::ListTypes() const {
-  return ListDecoded<TypeInfo>(
-      *this, 'Y', [](std::string_view, std::string_view record) { return DecodeType(record); });
+Status Catalog::ForEachType(const Visitor<TypeInfo>& visit) const {
+  return WalkDecoded(
+      *this, 'Y', [](std::string_view, std::string_view record) { return DecodeType(record); },
+      visit);
 }
 
 MetaChange Catalog::PrepareType(const TypeInfo& type) {
@@ -174,9 +182,10 @@ Result<std::optional<SequenceInfo>> Catalog::FindSequence(std::string_view ns,
   return FindDecoded<SequenceInfo>(*this, SequenceKey(ns, name), DecodeSequence);
 }
 
-Result<std::vector<SequenceInfo>> Catalog::ListSequences() const {
-  return ListDecoded<SequenceInfo>(
-      *this, 'Q', [](std::string_view, std::string_view record) { return DecodeSequence(record); });
+Status Catalog::ForEachSequence(const Visitor<SequenceInfo>& visit) const {
+  return WalkDecoded(
+      *this, 'Q', [](std::string_view, std::string_view record) { return DecodeSequence(record); },
+      visit);
 }
 
 MetaChange Catalog::PrepareSequence(const SequenceInfo& sequence) {

@@ -261,17 +261,13 @@ Status StagedCatalog::CheckConflicts() {
   }
   KDB_RETURN_IF_ERROR(CheckIndexNames());
   if (only_tables) return {};
-  const auto check_places = [this](const auto& all) -> Status {
-    KDB_RETURN_IF_ERROR(all.status());
-    for (const auto& one : *all) KDB_RETURN_IF_ERROR(CheckPlace(one.ns, one.name));
-    return {};
-  };
-  KDB_RETURN_IF_ERROR(ForEachView([this](const ViewInfo& view) -> Result<bool> {
-    KDB_RETURN_IF_ERROR(CheckPlace(view.ns, view.name));
+  const auto check_place = [this](const auto& one) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(CheckPlace(one.ns, one.name));
     return true;
-  }));
-  KDB_RETURN_IF_ERROR(check_places(ListTypes()));
-  KDB_RETURN_IF_ERROR(check_places(ListSequences()));
+  };
+  KDB_RETURN_IF_ERROR(ForEachView(check_place));
+  KDB_RETURN_IF_ERROR(ForEachType(check_place));
+  KDB_RETURN_IF_ERROR(ForEachSequence(check_place));
   if (!concerns_all_tables) return {};
   std::set<std::string> owned_sequences;
   return ForEachOutline("", [&](const TableOutline& table) -> Result<bool> {

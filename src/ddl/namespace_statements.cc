@@ -60,12 +60,12 @@ Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
         return true;
       }));
   if (tables > 0) return fmt::format("{} table(s)", tables);
-  KDB_ASSIGN_OR_RETURN(const auto sequences, deps.sources.catalog->ListSequences());
-  if (std::ranges::count(sequences, ns, &catalog::SequenceInfo::ns) != 0) {
-    return std::string("sequences");
-  }
-  KDB_ASSIGN_OR_RETURN(const auto types, deps.sources.catalog->ListTypes());
-  return std::string(std::ranges::count(types, ns, &catalog::TypeInfo::ns) != 0 ? "types" : "");
+  bool found = false;
+  const auto look = [&](const auto& one) { return !(found = one.ns == ns); };
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachSequence(look));
+  if (found) return std::string("sequences");
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachType(look));
+  return std::string(found ? "types" : "");
 }
 
 }  // namespace

@@ -2,8 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <map>
+#include <algorithm>
 #include <mutex>
+#include <set>
 #include <utility>
 
 #include "catalog/staged_catalog.h"
@@ -101,29 +102,29 @@ Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropVie
 Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
                      const StopToken& stop, Report* report) {
   if (!IsAdmin(scope.role)) return {};
-  std::map<std::pair<std::string, std::string>, std::vector<sql::TableName>> readers;
-  const auto note_reader = [&](const catalog::ViewInfo& view) -> Result<bool> {
-    KDB_RETURN_IF_ERROR(stop.Check());
-    const auto relations = query::RelationsReadBy(view);
-    if (relations.code() == ErrorCode::kCorruption) return true;  // it reads nothing any more
-    KDB_RETURN_IF_ERROR(relations.status());
-    for (const sql::TableName& read : *relations) {
-      readers[{read.schema, read.table}].push_back({view.ns, view.name});
-    }
-    return true;
-  };
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachView(note_reader));
+  // Each level walks all views again, because what they all read may not fit into memory.
   while (!dropped.empty()) {
-    KDB_RETURN_IF_ERROR(stop.Check());
-    const auto of_it = readers.extract({dropped.back().schema, dropped.back().table});
-    dropped.pop_back();
-    if (of_it.empty()) continue;
-    for (const sql::TableName& name : of_it.mapped()) {
-      Result<Report> one = DropOneView(deps, scope, {name});
-      if (one.code() == ErrorCode::kNotFound) continue;  // it read two of them
+    std::set<std::pair<std::string, std::string>> gone;
+    for (const sql::TableName& name : std::exchange(dropped, {}))
+      gone.emplace(name.schema, name.table);
+    const auto is_gone = [&](const sql::TableName& name) {
+      return gone.contains({name.schema, name.table});
+    };
+    const auto note_reader = [&](const catalog::ViewInfo& view) -> Result<bool> {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      const auto relations = query::RelationsReadBy(view);
+      if (relations.code() == ErrorCode::kCorruption) return true;  // it reads nothing any more
+      KDB_RETURN_IF_ERROR(relations.status());
+      if (std::ranges::any_of(*relations, is_gone)) dropped.push_back({view.ns, view.name});
+      return true;
+    };
+    KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachView(note_reader));
+    for (const sql::TableName& name : dropped) {
+      KDB_RETURN_IF_ERROR(stop.Check());
+      const Result<Report> one = DropOneView(deps, scope, {name});
+      if (one.code() == ErrorCode::kNotFound) continue;  // somebody else has dropped it meanwhile
       KDB_RETURN_IF_ERROR(one.status());
       report->Add(*one);
-      dropped.push_back(name);
     }
   }
   return {};

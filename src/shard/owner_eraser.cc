@@ -99,12 +99,12 @@ Result<std::vector<storage::KeyRange>> OwnerEraser::Ranges() const {
 // rows in the files when they are few.
 Status OwnerEraser::AddDroppedTables(std::vector<storage::KeyRange>* ranges) const {
   std::vector<TableId> used = {0, std::numeric_limits<TableId>::max()};
-  KDB_RETURN_IF_ERROR(catalog_->ForEachOutline("", [&](const catalog::TableOutline& table) {
-    used.push_back(table.id);
+  const auto note = [&used](const auto& table_or_topic) {
+    used.push_back(table_or_topic.id);
     return true;
-  }));
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> topics, catalog_->ListTopics());
-  for (const catalog::TopicInfo& topic : topics) used.push_back(topic.id);
+  };
+  KDB_RETURN_IF_ERROR(catalog_->ForEachOutline("", note));
+  KDB_RETURN_IF_ERROR(catalog_->ForEachTopic(note));
   std::ranges::sort(used);
   for (const Family family : storage::kFamiliesOfTables) {
     const size_t first = ranges->size();

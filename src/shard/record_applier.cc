@@ -77,7 +77,8 @@ Status RecordApplier::CollectKept(const CommitRecord& record) {
     std::string before;
     const Result<bool> found = store_->Get(Family::kMeta, w.key, nullptr, &before);
     if (!found.ok()) failed = found.status();
-    if (found.ok() && *found) kept.before = std::move(before);
+    if (!found.ok() || !*found) return;
+    kept.before = kept.after ? std::move(before) : keeper->Abridge(w.key, std::move(before));
   });
   return failed;
 }
@@ -87,7 +88,7 @@ void RecordApplier::NotifyListeners(const CommitRecord& record) {
   for (const KeptRecord& kept : kept_) {
     if (kept.keeper != catalog_) kept.keeper->OnRecordChanged({kept.key, kept.before, kept.after});
   }
-  kept_.clear();
+  kept_ = std::vector<KeptRecord>();  // with its capacity, which a DROP NAMESPACE makes large
   // Rows may be of a table that the same commit has made or altered.
   PublishChanges(record);
 }

@@ -305,18 +305,10 @@ constexpr ColumnSpec kTypes[] = {{"namespace_id", T, kKey},
 
 Status FillTypes(const ScanContext& context, RowWriter& rows) {
   if (context.catalog == nullptr) return {};
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TypeInfo> all, context.catalog->ListTypes());
-  for (const catalog::TypeInfo& type : all) {
-    if (!rows.Text(type.ns)
-             .Text(type.name)
-             .Text(type.definition)
-             .TextOrNull(type.created_by)
-             .Millis(type.created_millis)
-             .Emit()) {
-      break;
-    }
-  }
-  return {};
+  return context.catalog->ForEachType([&rows](const catalog::TypeInfo& type) {
+    rows.Text(type.ns).Text(type.name).Text(type.definition).TextOrNull(type.created_by);
+    return rows.Millis(type.created_millis).Emit();
+  });
 }
 
 // The shape of what DESCRIBE TABLE answers.

@@ -92,15 +92,14 @@ Status ForEachPgRelation(const ScanContext& context,
       r.owner = PgOwnerShown(context, table.created_by);
       return more = visit(r);
     }));
-    KDB_ASSIGN_OR_RETURN(const auto sequences, catalog->ListSequences());
-    for (const catalog::SequenceInfo& s : sequences) {
+    KDB_RETURN_IF_ERROR(catalog->ForEachSequence([&](const catalog::SequenceInfo& s) {
       if (!more || !query::MayUse(s, context.user, context.role, query::SequenceUse::kTake))
-        continue;
+        return more;
       PgRelation r{PgNamedOid(s.ns, s.name), s.ns, s.name, 'S'};
       r.sequence = &s;
       r.owner = PgOwnerShown(context, s.created_by);
-      more = visit(r);
-    }
+      return more = visit(r);
+    }));
     // The names and texts of views reveal tables that not everybody may know about.
     if (more && IsAdmin(context.role)) {
       const auto show = [&](const catalog::ViewInfo& view) -> Result<bool> {
@@ -138,12 +137,10 @@ Status ForEachPgType(
     const ScanContext& context,
     const std::function<bool(const catalog::TypeInfo&, const sql::NamedType&)>& visit) {
   if (context.catalog == nullptr || !IsTrusted(context.role)) return {};
-  KDB_ASSIGN_OR_RETURN(const auto types, context.catalog->ListTypes());
-  for (const catalog::TypeInfo& type : types) {
+  return context.catalog->ForEachType([&](const catalog::TypeInfo& type) -> Result<bool> {
     KDB_ASSIGN_OR_RETURN(const sql::NamedType parsed, sql::ParseNamedType(type.definition));
-    if (!visit(type, parsed)) break;
-  }
-  return {};
+    return visit(type, parsed);
+  });
 }
 
 size_t PgColumnNumber(const Schema& schema, uint32_t column_id) {

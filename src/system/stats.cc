@@ -193,8 +193,10 @@ void AddDisk(const ServerConfig& config, Metrics* m) {
 Status AddTopics(const SystemSources& sources, Metrics* m) {
   size_t topics = 0, tables = 0, routes = 0;
   if (sources.catalog != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const auto list, sources.catalog->ListTopics());
-    topics = list.size();
+    KDB_RETURN_IF_ERROR(sources.catalog->ForEachTopic([&topics](const catalog::TopicInfo&) {
+      ++topics;
+      return true;
+    }));
   }
   if (topics != 0) {
     KDB_RETURN_IF_ERROR(

@@ -11,9 +11,9 @@ namespace kalamdb::system {
 
 namespace {
 
-Result<std::vector<catalog::TopicInfo>> TopicsOf(const ScanContext& context) {
-  if (context.catalog == nullptr) return std::vector<catalog::TopicInfo>();
-  return context.catalog->ListTopics();
+Status ForEachTopic(const ScanContext& context,
+                    const catalog::Catalog::Visitor<catalog::TopicInfo>& visit) {
+  return context.catalog == nullptr ? Status() : context.catalog->ForEachTopic(visit);
 }
 
 constexpr ColumnSpec kTopics[] = {{"topic_id", T, kKey},
@@ -40,25 +40,24 @@ void AppendRoute(const catalog::TableOutline& table, const catalog::RouteInfo& r
 }
 
 Status FillTopics(const ScanContext& context, RowWriter& rows) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
-  if (all.empty()) return {};
+  if (context.catalog == nullptr) return {};
   std::map<TableId, std::string> routes;
   KDB_RETURN_IF_ERROR(context.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
     for (const catalog::RouteInfo& r : table.routes) AppendRoute(table, r, &routes[r.topic_id]);
     return true;
   }));
-  for (const catalog::TopicInfo& topic : all) {
+  return ForEachTopic(context, [&](const catalog::TopicInfo& topic) {
     rows.Text(topic.name).Text(topic.name).Null().Number(topic.partitions);
     for (const auto& limit : {topic.retention_seconds, topic.retention_max_bytes}) {
       limit ? rows.Number(*limit) : rows.Null();
     }
-    rows.Owned("[" + routes[topic.id] + "]")
+    const auto own = routes.find(topic.id);
+    rows.Owned(own == routes.end() ? "[]" : "[" + own->second + "]")
         .Millis(topic.created_millis)
         .Millis(topic.updated_millis);
     topic.max_deliveries != 0 ? rows.Number(topic.max_deliveries) : rows.Null();
-    if (!rows.TextOrNull(topic.dead_letter_topic).Emit()) break;
-  }
-  return {};
+    return rows.TextOrNull(topic.dead_letter_topic).Emit();
+  });
 }
 
 constexpr ColumnSpec kTopicOffsets[] = {{"topic_id", T, kKey},
@@ -68,17 +67,16 @@ constexpr ColumnSpec kTopicOffsets[] = {{"topic_id", T, kKey},
                                         {"updated_at", Ts}};
 
 Status FillTopicOffsets(const ScanContext& context, RowWriter& rows) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
   const shard::TopicLog log(context.sources.store);
-  bool more = true;
-  for (size_t i = 0; more && i < all.size(); ++i) {
-    KDB_RETURN_IF_ERROR(log.ForEachOffset(all[i].id, [&](const shard::GroupOffset& offset) {
-      if (!offset.IsListed(all[i])) return true;
-      rows.Text(all[i].name).Text(offset.group).Number(offset.partition).Number(offset.next - 1);
+  return ForEachTopic(context, [&](const catalog::TopicInfo& topic) -> Result<bool> {
+    bool more = true;
+    KDB_RETURN_IF_ERROR(log.ForEachOffset(topic.id, [&](const shard::GroupOffset& offset) {
+      if (!offset.IsListed(topic)) return true;
+      rows.Text(topic.name).Text(offset.group).Number(offset.partition).Number(offset.next - 1);
       return more = rows.Millis(offset.updated_millis).Emit();
     }));
-  }
-  return {};
+    return more;
+  });
 }
 
 constexpr ColumnSpec kTopicPartitions[] = {
@@ -87,17 +85,16 @@ constexpr ColumnSpec kTopicPartitions[] = {
     {"bytes", B},          {"last_message_at", Ts, kNullable}};
 
 Status FillTopicPartitions(const ScanContext& context, RowWriter& rows) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
   const shard::TopicLog log(context.sources.store);
-  for (const catalog::TopicInfo& topic : all) {
+  return ForEachTopic(context, [&](const catalog::TopicInfo& topic) -> Result<bool> {
     for (uint32_t partition = 0; partition < topic.partitions; ++partition) {
       KDB_ASSIGN_OR_RETURN(const shard::Extent e, log.ExtentOf({topic.id, partition}));
       rows.Text(topic.name).Number(partition).Number(e.begin.offset).Number(e.end.offset);
       rows.Number(e.end.position - e.begin.position).MillisOrNull(e.last_millis);
-      if (!rows.Emit()) return {};
+      if (!rows.Emit()) return false;
     }
-  }
-  return {};
+    return true;
+  });
 }
 
 constexpr ColumnSpec kConsumerGroups[] = {{"topic_id", T, kKey},
@@ -148,12 +145,8 @@ Result<bool> EmitGroups(const ScanContext& context, const catalog::TopicInfo& to
 }
 
 Status FillConsumerGroups(const ScanContext& context, RowWriter& rows) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, TopicsOf(context));
-  for (const catalog::TopicInfo& topic : all) {
-    KDB_ASSIGN_OR_RETURN(const bool more, EmitGroups(context, topic, rows));
-    if (!more) break;
-  }
-  return {};
+  return ForEachTopic(
+      context, [&](const catalog::TopicInfo& topic) { return EmitGroups(context, topic, rows); });
 }
 
 constexpr TableSpec kTopicTables[] = {

@@ -93,10 +93,9 @@ jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* ca
     jobs::RecurringOutcome outcome;
     int64_t messages = 0;
     std::map<TableId, uint64_t> bytes;
-    KDB_ASSIGN_OR_RETURN(const std::vector<catalog::TopicInfo> all, catalog->ListTopics());
-    for (const catalog::TopicInfo& topic : all) {
+    KDB_RETURN_IF_ERROR(catalog->ForEachTopic([&](const catalog::TopicInfo& topic) -> Result<bool> {
       KDB_RETURN_IF_ERROR(context.stop.Check());
-      if (!topic.retention_seconds && !topic.retention_max_bytes) continue;
+      if (!topic.retention_seconds && !topic.retention_max_bytes) return true;
       const Result<Trimmed> trimmed = TrimTopic(*store, catalog, executor, topic, now);
       const int64_t due = trimmed.ok() ? trimmed->next_due_millis : now;
       outcome.next_due_millis =
@@ -107,7 +106,8 @@ jobs::RecurringType RetentionType(storage::HotStore* store, catalog::Catalog* ca
         messages += trimmed->messages;
         bytes[topic.id] = trimmed->bytes;
       }
-    }
+      return true;
+    }));
     if (messages == 0) return outcome;
     outcome.message = fmt::format("Removed {} old messages", messages);
     KDB_RETURN_IF_ERROR(jobs::ReclaimTableSpace(store, bytes, context));

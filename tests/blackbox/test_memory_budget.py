@@ -115,6 +115,17 @@ class TestBudget(MemoryTest):
         self.assertLess(int(root.value("SELECT max(bytes) FROM system.memory WHERE subsystem = 'topics'")), 8 << 20)
         self.assertEqual(int(root.value("SELECT count(*) FROM system.consumer_groups")), 256 * len(groups))
 
+    def test_no_statement_holds_all_definitions_at_once(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE NAMESPACE large")
+        columns = ", ".join("c%d TEXT DEFAULT '%s'" % (i, "x" * 16000) for i in range(10))
+        labels = ", ".join("'%060d'" % i for i in range(230))
+        for i in range(200):
+            root.sql("CREATE TABLE large.t%d (id INT PRIMARY KEY, %s)" % (i, columns))
+            root.sql("; ".join("CREATE TYPE large.e%d_%d AS ENUM (%s)" % (i, k, labels) for k in range(10)))
+        for sql in ("SELECT * FROM system.types LIMIT 1", "CREATE SEQUENCE large.s", "DROP NAMESPACE large CASCADE"):
+            self.assertLess(self.peak_of(server, lambda: root.sql(sql)), BUDGET * 3 / 4, sql)
+
     def test_a_row_counts_while_it_is_encoded_and_sent(self):
         server, root = self.start(WITH_BUDGET)
         root.sql("INSERT INTO m.rows VALUES (1, repeat('a', 500000), repeat(chr(1), 500000))")

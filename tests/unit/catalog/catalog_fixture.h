@@ -64,7 +64,9 @@ class CatalogFixture : public ::testing::Test {
     change->batch.ForEach([&](const storage::BatchedWrite& w) {
       std::string value;
       if (!catalog_->Keeps(w.key)) return;
-      if (*store_->Get(w.family, w.key, nullptr, &value)) before[std::string(w.key)] = value;
+      if (!*store_->Get(w.family, w.key, nullptr, &value)) return;
+      before[std::string(w.key)] =
+          w.kind == storage::WriteKind::kPut ? value : catalog_->Abridge(w.key, value);
     });
     ASSERT_TRUE(store_->Write(change->batch, true).ok());
     change->batch.ForEach([&](const storage::BatchedWrite& w) {
