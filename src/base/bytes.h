@@ -67,6 +67,8 @@ class ByteReader {
   [[nodiscard]] bool ok() const { return ok_; }
   [[nodiscard]] bool empty() const { return rest_.empty(); }
   [[nodiscard]] std::string_view rest() const { return rest_; }
+  // For a value that the caller refuses: from now on the reader is not ok().
+  void Fail() { ok_ = false; }
   uint8_t Byte();
   uint64_t Varint();
   std::string_view Bytes(size_t n);

@@ -15,7 +15,7 @@ constexpr uint64_t kMaxTerm = uint64_t{1} << 48;
 
 uint64_t ReadTerm(ByteReader* in) {
   const uint64_t term = in->Varint();
-  if (term > kMaxTerm) in->Bytes(SIZE_MAX);
+  if (term > kMaxTerm) in->Fail();
   return term;
 }
 
@@ -94,7 +94,7 @@ void ReadEntries(ByteReader* in, ReceivedMessage* received) {
   const uint64_t count = in->Varint();
   // Each takes some bytes.
   if (!in->ok() || count > in->rest().size() || (m.prev_log_index == 0) != (m.prev_log_term == 0)) {
-    in->Bytes(SIZE_MAX);
+    in->Fail();
     return;
   }
   for (uint64_t i = 0; i < count && in->ok(); ++i) {
@@ -104,7 +104,7 @@ void ReadEntries(ByteReader* in, ReceivedMessage* received) {
     const std::string_view data = in->LengthPrefixed();
     if (entry.term == 0 || kind < RAFT_COMMAND || kind > RAFT_CHANGE ||
         (kind == RAFT_CHANGE && data.empty())) {
-      in->Bytes(SIZE_MAX);
+      in->Fail();
       return;
     }
     entry.type = static_cast<raft_entry_type>(kind);
@@ -161,7 +161,7 @@ Result<ReceivedMessage> DecodeMessage(uint64_t from, const char* address, std::s
   message.server_address = address;
   const uint8_t type = in.Byte();
   const uint8_t version = in.Byte();
-  if (type < RAFT_APPEND_ENTRIES || type > RAFT_TIMEOUT_NOW) in.Bytes(SIZE_MAX);
+  if (type < RAFT_APPEND_ENTRIES || type > RAFT_TIMEOUT_NOW) in.Fail();
   message.type = in.ok() ? static_cast<raft_message_type>(type) : RAFT_TIMEOUT_NOW;
   if (in.ok() && format != kMessageFormat) {
     return Status(ErrorCode::kInvalidInput,

@@ -6,6 +6,7 @@
 #include "base/snowflake.h"
 #include "base/withheld_errors.h"
 #include "live/live_session.h"
+#include "live/resume_rules.h"
 #include "live/sight.h"
 #include "shard/shard_map.h"
 
@@ -17,50 +18,6 @@ namespace {
 constexpr uint64_t kCatchUpRows = 500;
 constexpr std::string_view kMuchWasDeleted =
     "More was deleted since then than is remembered or reported row by row; reload";
-
-// A resume from before this millisecond is too old.
-int64_t ResumableSince(const RowSubscription& s, const HubDeps& deps) {
-  const catalog::TableInfo& table = *s.query->table;
-  int64_t since =
-      std::max({table.rows_since_millis(), s.query->views.defined_millis, deps.restored_millis});
-  if (const uint32_t version = s.query->meaning_version; version != 0) {
-    since = std::max(since, table.version_millis[version - 1]);
-  }
-  // With another role the client saw other rows and values, until the change was committed.
-  const Result<int64_t> found = deps.authenticator->RoleSinceMillis(s.session->user());
-  const int64_t role_since = found.ok() ? *found : deps.clock->WallMillis();
-  if (role_since != 0) since = std::max(since, role_since + shard::kCommitMillis);
-  // So it did under other policies, or another access level.
-  return IsAdmin(s.session->role()) ? since : std::max(since, table.policies_millis);
-}
-
-// A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
-// when its shard has had no write since ResumableSince. But DDL sets that time ahead of its commit,
-// so it must have passed before the snapshot was taken.
-int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps) {
-  const int64_t since = ResumableSince(s, deps);
-  const int64_t begun = int64_t{s.pages.begun_seconds} * 1000;
-  const bool passed = since == s.query->table->created_millis
-                          ? since <= begun + 1000
-                          : since + shard::kCommitMillis <= begun;
-  return passed ? std::max(s.boundary, SnowflakeFloor(since)) : s.boundary;
-}
-
-// Whether `position` is one of PositionAtBoundary, and the clock has been set back since. The next
-// rows would then get a lower _seq, and the client would never get them.
-bool IsAheadOfNextRows(int64_t position, const RowSubscription& s, const HubDeps& deps) {
-  return position > s.boundary && position == SnowflakeFloor(ResumableSince(s, deps)) &&
-         SnowflakeMillis(position) > deps.clock->WallMillis() + shard::kCommitMillis;
-}
-
-// Whether a table that the query's policies read has changed since `seq`. An error counts as a
-// change.
-bool LookUpsMayDiffer(const SubscriptionQuery& query, int64_t seq,
-                      const storage::Snapshot& snapshot) {
-  if (query.guard == nullptr) return false;
-  const Result<bool> changed = SightChangedSince(*query.guard, seq, snapshot);
-  return !changed.ok() || *changed;
-}
 
 }  // namespace
 
@@ -101,11 +58,7 @@ void Delivery::Begin(const RowSubscriptionPtr& s) {
     page.known_until = s->options->from;
     // The client's position belongs to an earlier table of this name, or lies before a TRUNCATE:
     // none of those rows exist any more.
-    const bool too_old =
-        page.after > 0 && (SnowflakeMillis(page.after) < ResumableSince(*s, deps()) ||
-                           IsAheadOfNextRows(page.after, *s, deps()) ||
-                           LookUpsMayDiffer(*s->query, page.after, *snapshot));
-    if (too_old) {
+    if (page.after > 0 && IsTooOld(page.after, *s, deps(), *snapshot)) {
       page.after = 0;
       page.known_until.reset();
       // A row would give the client a position that is not too old, before it has the error.

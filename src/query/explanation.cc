@@ -6,6 +6,7 @@
 
 #include "binder/expr_text.h"
 #include "catalog/index_key.h"
+#include "scan/bounds.h"
 #include "scan/index_range.h"
 #include "scan/ranking.h"
 #include "scan/visibility.h"
@@ -154,15 +155,9 @@ Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, 
   expr::EvalFrame frame = MakeFrame(sources_, context_, &arena);
   const Datum value = bound->Eval(frame);
   if (!frame.error.ok()) return frame.error;
-  std::string key = prefix;
-  if (value.null) return open;
-  if (seq) {
-    storage::AppendSeqKey(&key, std::max<int64_t>(value.i, 0));
-  } else if (!AppendKey(value, &key).ok()) {
-    return open;
-  }
-  if (behind) key.push_back('\0');
-  return key;
+  const std::optional<std::string> key = value.null ? std::nullopt : KeyOfBound(prefix, value, seq);
+  if (!key) return open;
+  return behind ? *key + '\0' : *key;
 }
 
 Status Explanation::Rows(const catalog::TableInfo& table, const ScanSpec& scan) {

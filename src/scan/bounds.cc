@@ -2,6 +2,9 @@
 
 #include <optional>
 
+#include "storage/keys.h"
+#include "types/row_codec.h"
+
 namespace kalamdb::query {
 
 using expr::Expr;
@@ -98,6 +101,16 @@ void Bounds::SetRange(AccessPath* path) const {
   path->upper = upper;
   path->lower_inclusive = lower_inclusive;
   path->upper_inclusive = upper_inclusive;
+}
+
+std::optional<std::string> KeyOfBound(std::string prefix, const Datum& value, bool seq) {
+  if (seq) {
+    // No _seq is negative, and a negative bound must not wrap around.
+    storage::AppendSeqKey(&prefix, std::max<int64_t>(value.i, 0));
+  } else if (!AppendKey(value, &prefix).ok()) {
+    return std::nullopt;
+  }
+  return prefix;
 }
 
 }  // namespace kalamdb::query

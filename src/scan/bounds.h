@@ -28,4 +28,8 @@ struct Bounds {
   void SetRange(AccessPath* path) const;
 };
 
+// The key at which a range with this bound, which is not NULL, begins or ends. `seq`: it bounds _seq.
+// Nothing: no key has that value. That side of the range stays open, and the predicate decides.
+std::optional<std::string> KeyOfBound(std::string prefix, const Datum& value, bool seq);
+
 }  // namespace kalamdb::query

@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/snowflake.h"
+#include "scan/bounds.h"
 #include "scan/index_range.h"
 #include "scan/matching_rows.h"
 #include "types/row_codec.h"
@@ -123,14 +124,7 @@ Status ScanCursor::Bound(const expr::Expr& bound, bool seq, std::string* out, bo
     *empty = true;
     return Status::Ok();
   }
-  std::string key = prefix_;
-  if (seq) {
-    // No _seq is negative, and a negative bound must not wrap around.
-    storage::AppendSeqKey(&key, std::max<int64_t>(d.i, 0));
-  } else if (!AppendKey(d, &key).ok()) {
-    return Status::Ok();  // no key: leave this side open, the predicate decides
-  }
-  *out = std::move(key);
+  if (std::optional<std::string> key = KeyOfBound(prefix_, d, seq)) *out = std::move(*key);
   return Status::Ok();
 }
 

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/snowflake.h"
 #include "shard/background_pace.h"
+#include "shard/retention_rules.h"
 #include "storage/keys.h"
 #include "types/row_codec.h"
 
@@ -70,11 +71,6 @@ Result<SizeHistogram> MeasureEvents(const storage::HotStore& store, TableId tabl
 }
 
 }  // namespace
-
-int64_t ExpiredBelow(const catalog::TableInfo& stream, int64_t now_millis) {
-  const std::optional<int64_t> ttl_millis = stream.options.ttl_millis();
-  return ttl_millis ? SnowflakeFloor(now_millis - *ttl_millis) : 0;
-}
 
 Result<int64_t> Evictor::SizeLimit(const catalog::TableInfo& stream,
                                    const std::atomic<bool>& stopped) const {

@@ -19,10 +19,6 @@ struct Evicted {
   std::optional<int64_t> oldest_millis;  // Unix ms of the oldest event left, if any
 };
 
-// Events of `stream` whose insert_seq is below this have expired. It counts from the wall clock,
-// which _seq may be ahead of.
-int64_t ExpiredBelow(const catalog::TableInfo& stream, int64_t now_millis);
-
 class Evictor {
  public:
   Evictor(storage::HotStore* store, CommandExecutor* executor)

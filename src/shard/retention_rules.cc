@@ -45,4 +45,9 @@ int64_t EvictionDue(const RetentionRules& rules, const catalog::TableInfo& table
   return ttl_millis ? now_millis + *ttl_millis + rules.eviction_interval_millis : kNeverDue;
 }
 
+int64_t ExpiredBelow(const catalog::TableInfo& stream, int64_t now_millis) {
+  const std::optional<int64_t> ttl_millis = stream.options.ttl_millis();
+  return ttl_millis ? SnowflakeFloor(now_millis - *ttl_millis) : 0;
+}
+
 }  // namespace kalamdb::shard

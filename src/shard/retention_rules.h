@@ -28,4 +28,8 @@ int64_t FlushDue(const RetentionRules& rules, const catalog::TableInfo& table, i
 int64_t EvictionDue(const RetentionRules& rules, const catalog::TableInfo& table,
                     int64_t now_millis);
 
+// Events of `stream` whose insert_seq is below this have expired. It counts from the wall clock,
+// which _seq may be ahead of.
+int64_t ExpiredBelow(const catalog::TableInfo& stream, int64_t now_millis);
+
 }  // namespace kalamdb::shard

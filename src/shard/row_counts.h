@@ -62,7 +62,8 @@ class RowCounts {
   // Counts the rows of all owners, and knows them from then on. Worker threads only.
   Result<RowCount> Count(TableId table, const StopToken* stop);
 
-  // Saves the counts for the next start. Call it when no rows change any more.
+  // Saves the counts for the next start. It takes no lock: call it when no rows change any more,
+  // and no other thread uses this object.
   Status Save();
 
  private:

@@ -9,9 +9,9 @@
 #include "catalog/resume_time.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
-#include "shard/evictor.h"
 #include "shard/file_references.h"
 #include "shard/purge_queue.h"
+#include "shard/retention_rules.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
 
