@@ -44,6 +44,7 @@ struct Assembly::Impl final : shard::CommitObserver {
 
   Succession* next = nullptr;                     // see StopForNext
   std::atomic<const char*> stops{"connections"};  // what Stop waits for, besides statements
+  bool has_stopped = false;
   // dba.stats is written while the server works, not while it is idle: snapshots of idleness would
   // be its only activity.
   int64_t next_stats_micros = 0;
@@ -96,7 +97,7 @@ void Assembly::Impl::Stop() {
   if (data.store != nullptr) keeps_store ? data.store->EndWaits() : data.store->PrepareToClose();
   if (runtime.workers != nullptr) runtime.workers->Stop();
   stops = "commits";
-  if (services.authenticator != nullptr &&
+  if (!std::exchange(has_stopped, true) && services.authenticator != nullptr &&
       (runtime.node == nullptr || runtime.node->gate().HoldsLeaderLease())) {
     const Status saved = services.authenticator->SaveLogins();
     if (!saved.ok()) runtime.log->Warn("auth", "logins are not saved: {}", saved.message());

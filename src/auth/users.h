@@ -76,7 +76,7 @@ struct User {
   [[nodiscard]] bool deleted() const { return deleted_millis != 0; }
   // As Users::EraseDetails leaves it.
   [[nodiscard]] bool erased() const {
-    return deleted() && password_hash.empty() && auth_data.empty();
+    return deleted() && auth_type == AuthType::kPassword && password_hash.empty();
   }
   [[nodiscard]] AccountState state() const {
     return {.active = !deleted(),

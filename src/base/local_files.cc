@@ -101,24 +101,18 @@ Result<std::vector<std::filesystem::path>> ListDirectory(const std::filesystem::
 Status ForEachFileBelow(const std::filesystem::path& path,
                         const std::function<Status(const std::filesystem::path&)>& visit) {
   namespace fs = std::filesystem;
-  std::vector<std::string> directories = {path};
   std::error_code error;
   const auto has_failed = [&] { return error && error != std::errc::no_such_file_or_directory; };
-  while (!directories.empty()) {
-    const fs::path directory = std::move(directories.back());
-    directories.pop_back();
-    for (fs::directory_iterator it(directory, error), end; !error && it != end;
-         it.increment(error)) {
-      if (IsLostAndFound(it->path())) continue;
-      const fs::file_status own = it->symlink_status(error);
-      const fs::file_status target = fs::is_symlink(own) ? it->status(error) : own;
-      if (has_failed()) return FileError("read", it->path(), error);
-      if (fs::is_directory(own)) directories.push_back(it->path());
-      if (fs::is_regular_file(target)) KDB_RETURN_IF_ERROR(visit(it->path()));
-    }
-    if (has_failed()) return FileError("read", directory, error);
+  for (fs::directory_iterator it(path, error), end; !error && it != end; it.increment(error)) {
+    if (IsLostAndFound(it->path())) continue;
+    const fs::file_status own = it->symlink_status(error);
+    const fs::file_status target = fs::is_symlink(own) ? it->status(error) : own;
+    if (has_failed()) return FileError("read", it->path(), error);
+    // At once, because a list of the directories would have an entry for each owner.
+    if (fs::is_directory(own)) KDB_RETURN_IF_ERROR(ForEachFileBelow(it->path(), visit));
+    if (fs::is_regular_file(target)) KDB_RETURN_IF_ERROR(visit(it->path()));
   }
-  return {};
+  return has_failed() ? FileError("read", path, error) : Status();
 }
 
 Result<std::vector<std::filesystem::path>> ListFilesBelow(const std::filesystem::path& path) {

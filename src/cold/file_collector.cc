@@ -13,6 +13,43 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
+namespace {
+
+// More old files than this wait for a later round before their own wait begins.
+constexpr size_t kMostWaiting = 8192;
+
+// Deletes the records of files that are gone, in commits of a bounded size. It goes on after a failed
+// commit, because deleting more files may be what a full disk needs.
+class RecordRemover {
+ public:
+  explicit RecordRemover(shard::CommandExecutor* executor) : executor_(executor) {}
+
+  void Remove(std::string_view key) {
+    constexpr size_t kRecordsPerCommit = 1024;
+    change_.batch.Delete(Family::kMeta, key);
+    if (++records_ % kRecordsPerCommit == 0) Commit();
+  }
+  // Returns the first failure.
+  Status Finish() {
+    if (!change_.batch.empty()) Commit();
+    return failed_;
+  }
+
+ private:
+  void Commit() {
+    change_.durable = false;  // a file that is deleted already is no error
+    Status status = executor_->Execute(std::exchange(change_, {}));
+    if (failed_.ok()) failed_ = std::move(status);
+  }
+
+  shard::CommandExecutor* const executor_;
+  catalog::MetaChange change_;
+  size_t records_ = 0;
+  Status failed_;
+};
+
+}  // namespace
+
 // A commit with an unknown outcome may still name a file that is recorded as old or begun.
 // Once a later commit has succeeded, the records are final.
 Status FileCollector::SettleEarlierWrites() {
@@ -29,8 +66,7 @@ Status FileCollector::RemoveBegunFiles(FileRemover* remover, const StopToken& st
   };
   if (const storage::Iterator first = records(); !first.Valid()) return first.status();
   KDB_RETURN_IF_ERROR(SettleEarlierWrites());
-  catalog::MetaChange change;
-  change.durable = false;
+  RecordRemover gone(executor_);
   storage::Iterator it = records();
   for (; it.Valid(); it.Next()) {
     KDB_RETURN_IF_ERROR(stop.Check());
@@ -47,15 +83,14 @@ Status FileCollector::RemoveBegunFiles(FileRemover* remover, const StopToken& st
     // RemoveAll also removes the directories that become empty, which have the owner's name.
     KDB_ASSIGN_OR_RETURN(const bool done, named ? Result<bool>(true)
                                                 : remover->RemoveAll(file->storage_id, file->path));
-    if (done) change.batch.Delete(Family::kMeta, it.key());
+    if (done) gone.Remove(it.key());
   }
   KDB_RETURN_IF_ERROR(it.status());
-  return change.batch.empty() ? Status() : executor_->Execute(std::move(change));
+  return gone.Finish();
 }
 
 Result<Collected> FileCollector::Collect(const StopToken& stop) {
-  catalog::MetaChange change;
-  change.durable = false;  // what is deleted already is no error
+  RecordRemover gone(executor_);
   Collected done;
   FileRemover remover(storages_, &stop);
   done.failed = RemoveBegunFiles(&remover, stop);
@@ -68,12 +103,12 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
       storage::WalkPrefix(*store_, Family::kMeta, catalog::kOldFilePrefix, nullptr);
   for (; it.Valid(); it.Next()) {
     std::string key(it.key());
-    const auto known = waiting_.find(key);
-    const Waiting file = known == waiting_.end() ? now : known->second;
+    const auto known = waiting_.extract(key);
+    const Waiting file = known ? known.mapped() : now;
     if (store_->IsReadBefore(file.gone_since) ||
         now.found_micros < file.found_micros + least_micros) {
       ++done.left;
-      still.emplace(std::move(key), file);
+      if (waiting_.size() + still.size() < kMostWaiting) still.emplace(std::move(key), file);
       continue;
     }
     const std::optional<catalog::OldFile> old = catalog::ReadOldFileKey(key);
@@ -88,12 +123,12 @@ Result<Collected> FileCollector::Collect(const StopToken& stop) {
     KDB_ASSIGN_OR_RETURN(const bool removed, remover.Remove(storage_id, path));
     if (!removed) continue;
     FaultPoint("file-deleted");
-    change.batch.Delete(Family::kMeta, key);
+    gone.Remove(key);
   }
   KDB_RETURN_IF_ERROR(it.status());
   waiting_ = std::move(still);
   if (done.failed.ok()) done.failed = remover.first_failure();
-  if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
+  KDB_RETURN_IF_ERROR(gone.Finish());
   return done;
 }
 

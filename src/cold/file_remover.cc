@@ -7,6 +7,8 @@ Result<bool> FileRemover::Remove(const std::string& storage_id, const std::strin
 }
 
 Result<bool> FileRemover::RemoveAll(const std::string& storage_id, const std::string& directory) {
+  constexpr size_t kMostRemembered = 1024;
+  if (directories_.size() == kMostRemembered) directories_.clear();
   const auto [known, is_new] = directories_.try_emplace({storage_id, directory}, false);
   if (is_new) {
     KDB_ASSIGN_OR_RETURN(known->second, Try(&Storages::RemoveAll, storage_id, directory));

@@ -19,7 +19,7 @@ class FileRemover {
 
   // These return whether the file or directory is gone. They fail only when the work has to stop.
   Result<bool> Remove(const std::string& storage_id, const std::string& path);
-  // Deletes each directory once.
+  // Does not delete again what it has deleted lately.
   Result<bool> RemoveAll(const std::string& storage_id, const std::string& directory);
   [[nodiscard]] const Status& first_failure() const { return first_failure_; }
 

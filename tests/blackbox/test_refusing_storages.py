@@ -82,8 +82,10 @@ class TestRefusingStorages(unittest.TestCase):
         self.assertEqual(os.listdir(self.volume + "/default/t") if os.path.exists(self.volume + "/default/t") else [], [])
 
     def test_a_backup_needs_the_files_of_an_account_that_is_only_dropped(self):
-        self.root.sql("EXECUTE AS USER ann (UPDATE t SET v = 1 WHERE id = 1); DROP USER ann")
-        os.remove(*segments_in(self.volume))
+        self.root.sql("CREATE USER bob WITH INTERNAL ROLE user; EXECUTE AS USER bob (INSERT INTO t (id) VALUES (1))")
+        self.complete("STORAGE FLUSH TABLE default.t")
+        self.root.sql("EXECUTE AS USER bob (UPDATE t SET v = 1 WHERE id = 1); DROP USER bob")
+        os.remove(*segments_in(self.volume + "/default/t/bob"))
         self.assertIn("is missing", ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.backup)))["message"])
 
     def test_an_erasure_deletes_restored_copies_although_their_storage_refuses(self):
