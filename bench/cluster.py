@@ -22,6 +22,8 @@ INSERT = json.dumps({"sql": "INSERT INTO bench.messages (id, owner, body) VALUES
 READ = json.dumps({"sql": "SELECT id, owner, body FROM bench.messages WHERE id = $1", "params": ["{i}"]}).replace('"{i}"', "{i}")
 ROWS = 20_000
 IDLE_SECONDS = 20
+# The leader looks for abandoned copies 30 s after the last node has joined. That wakes it, and it takes a while to become quiet again.
+SETTLING_SECONDS = 90
 NODES = 3
 SECTION = '\n[cluster]\ncluster_id = "bench"\nnode_id = %d\n'
 PEER = '[[cluster.peers]]\nnode_id = %d\napi_addr = "http://127.0.0.1:%d"\n'
@@ -229,7 +231,7 @@ def main():
     nodes = start_cluster()
     try:
         leader = leader_of(nodes)
-        time.sleep(IDLE_SECONDS)
+        time.sleep(SETTLING_SECONDS)
         before = [node.busy() for node in nodes]
         time.sleep(IDLE_SECONDS)
         idle = [(node.busy() - b) / IDLE_SECONDS * 100 for node, b in zip(nodes, before)]
