@@ -6,8 +6,8 @@
 #include <optional>
 #include <utility>
 
+#include "analytics/duckdb_spelling.h"
 #include "analytics/scope.h"
-#include "analytics/sql_writer.h"
 #include "analytics/superseded_filter.h"
 #include "base/ascii.h"
 #include "catalog/meta_keys.h"

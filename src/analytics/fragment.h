@@ -55,7 +55,7 @@ using Args = std::vector<Fragment>;
 // A key of the ORDER BY of an aggregate or a window.
 struct OrderKey {
   Fragment value;
-  std::string sql;  // of `value`, in the form that Guarded gives
+  std::string sql;  // of `value`, computed only for the rows that FILTER lets in
   bool descending = false, nulls_first = false;
 
   // Only the direction is set.

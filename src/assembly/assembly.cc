@@ -97,8 +97,7 @@ void Assembly::Impl::Stop() {
   if (data.store != nullptr) keeps_store ? data.store->EndWaits() : data.store->PrepareToClose();
   if (runtime.workers != nullptr) runtime.workers->Stop();
   stops = "commits";
-  if (!std::exchange(has_stopped, true) && services.authenticator != nullptr &&
-      (runtime.node == nullptr || runtime.node->gate().HoldsLeaderLease())) {
+  if (!std::exchange(has_stopped, true) && services.authenticator != nullptr && runtime.Leads()) {
     const Status saved = services.authenticator->SaveLogins();
     if (!saved.ok()) runtime.log->Warn("auth", "logins are not saved: {}", saved.message());
   }

@@ -224,8 +224,7 @@ void DataLayer::StopCommits() {
   shard::Command barrier;
   barrier.is_barrier = true;
   const bool done = executor->Execute(std::move(barrier)).status.ok();
-  if (done && row_counts != nullptr &&
-      (runtime_.node == nullptr || runtime_.node->gate().HoldsLeaderLease())) {
+  if (done && row_counts != nullptr && runtime_.Leads()) {
     const Status saved = row_counts->Save();
     if (!saved.ok()) runtime_.log->Warn("shard", "row counts are not saved: {}", saved.message());
   }

@@ -26,6 +26,8 @@ struct Runtime {
   Status Open(std::function<void()> shed_caches);
   // `call` runs later on an I/O thread. Blocks until these threads have started.
   void CallAfter(int64_t millis, std::function<void()> call);
+  // Whether this server is alone, or the leader of its cluster for sure.
+  [[nodiscard]] bool Leads() const { return node == nullptr || node->gate().HoldsLeaderLease(); }
 
   ServerConfig config;
   Logger* const log;

@@ -102,15 +102,18 @@ class Catalog : public MetaListener {
   void NoteIndexReady(TableId id, uint32_t index);
   Result<std::optional<NamespaceInfo>> FindNamespace(std::string_view name);
   Result<std::vector<NamespaceInfo>> ListNamespaces();
+  // Returns whether a walk is to go on.
+  template <typename T>
+  using Visitor = std::function<Result<bool>(const T&)>;
   // In order of namespace and name; `ns` empty: all. Not cached: walks the store, calling `visit`
   // for each until it returns false or an error.
-  using OutlineVisitor = std::function<Result<bool>(const TableOutline&)>;
+  using OutlineVisitor = Visitor<TableOutline>;
   Status ForEachOutline(std::string_view ns, const OutlineVisitor& visit) const;
   // The same for the committed tables of that moment.
   Status ForEachOutlineAt(const storage::Snapshot& snapshot, std::string_view ns,
                           const OutlineVisitor& visit) const;
   // The same with columns, for the tables that are `wanted`. It may take a hundred times as long.
-  using TableVisitor = std::function<Result<bool>(const TableInfo&)>;
+  using TableVisitor = Visitor<TableInfo>;
   using OutlinePredicate = std::function<bool(const TableOutline&)>;
   Status ForEachTable(std::string_view ns, const OutlinePredicate& wanted,
                       const TableVisitor& visit) const;
@@ -119,8 +122,6 @@ class Catalog : public MetaListener {
   Result<std::optional<ViewInfo>> FindView(std::string_view ns, std::string_view name);
   // These walks go in order of namespace and name, until `visit` returns false or an error. They
   // hold one record at a time, because all of them may not fit into memory.
-  template <typename T>
-  using Visitor = std::function<Result<bool>(const T&)>;
   Status ForEachView(const Visitor<ViewInfo>& visit) const;
   Status ForEachType(const Visitor<TypeInfo>& visit) const;
   Status ForEachSequence(const Visitor<SequenceInfo>& visit) const;
@@ -146,8 +147,8 @@ class Catalog : public MetaListener {
   virtual Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const;
 
   [[nodiscard]] bool Keeps(std::string_view key) const override;
-  // Updates the cache, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
   [[nodiscard]] std::string Abridge(std::string_view key, std::string record) override;
+  // Updates the cache, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
   void OnRecordChanged(const MetaRecordChange& change) override;
   // Tells of those changes (set_on_table_changed, set_on_view_changed). On the commit thread.
   void ReportChanges();

@@ -61,7 +61,10 @@ Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
       }));
   if (tables > 0) return fmt::format("{} table(s)", tables);
   bool found = false;
-  const auto look = [&](const auto& one) { return !(found = one.ns == ns); };
+  const auto look = [&](const auto& one) {
+    found = one.ns == ns;
+    return !found;
+  };
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachSequence(look));
   if (found) return std::string("sequences");
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachType(look));

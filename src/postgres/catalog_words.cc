@@ -119,12 +119,11 @@ constexpr Definition kStandardViews[] = {
     // As in PostgreSQL, without those of identity columns.
     {"sequences",
      "SELECT 'kalam' AS sequence_catalog, n.nspname AS sequence_schema, c.relname AS "
-     "sequence_name, "
-     "format_type(s.seqtypid, NULL) AS data_type, s.seqstart::text AS start_value, s.seqmin::text "
-     "AS minimum_value, s.seqmax::text AS maximum_value, s.seqincrement::text AS increment, CASE "
-     "WHEN s.seqcycle THEN 'YES' ELSE 'NO' END AS cycle_option FROM pg_sequence s JOIN pg_class c "
-     "ON c.oid = s.seqrelid JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid NOT IN "
-     "(SELECT objid FROM pg_depend WHERE deptype = 'i')"},
+     "sequence_name, format_type(s.seqtypid, NULL) AS data_type, s.seqstart::text AS start_value, "
+     "s.seqmin::text AS minimum_value, s.seqmax::text AS maximum_value, s.seqincrement::text AS "
+     "increment, CASE WHEN s.seqcycle THEN 'YES' ELSE 'NO' END AS cycle_option FROM pg_sequence s "
+     "JOIN pg_class c ON c.oid = s.seqrelid JOIN pg_namespace n ON n.oid = c.relnamespace WHERE "
+     "c.oid NOT IN (SELECT objid FROM pg_depend WHERE deptype = 'i')"},
     {"table_constraints",
      "SELECT 'kalam' AS constraint_catalog, n.nspname AS constraint_schema, k.conname AS "
      "constraint_name, 'kalam' AS table_catalog, n.nspname AS table_schema, c.relname AS "

@@ -39,20 +39,29 @@ void AppendRoute(const catalog::TableOutline& table, const catalog::RouteInfo& r
   *json += R"(,"partition_key_expr":null})";
 }
 
-Status FillTopics(const ScanContext& context, RowWriter& rows) {
-  if (context.catalog == nullptr) return {};
-  std::map<TableId, std::string> routes;
-  KDB_RETURN_IF_ERROR(context.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
+// The routes of each topic, as the elements of a JSON array. It reads all tables.
+using Routes = std::map<TableId, std::string>;
+Result<Routes> ReadRoutes(const catalog::Catalog& catalog) {
+  Routes routes;
+  KDB_RETURN_IF_ERROR(catalog.ForEachOutline("", [&](const catalog::TableOutline& table) {
     for (const catalog::RouteInfo& r : table.routes) AppendRoute(table, r, &routes[r.topic_id]);
     return true;
   }));
-  return ForEachTopic(context, [&](const catalog::TopicInfo& topic) {
+  return routes;
+}
+
+Status FillTopics(const ScanContext& context, RowWriter& rows) {
+  std::optional<Routes> routes;  // read for the first topic
+  return ForEachTopic(context, [&](const catalog::TopicInfo& topic) -> Result<bool> {
+    if (!routes) {
+      KDB_ASSIGN_OR_RETURN(routes, ReadRoutes(*context.catalog));
+    }
     rows.Text(topic.name).Text(topic.name).Null().Number(topic.partitions);
     for (const auto& limit : {topic.retention_seconds, topic.retention_max_bytes}) {
       limit ? rows.Number(*limit) : rows.Null();
     }
-    const auto own = routes.find(topic.id);
-    rows.Owned(own == routes.end() ? "[]" : "[" + own->second + "]")
+    const auto own = routes->find(topic.id);
+    rows.Owned(own == routes->end() ? "[]" : "[" + own->second + "]")
         .Millis(topic.created_millis)
         .Millis(topic.updated_millis);
     topic.max_deliveries != 0 ? rows.Number(topic.max_deliveries) : rows.Null();
