@@ -151,6 +151,18 @@ Result<Bind> ReadBind(std::string_view body) {
   return bind;
 }
 
+bool SyncComesNext(std::string_view unread) {
+  constexpr int kMostBetween = 4;
+  MessageReader in(unread);
+  for (int between = 0; between <= kMostBetween; ++between) {
+    const char type = in.Byte();
+    const auto length = static_cast<uint32_t>(in.Int32());
+    if (!in.ok() || (type != 'H' && type != 'C')) return in.ok() && type == 'S';
+    in.Bytes(length - sizeof length);
+  }
+  return false;
+}
+
 bool IsBinary(const std::vector<int16_t>& formats, size_t i) {
   if (formats.empty()) return false;
   return (formats.size() == 1 ? formats[0] : i < formats.size() ? formats[i] : int16_t{0}) == 1;

@@ -157,13 +157,21 @@ void ResultWriter::EndRows(std::string_view /*as_user*/, bool truncated) {
                          .state = kWarning,
                          .message = "[limits] of the server have cut the result"});
   options_.format->End(&body_);
-  if (outcome_.kept == nullptr) AppendComplete(&body_, TagOfRows(options_.tag, outcome_.rows));
+  if (outcome_.kept == nullptr) SendTag(TagOfRows(options_.tag, outcome_.rows));
 }
 
 void ResultWriter::Complete(std::string_view tag) {
   if (options_.tag.empty()) return;
   if (options_.tells_no_data) MessageWriter(&body_, 'n');
-  AppendComplete(&body_, tag);
+  SendTag(tag);
+}
+
+void ResultWriter::SendTag(std::string_view tag) {
+  if (options_.keeps_tag) {
+    outcome_.tag = tag;
+  } else {
+    AppendComplete(&body_, tag);
+  }
 }
 
 void ResultWriter::Changed(query::DmlKind kind, uint64_t rows, std::string_view /*as_user*/) {

@@ -86,6 +86,7 @@ struct Outcome {
   std::vector<query::ResultColumn> columns;
   std::unique_ptr<KeptRows> kept;
   Signature signature;  // with Options::notes_signature
+  std::string tag;      // with Options::keeps_tag
 };
 
 class ResultWriter final : public engine::Answer {
@@ -96,6 +97,7 @@ class ResultWriter final : public engine::Answer {
     std::unique_ptr<RowFormat> format;  // null: only the columns are wanted
     Signature promised;                 // what the client was told before, if anything
     bool notes_signature = false;
+    bool keeps_tag = false;                     // the session sends CommandComplete itself
     bool owes_bind_complete = false;            // it goes before all else, unless the plan is stale
     bool tells_no_data = false;                 // 'n' is owed if there are no rows
     bool tells_message = false;                 // what the engine says in words is a notice
@@ -129,7 +131,9 @@ class ResultWriter final : public engine::Answer {
   [[nodiscard]] const std::atomic<bool>* gone() const override { return outlet_->gone(); }
 
  private:
+  // Of a statement without rows.
   void Complete(std::string_view tag);
+  void SendTag(std::string_view tag);
   // Empties body_, for sending.
   std::string TakeBody();
   // Counts what body_ holds as kept rows.

@@ -23,13 +23,13 @@ void Session::Open(uint32_t secret, const Settings::Entries& asked) {
   Ready();
 }
 
-bool Session::OnMessage(char type, std::string_view body) {
+bool Session::OnMessage(char type, std::string_view body, std::string_view unread) {
   if (copying_ != nullptr) {
     OnCopyMessage(type, body);
     return true;
   }
   if (skipping_ && type != 'S' && type != 'X') return true;
-  if (RunPending(type, body)) return false;
+  if (RunPending(type, body, unread)) return false;
   MessageReader in(body);
   const auto whole = [&] { return in.ok() && in.empty(); };
   switch (type) {
@@ -168,7 +168,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   if (statement.own != nullptr) {
     std::visit([&](const auto& own) { Run(own, portal); }, *statement.own);
   } else if (most == 0) {
-    RunInEngine(portal);
+    RunInEngine(portal, nullptr, /*commits=*/alone && block_ != nullptr && block_->implicit);
   } else {
     RunKeeping(portal, statement.sql, send_some);
   }
@@ -197,13 +197,15 @@ ResultWriter::Options Session::OptionsOf(const Portal& portal, bool describes) {
   return options;
 }
 
-void Session::RunInEngine(const PortalPtr& portal, Then then) {
+void Session::RunInEngine(const PortalPtr& portal, Then then, bool commits) {
   const bool describes = portal->owes != Portal::Owes::kNothing;
   ResultWriter::Options options = OptionsOf(*portal, describes);
-  if (describes && !then && !portal->prepared->described) {
-    options.notes_signature = true;
-    then = [this, portal](Outcome& outcome) {
-      NoteTold(portal->prepared.get(), std::move(outcome.signature));
+  const bool notes = options.notes_signature = describes && !then && !portal->prepared->described;
+  options.keeps_tag = commits;
+  if (notes || commits) {
+    then = [=, this](Outcome& outcome) {
+      if (notes) NoteTold(portal->prepared.get(), std::move(outcome.signature));
+      if (commits) CommitAndComplete(std::move(outcome.tag));
     };
   }
   Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(options),

@@ -76,9 +76,9 @@ class Session {
   // Does one piece of work; do not call it while busy. False: no work is left, and the session can
   // take the next message.
   bool Step();
-  // `body` is needed for the call only. False: other work comes first; offer the message again
-  // after it.
-  bool OnMessage(char type, std::string_view body);
+  // `unread`: this message and all bytes that have arrived behind it. Both views are needed for the
+  // call only. False: other work comes first; offer the message again after it.
+  bool OnMessage(char type, std::string_view body, std::string_view unread);
   [[nodiscard]] const Account& account() const { return account_; }
 
  private:
@@ -155,7 +155,8 @@ class Session {
   void RunNextOfScript();
   // `alone`: no other statement follows before the client waits. `most`: rows, 0: all.
   void RunPortal(const PortalPtr& portal, bool alone, uint64_t most);
-  void RunInEngine(const PortalPtr& portal, Then then = nullptr);
+  // `commits`: the statement ends an implicit block; there is no `then` in that case.
+  void RunInEngine(const PortalPtr& portal, Then then = nullptr, bool commits = false);
   void NoteTold(Prepared* prepared, Signature told);
   // Runs `sql` with the values of the portal, which keeps its rows.
   void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
@@ -191,7 +192,7 @@ class Session {
   void OnExecute(std::string_view name, int32_t most);
   void OnClose(char kind, std::string_view name);
   // Runs the work that was deferred until the next message was known. False: there was none.
-  bool RunPending(char type, std::string_view body);
+  bool RunPending(char type, std::string_view body, std::string_view unread);
   // These fail the statement where they return null or false.
   PreparedPtr FindPrepared(std::string_view name);
   PortalPtr FindPortal(std::string_view name);
@@ -221,6 +222,9 @@ class Session {
   bool CheckBlock(const Statement& statement);
   void OpenBlock(bool implicit);
   void Commit(std::function<void()> then);
+  // Commits an implicit block, and then sends the tag of its last statement: clients take the tag
+  // as success, but keys and conflicts are checked only at the commit.
+  void CommitAndComplete(std::string tag);
   // Commits an implicit block for a statement that cannot join it, which `then` runs. The client
   // has not asked for this commit, so its local settings and READ ONLY stay.
   void CommitInBetween(std::function<void()> then);

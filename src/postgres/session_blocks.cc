@@ -63,6 +63,10 @@ void Session::Commit(std::function<void()> then) {
   });
 }
 
+void Session::CommitAndComplete(std::string tag) {
+  Commit([this, tag = std::move(tag)] { AppendComplete(&Out(), tag); });
+}
+
 void Session::CommitInBetween(std::function<void()> then) {
   if (!block_->has_local) return Commit(std::move(then));
   Commit([this, local = settings_, then = std::move(then)] {

@@ -60,13 +60,10 @@ void Session::StoreCopied() {
       });
     }
     if (!copying_->reader.ended()) return;
-    const auto tell = [this, stored = std::exchange(copying_, nullptr)->stored] {
-      AppendComplete(&Out(), TagOfRows("COPY", stored));
-    };
-    // Clients take the tag as success, but keys are checked only at the commit.
+    const std::string tag = TagOfRows("COPY", std::exchange(copying_, nullptr)->stored);
     const bool last = script_ != nullptr && script_->next == script_->statements.size();
-    if (last && block_ != nullptr && block_->implicit) return Commit(tell);
-    tell();
+    if (last && block_ != nullptr && block_->implicit) return CommitAndComplete(tag);
+    AppendComplete(&Out(), tag);
   });
   const bool user_commits = block_ == nullptr && !IsTrusted(account_.role);
   const size_t rows = user_commits ? CopyReader::kRowsOfUserCommit : CopyReader::kInsertRows;

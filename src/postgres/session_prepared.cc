@@ -231,11 +231,11 @@ void Session::OnExecute(std::string_view name, int32_t most) {
 
 // A portal that runs right after it was described is planned once: its rows tell its columns. One
 // that Sync follows needs no transaction around it.
-bool Session::RunPending(char type, std::string_view body) {
+bool Session::RunPending(char type, std::string_view body, std::string_view unread) {
   if (pending_ == nullptr) return false;
   const PortalPtr portal = std::exchange(pending_, nullptr);
   if (pending_runs_) {
-    RunPortal(portal, type == 'S', pending_rows_);
+    RunPortal(portal, SyncComesNext(unread), pending_rows_);
     return true;
   }
   if (type == 'E') {

@@ -164,7 +164,7 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
     const std::string_view why = checks ? ReasonToDisconnect() : std::string_view();
     if (!why.empty()) {
       Refuse(postgres::kAdminShutdown, why);
-    } else if (!session_->OnMessage(in[0], body)) {
+    } else if (!session_->OnMessage(in[0], body, in)) {
       return 0;
     }
   } else if (in[0] == 'p') {

@@ -203,6 +203,25 @@ class TestMessages(PgTest):
         self.assertEqual(self.wire.ask(*inserts[:2], *inserts[4:], SYNC), "2 C 2 C Z")
         self.assertEqual(self.value("SELECT count(*) FROM t"), 5)
 
+    def test_the_last_statement_gets_the_error_of_an_implicit_commit(self):
+        self.db.execute("CREATE TABLE child (id INT PRIMARY KEY, t INT REFERENCES t)")
+        self.addCleanup(self.db.execute, "DROP TABLE child")
+        rows = bind(b"1", b"1"), execute(), bind(b"2", b"9"), execute(), SYNC
+        self.assertEqual(self.wire.ask(parse("INSERT INTO child VALUES ($1, $2)"), *rows), "1 2 C 2 E23503 Z")
+        self.assertEqual(self.wire.ask(message("Q", "INSERT INTO child VALUES (1, 9); SELECT 1")), "C T D E23503 Z")
+        with self.assertRaises(psycopg.errors.ForeignKeyViolation):
+            self.db.cursor().executemany("INSERT INTO child VALUES (%s, 9)", [(1,), (2,)])
+        self.assertEqual(self.value("SELECT count(*) FROM child"), 0)
+
+    def test_flush_and_close_before_the_sync_make_no_pipeline(self):
+        """pg8000 and sqlx send them. An event cannot be part of a transaction, so it shows whether there is one."""
+        self.db.execute("CREATE TABLE events (id INT PRIMARY KEY) WITH (TYPE = 'STREAM', TTL_SECONDS = 60)")
+        self.addCleanup(self.db.execute, "DROP TABLE events")
+        insert, flush, close = parse("INSERT INTO events VALUES (1)") + bind() + execute(), message("H"), message("C", b"P", "")
+        self.assertEqual(self.wire.ask(insert + flush + SYNC), "1 2 C Z")
+        self.assertEqual(self.wire.ask(insert + close + flush + SYNC), "1 2 C 3 Z")
+        self.assertEqual(self.wire.ask(insert + flush + insert + SYNC), "1 2 E25001 Z")
+
     def test_a_described_statement_never_gives_other_columns(self):
         self.wire.ask(parse("SELECT * FROM t", "all"), message("D", b"S", "all"), SYNC)
         self.wire.ask(parse("SELECT * FROM t", "by portal"), bind(statement="by portal"), message("D", b"P", ""), execute(), SYNC)
