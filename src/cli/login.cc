@@ -51,6 +51,17 @@ std::optional<Credential> Login::OwnProfile() const {
   return same_user ? std::optional(*stored) : std::nullopt;
 }
 
+Status Login::UnlessRefused(const std::string& secret, Refusal* last,
+                            const std::function<Status()>& send) {
+  // Longer than the server takes to forgive one wrong password (docs/http.md).
+  constexpr std::chrono::minutes kPause{3};
+  if (!last->status.ok() && last->secret == secret && client::Clock::now() < last->until)
+    return last->status;
+  Status status = send();
+  if (status.code() == ErrorCode::kUnauthorized) *last = {secret, status, client::In(kPause)};
+  return status;
+}
+
 Status Login::Renew() {
   // There are no tokens yet if the server was away at the start.
   const bool first = session_.tokens().access_token.empty();
@@ -58,7 +69,8 @@ Status Login::Renew() {
   const bool saves = shared() && (first || stored);
   if (stored && stored->CanRefresh() && stored->refresh_token != spent_refresh_token_)
     session_.SetTokens(TokensFrom(*stored));
-  Status status = session_.Refresh();
+  Status status = UnlessRefused(std::string(session_.tokens().refresh_token),
+                                &refused_refresh_token_, [this] { return session_.Refresh(); });
   if (status.code() == ErrorCode::kUnauthorized) {
     if (!password_) {
       // Whoever keeps a profile without a refresh token replaces its access token instead.
@@ -71,7 +83,8 @@ Status Login::Renew() {
                                          name(), status.message())};
     }
     KDB_ASSIGN_OR_RETURN(const std::string password, password_());
-    status = session_.Login(user_, password);
+    status = UnlessRefused(password, &refused_password_,
+                           [&] { return session_.Login(user_, password); });
   }
   KDB_RETURN_IF_ERROR(status);
   if (stored) spent_refresh_token_ = stored->refresh_token;

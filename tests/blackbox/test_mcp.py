@@ -2,6 +2,7 @@
 import itertools
 import json
 import os
+import pathlib
 import re
 import socket
 import time
@@ -290,6 +291,20 @@ class TestMcpStdio(McpCase):
         for hours in (0, 25, 50, 75):
             set_clock(hours * 3600)
             self.assertEqual(pipe.tool("query", sql="SELECT 1")["rows"], [[1]])
+
+    def test_it_does_not_repeat_a_refused_password_and_goes_on_with_the_new_one(self):
+        self.new_user("fay")
+        path = pathlib.Path(self.home, "password")
+        path.write_text(USER_PASSWORD)
+        pipe = self.pipe(command=self.command("mcp", "--user", "fay", "--password-file", str(path), login=False))
+        self.assertIn("result", pipe.ask("resources/subscribe", uri=NOTES_URI))
+        self.root.sql("ALTER USER fay SET PASSWORD 'another-password-2'; ALTER USER fay LOGOUT")
+        self.assertEqual(pipe.updated(), NOTES_URI)  # that it cannot be followed
+        for _ in range(12):
+            self.assertIn("invalid credentials", pipe.refused("query", sql=NOTES))
+        insert(self.server.login("fay", "another-password-2"), [1])
+        path.write_text("another-password-2")
+        self.assertEqual(pipe.updated(), NOTES_URI)
 
     def test_it_needs_credentials(self):
         self.assertIn("no credentials", self.fails("mcp", login=False))
