@@ -157,6 +157,8 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   pipeline.retention = RetentionRules();
   pipeline.max_queued_bytes = runtime_.config.memory.write_queue_bytes;
   pipeline.max_added_bytes = runtime_.config.execution.max_write_bytes;
+  pipeline.max_replicated_bytes = runtime_.config.memory.log_command_bytes;
+  pipeline.max_batch_bytes = runtime_.config.memory.write_batch_bytes;
   pipeline.log = runtime_.node;
   if (runtime_.node != nullptr)
     pipeline.worker_id = static_cast<int>(runtime_.config.cluster.node_id);

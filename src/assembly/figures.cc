@@ -97,9 +97,11 @@ system::SystemSources SqlLayer::MakeSystemSources() {
     }
     add("topics", "consumers", services_.broker->memory_bytes());
     add("writes", "queue", data_.executor->stats().queued_bytes);
+    if (runtime_.node != nullptr) add("cluster", "log", runtime_.node->memory_bytes());
 #if KDB_LIVE
     const live::HubCounters live = hub->counters();
     add("live", "subscriptions", live.memory_bytes);
+    add("live", "filters", runtime_.filter_memory->taken());
     add("live", "answers", live.answer_bytes);
     add("live", "unsent", runtime_.send_memory->used());
 #endif

@@ -60,6 +60,7 @@ void SqlLayer::OpenLive() {
   hub_deps.sources = sources;
   hub_deps.sources.virtual_tables = nullptr;  // system tables report no changes
   hub_deps.send_memory = runtime_.send_memory.get();
+  hub_deps.memory_guard = runtime_.memory_guard.get();
   hub_deps.restored_millis = data_.restored_millis;
   hub_deps.authenticator = services_.authenticator.get();
   if (!runtime_.follows) hub_deps.topics = services_.broker.get();

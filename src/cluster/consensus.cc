@@ -9,9 +9,6 @@
 namespace kalamdb::cluster {
 namespace {
 
-// Entries that messages take from memory; older ones are read from the log.
-constexpr size_t kMaxRecentBytes = 4 << 20;
-
 static_assert(static_cast<int>(EntryKind::kRecord) == RAFT_COMMAND &&
               static_cast<int>(EntryKind::kBarrier) == RAFT_BARRIER &&
               static_cast<int>(EntryKind::kMembers) == RAFT_CHANGE);
@@ -65,6 +62,7 @@ Result<std::unique_ptr<Consensus>> Consensus::Start(const ConsensusOptions& opti
     return Refused(code);
   }
   c->started_ = true;
+  c->max_recent_bytes_ = options.cache_bytes;
   DisableTracer(c->raft_.get());
   raft_seed(c->raft_.get(), options.seed);
   raft_set_election_timeout(c->raft_.get(), options.election_millis);
@@ -134,17 +132,12 @@ Status Consensus::StoreAndSend(const raft_update& update, int64_t now) {
     KDB_RETURN_IF_ERROR(log_->SetVote(raft_current_term(raft_.get()), raft_voted_for(raft_.get())));
   }
   const bool stores = (update.flags & RAFT_UPDATE_ENTRIES) != 0;
-  std::vector<LogEntry> entries;
+  const uint64_t first = update.entries.index;
+  std::vector<EntryView> entries;
   if (stores) {
-    for (unsigned i = 0; i < update.entries.n; ++i) {
-      const raft_entry& e = update.entries.batch[i];
-      entries.push_back({e.term, static_cast<EntryKind>(e.type),
-                         std::string(static_cast<const char*>(e.buf.base), e.buf.len)});
-    }
+    entries = Remember(first, {update.entries.batch, update.entries.n});
     FreeEntries(update.entries.batch, update.entries.n);
   }
-  const uint64_t first = update.entries.index;
-  if (stores) Remember(first, entries);
   if ((update.flags & RAFT_UPDATE_MESSAGES) != 0) {
     for (unsigned i = 0; i < update.messages.n; ++i) {
       raft_message message = update.messages.batch[i];
@@ -186,24 +179,28 @@ Status Consensus::ApplyMembers(uint64_t committed, int64_t now) {
   return {};
 }
 
-void Consensus::Remember(uint64_t first, std::vector<LogEntry> entries) {
+std::vector<EntryView> Consensus::Remember(uint64_t first, std::span<const raft_entry> entries) {
   while (!recent_.empty() && recent_first_ + recent_.size() > first) {
     recent_bytes_ -= recent_.back().data.size();
     recent_.pop_back();
   }
   if (recent_.empty()) recent_first_ = first;
   open_changes_.erase(open_changes_.lower_bound(first), open_changes_.end());
-  for (LogEntry& entry : entries) {
-    if (entry.kind == EntryKind::kMembers) open_changes_.insert(recent_first_ + recent_.size());
-    recent_bytes_ += entry.data.size();
-    recent_.push_back(std::move(entry));
+  std::vector<EntryView> views;
+  for (const raft_entry& e : entries) {
+    const auto kind = static_cast<EntryKind>(e.type);
+    if (kind == EntryKind::kMembers) open_changes_.insert(recent_first_ + recent_.size());
+    recent_.push_back({e.term, kind, std::string(static_cast<const char*>(e.buf.base), e.buf.len)});
+    recent_bytes_ += e.buf.len;
+    views.push_back({e.term, kind, recent_.back().data});
   }
   // Entries that are being stored are not in the log yet.
-  while (recent_bytes_ > kMaxRecentBytes && recent_.size() > entries.size()) {
+  while (recent_bytes_ > max_recent_bytes_ && recent_.size() > entries.size()) {
     recent_bytes_ -= recent_.front().data.size();
     recent_.pop_front();
     ++recent_first_;
   }
+  return views;
 }
 
 Result<LogEntry> Consensus::Read(uint64_t index) const {
@@ -390,6 +387,7 @@ Result<uint64_t> Consensus::Propose(EntryKind kind, std::string data, int64_t no
   entry.term = term();
   entry.type = static_cast<raft_entry_type>(kind);
   KDB_ASSIGN_OR_RETURN(entry.buf, ToBuffer(data));
+  std::string().swap(data);  // it may be large, and the step makes further copies
   entry.batch = entry.buf.base;
   raft_event event{};
   event.type = RAFT_SUBMIT;

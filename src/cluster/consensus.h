@@ -20,6 +20,7 @@
 
 struct raft;
 struct raft_append_entries_result;
+struct raft_entry;
 struct raft_event;
 struct raft_message;
 struct raft_update;
@@ -50,6 +51,8 @@ struct ConsensusOptions {
   unsigned election_millis = 500;  // a replica waits up to twice as long
   unsigned heartbeat_millis = 100;
   unsigned seed = 1;
+  // Of the newest entries, which messages take from memory; older ones are read from the log.
+  size_t cache_bytes = 4 << 20;
 };
 
 // Not thread-safe. Times are milliseconds of a clock that never goes back. An error of the log ends
@@ -102,6 +105,7 @@ class Consensus {
   Result<LogEntry> Read(uint64_t index) const;
   // Frees the entries that it keeps in memory; the log has them all.
   void ReleaseMemory();
+  [[nodiscard]] size_t cached_bytes() const { return recent_bytes_; }
 
  private:
   Consensus(ReplicaLog* log, ConsensusHost* host);
@@ -117,8 +121,8 @@ class Consensus {
   // What the library wants done. Any error ends the replica: kStorage.
   Status ApplyUpdate(const raft_update& update, int64_t now);
   Status StoreAndSend(const raft_update& update, int64_t now);
-  // Puts entries into the cache from which messages are built.
-  void Remember(uint64_t first, std::vector<LogEntry> entries);
+  // Puts entries into the cache from which messages are built. The views last until its next change.
+  std::vector<EntryView> Remember(uint64_t first, std::span<const raft_entry> entries);
   // As ReplicaLog::Scan, including the entries that are not stored yet.
   Status Scan(uint64_t first, const ReplicaLog::Visit& visit) const;
   // Those entries of an AppendEntries message for which there is room.
@@ -137,7 +141,7 @@ class Consensus {
   // The newest entries, whether or not they are on the disk yet.
   std::deque<LogEntry> recent_;
   uint64_t recent_first_ = 1;
-  size_t recent_bytes_ = 0;
+  size_t recent_bytes_ = 0, max_recent_bytes_ = 0;
 };
 
 }  // namespace kalamdb::cluster

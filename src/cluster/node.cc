@@ -43,6 +43,7 @@ Result<std::unique_ptr<Node>> Node::Start(const NodeOptions& options,
   consensus.address = options.address;
   consensus.election_millis = options.election_millis;
   consensus.heartbeat_millis = options.heartbeat_millis;
+  consensus.cache_bytes = options.log_cache_bytes;
   consensus.seed = static_cast<unsigned>(clock->WallMicros() + static_cast<int64_t>(options.id));
   node->committed_ = node->log_->state().base.index;
   {
@@ -212,6 +213,7 @@ void Node::Publish() {
     const uint64_t match = replica_->match(member.id);
     status.members.push_back({std::move(member), match});
   }
+  cached_bytes_.store(replica_->cached_bytes(), std::memory_order_relaxed);
   gate_.Publish(std::move(status), applied_, duties_.IsServed());
 }
 

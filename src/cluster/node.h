@@ -81,6 +81,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Status AgreeOnFiles(std::string entry);
   // Frees the entries that are kept in memory; for the quiet step. Blocks.
   void ReleaseMemory();
+  // Of the log's store, and of its newest entries. It does not take mutex_.
+  [[nodiscard]] uint64_t memory_bytes() const { return log_->memory_bytes() + cached_bytes_; }
 
   // --- members, on the leader
   // Hands the lead to `to`, or to any suitable node if `to` is 0. New requests wait. Running
@@ -193,6 +195,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   ReadBarrier read_barrier_;  // its waits end and are dropped under mutex_
   Wakeup wakeup_;             // of thread_
   Gate gate_;
+  std::atomic<size_t> cached_bytes_ = 0;  // Consensus::cached_bytes, as of the last Publish
 
   // Held while the log is written: not for I/O threads.
   mutable std::mutex mutex_;

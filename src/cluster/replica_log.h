@@ -57,7 +57,7 @@ class ReplicaLog {
   virtual Status SetVote(uint64_t term, uint64_t vote) = 0;
   // Stores `entries` from index `first` on, and drops all earlier stored entries from that index
   // on.
-  virtual Status Append(uint64_t first, std::span<const LogEntry> entries) = 0;
+  virtual Status Append(uint64_t first, std::span<const EntryView> entries) = 0;
   // kNotFound: it is not, or no longer, in the log.
   virtual Result<LogEntry> Read(uint64_t index) const = 0;
   // Visits the entries from `first` on, until `visit` returns false or the log ends. Far cheaper

@@ -143,11 +143,11 @@ Status StoredLog::SetVote(uint64_t term, uint64_t vote) {
   return WriteState(state, &batch);
 }
 
-Status StoredLog::Append(uint64_t first, std::span<const LogEntry> entries) {
+Status StoredLog::Append(uint64_t first, std::span<const EntryView> entries) {
   storage::WriteBatch batch;
   if (first <= state_.last) batch.DeleteRange(Family::kMeta, EntryKey(first), kBehindEntries);
   uint64_t index = first;
-  for (const LogEntry& entry : entries) {
+  for (const EntryView& entry : entries) {
     std::string value;
     value.reserve(entry.data.size() + 12);
     AppendVarint(&value, entry.term);
@@ -162,7 +162,7 @@ Status StoredLog::Append(uint64_t first, std::span<const LogEntry> entries) {
   // A write-ahead log that loses its end looks like one after a crash. The node must not fall back
   // to a time when it was the only voter: it would lead at once, and overwrite the others' entries.
   // The entries are durable already, so the caller need not learn of a failure here.
-  if (std::ranges::count(entries, EntryKind::kMembers, &LogEntry::kind) != 0)
+  if (std::ranges::count(entries, EntryKind::kMembers, &EntryView::kind) != 0)
     (void)store_->FlushMemtables().ok();
   return {};
 }
@@ -224,6 +224,8 @@ Status StoredLog::ReleaseMemory() {
   store_->ReleaseMemory();
   return {};
 }
+
+uint64_t StoredLog::memory_bytes() const { return store_->MemtableBytes() + store_->CacheBytes(); }
 
 Status StoredLog::SetBase(const LogBase& base) {
   ReplicaState state = state_;

@@ -38,12 +38,14 @@ class StoredLog final : public ReplicaLog {
   Status Bind(storage::HotStore* store, std::string_view key, std::string_view position);
   // Writes the newest entries from memory to files, and frees the caches. Blocks; thread-safe.
   Status ReleaseMemory();
+  // Of its memtables and caches. Thread-safe.
+  [[nodiscard]] uint64_t memory_bytes() const;
   // The last entry after which at least `bytes` were written; 0: none.
   [[nodiscard]] uint64_t LastIndexBeforeTail(uint64_t bytes) const;
 
   [[nodiscard]] const ReplicaState& state() const override { return state_; }
   Status SetVote(uint64_t term, uint64_t vote) override;
-  Status Append(uint64_t first, std::span<const LogEntry> entries) override;
+  Status Append(uint64_t first, std::span<const EntryView> entries) override;
   Result<LogEntry> Read(uint64_t index) const override;
   Status Scan(uint64_t first, const Visit& visit) const override;
   Status SetBase(const LogBase& base) override;

@@ -39,7 +39,7 @@ Status DirectoryStore::Get(const std::string& path, const std::string& local_fil
 }
 
 Status DirectoryStore::Read(const std::string& path, const FileRead& read, const StopToken* stop) {
-  constexpr uint64_t kPiece = 128 << 10;
+  constexpr uint64_t kPiece = 32 << 10;  // a download holds several while its client does not read
   const fs::path from = fs::path(base_) / path;
   std::ifstream file(from, std::ios::binary);
   if (!file) {

@@ -59,6 +59,11 @@ struct MemorySection {
   uint64_t topic_cursor_bytes = 32 << 20;            // of consumer groups in their partitions
   unsigned most_workers = 64;                        // for statements that are not short
   uint64_t beside_analytics_bytes = 16 << 20;        // what datafusion.memory_limit does not count
+  unsigned download_threads = 64;                    // for users, and as many for services
+  uint64_t write_batch_bytes = 4 << 20;              // of the commands that are committed together
+  // In a cluster: what one command may add to the log, and the newest entries that stay in memory.
+  uint64_t log_command_bytes = 48 << 20;
+  uint64_t log_cache_bytes = 4 << 20;
 };
 
 struct FlushSection {

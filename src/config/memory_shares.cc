@@ -53,7 +53,13 @@ Status ShareOutMemory(RawConfig* raw) {
         c.datafusion.memory_limit / kBytesPerQueryThread, 1, c.datafusion.query_parallelism));
   }
   share("execution.memory_limit", rest / 8, &c.execution.memory_limit);
-  share("execution.max_write_bytes", rest / 8, &c.execution.max_write_bytes);
+  // An entry of a cluster's log has the old rows too, and the leader holds several copies of it.
+  const uint64_t write = c.cluster.enabled ? rest / 32 : rest / 8;
+  share("execution.max_write_bytes", write, &c.execution.max_write_bytes);
+  c.memory.write_batch_bytes = std::min(c.memory.write_batch_bytes, write);
+  c.memory.log_command_bytes =
+      std::min(c.memory.log_command_bytes, 3 * std::max(write, c.execution.max_write_bytes));
+  c.memory.log_cache_bytes = std::min(c.memory.log_cache_bytes, rest / 32);
   share("max_transaction_buffer_bytes", rest / 8, &c.max_transaction_buffer_bytes);
   share("storage.rocksdb.block_cache_size", rest / 16, &c.storage.rocksdb.block_cache_size);
   share("storage.key_cache_bytes", rest / 16, &c.storage.key_cache_bytes);
@@ -68,6 +74,9 @@ Status ShareOutMemory(RawConfig* raw) {
   for (uint64_t& bytes : c.memory.write_buffer_bytes) bytes = std::min(bytes, rest / 32);
   // All workers may use their full memory allowance at the same time.
   c.memory.most_workers = static_cast<unsigned>(std::clamp<uint64_t>(rest / (24 * kMiB), 1, 64));
+  // A download whose client does not read holds some 150 KiB, and may have a thread of its own.
+  c.memory.download_threads =
+      static_cast<unsigned>(std::clamp<uint64_t>(rest / (2 * kMiB), 16, c.memory.download_threads));
   c.memory.write_queue_bytes = std::min(c.memory.write_queue_bytes, rest / 8);
   c.memory.live_inbox_bytes = std::min(c.memory.live_inbox_bytes, rest / 16);
   c.memory.live_filter_bytes = std::min(c.memory.live_filter_bytes, rest / 8);

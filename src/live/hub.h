@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/logging.h"
+#include "base/memory_guard.h"
 #include "live/interest.h"
 #include "live/session.h"
 #include "live_answers/answer_deps.h"
@@ -33,6 +34,7 @@ struct HubDeps : AnswerDeps {
   // When the data was restored from a backup, Unix ms; 0: never. Rows that clients received before
   // that may no longer exist.
   int64_t restored_millis = 0;
+  MemoryGuard* memory_guard = nullptr;  // null: the process has no budget
   auth::Authenticator* authenticator = nullptr;
   topics::Broker* topics = nullptr;  // null: another node of the cluster leads
   // Runs a job of that user on a worker thread; false when the queue is full.

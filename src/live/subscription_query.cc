@@ -161,8 +161,8 @@ Status BindProjection(const sql::Select& select, const Schema& schema, Subscript
 
 // Small filters are free, so that other accounts' large ones cannot keep them out.
 bool ClaimFilterMemory(MemoryBudget* budget, SubscriptionQuery* query) {
-  constexpr size_t kFreeBytes = 8 << 10;
-  const size_t bytes = expr::BytesOf(query->filter);
+  constexpr size_t kFreeBytes = 4 << 10;
+  const size_t bytes = 2 * expr::BytesOf(query->filter);  // its fingerprint and text hold it again
   if (bytes <= kFreeBytes) return true;
   MemoryClaim claim(budget, kFreeBytes);
   if (!claim.Hold(bytes)) return false;

@@ -14,8 +14,6 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr size_t kPieceBytes = 128 << 10;
-
 using File = std::unique_ptr<FILE, int (*)(FILE*)>;
 
 void Send(ReplyChannel* channel, FILE* file, net::ByteRange part, Response head) {
@@ -23,7 +21,7 @@ void Send(ReplyChannel* channel, FILE* file, net::ByteRange part, Response head)
   if (!channel->Begin(std::move(head))) return;
   if (fseeko(file, static_cast<off_t>(part.offset), SEEK_SET) != 0) return channel->BreakOff();
   for (uint64_t left = part.length; left != 0;) {
-    std::string piece(std::min<uint64_t>(left, kPieceBytes), '\0');
+    std::string piece(std::min<uint64_t>(left, ReplyChannel::kFileBound), '\0');
     if (std::fread(piece.data(), piece.size(), 1, file) != 1) return channel->BreakOff();
     left -= piece.size();
     if (!channel->Write(std::move(piece))) return;

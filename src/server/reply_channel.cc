@@ -57,7 +57,10 @@ bool ReplyChannel::Begin(Response head) {
   if (state_ != State::kOpen || gone_.load(std::memory_order_acquire)) return false;
   state_ = State::kStreaming;
   auto streaming = std::make_unique<Streaming>();
-  if (head.length) framed_ = false;
+  if (head.length) {
+    framed_ = false;
+    streaming->bound = kFileBound;
+  }
   streaming->head = std::move(head);
   streaming_ = std::move(streaming);
   Schedule();
@@ -84,8 +87,7 @@ bool ReplyChannel::Queue(std::string chunk, StopToken* stop) {
     std::unique_lock lock(s.mutex);
     // The loop closes a connection that does not take bytes, which ends this wait.
     const auto may_go_on = [&] {
-      return s.gone || gone_.load(std::memory_order_acquire) ||
-             s.chunk_bytes + s.unsent <= kStreamBound;
+      return s.gone || gone_.load(std::memory_order_acquire) || s.chunk_bytes + s.unsent <= s.bound;
     };
     // A client that does not read costs its account nothing but the memory of the answer.
     std::optional<workers::WorkerPool::Pause> pause;
@@ -231,7 +233,7 @@ void ReplyChannel::SetUnsent(size_t bytes) {
   if (!delivering_) return;
   std::lock_guard lock(streaming_->mutex);
   streaming_->unsent = bytes;
-  if (streaming_->chunk_bytes + bytes <= kStreamBound) streaming_->room.notify_all();
+  if (streaming_->chunk_bytes + bytes <= streaming_->bound) streaming_->room.notify_all();
 }
 
 }  // namespace kalamdb::server

@@ -66,6 +66,8 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
   AnswerContext& answer() { return answer_; }
 
   static constexpr size_t kStreamBound = 262144;
+  // The same for a body whose length is known, such as a file: nothing is gained by reading it ahead.
+  static constexpr size_t kFileBound = 32768;
 
  private:
   friend class IoLoop;
@@ -77,6 +79,7 @@ class ReplyChannel final : public std::enable_shared_from_this<ReplyChannel> {
     std::vector<std::string> chunks;  // framed, not yet handed to the connection
     size_t chunk_bytes = 0;
     size_t unsent = 0;  // in the connection's queue
+    size_t bound = kStreamBound;
     bool scheduled = false;
     bool gone = false;
     bool began = false;

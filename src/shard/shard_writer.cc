@@ -267,14 +267,13 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
 Status ShardWriter::CheckRecordSize() const {
   // The limits of statements and transactions miss some index entries. This one counts the rows
   // and entries so far, and leaves room for the largest UPDATE with its old rows.
-  constexpr size_t kMostReplicatedBytes = 48 << 20;
   const CommitRecord::Mark now = record_.mark();
   const size_t bytes = now.writes - command_start_.writes + now.old_rows - command_start_.old_rows;
-  if (!replicates_ || bytes <= kMostReplicatedBytes) return {};
+  if (bytes <= max_replicated_bytes_) return {};
   return InvalidOperation(
       fmt::format("The statement or transaction sends more than {} bytes to the other nodes of the "
                   "cluster, with its old rows and index entries",
-                  kMostReplicatedBytes));
+                  max_replicated_bytes_));
 }
 
 Status ShardWriter::CountReplaced(size_t bytes) {

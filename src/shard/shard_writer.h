@@ -94,7 +94,7 @@ class ShardWriter {
         clock_(clock),
         rules_(options.retention),
         max_added_bytes_(options.max_added_bytes),
-        replicates_(options.log != nullptr),
+        max_replicated_bytes_(options.log != nullptr ? options.max_replicated_bytes : SIZE_MAX),
         index_entries_(store, &overlay_),
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
@@ -142,7 +142,7 @@ class ShardWriter {
   const Clock* clock_;
   RetentionRules rules_;
   const uint64_t max_added_bytes_;
-  const bool replicates_;
+  const size_t max_replicated_bytes_;
   CommitRecord::Mark command_start_{};
   uint64_t added_bytes_ = 0;     // to the command at hand
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates

@@ -387,6 +387,10 @@ size_t HotStore::MemtableBytes() const {
   return impl_->Sum(rocksdb::DB::Properties::kCurSizeAllMemTables);
 }
 
+size_t HotStore::CacheBytes() const {
+  return impl_->cache->GetUsage() + impl_->Sum(rocksdb::DB::Properties::kEstimateTableReadersMem);
+}
+
 HotStore::RangeBytes HotStore::ApproximateBytes(Family family, std::string_view lower,
                                                 std::string_view upper) const {
   const rocksdb::Range range(ToSlice(lower), ToSlice(upper));

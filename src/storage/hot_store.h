@@ -191,6 +191,8 @@ class HotStore {
   // Name and value pairs for system.stats and /metrics/memory.
   [[nodiscard]] std::vector<std::pair<std::string, uint64_t>> Stats() const;
   [[nodiscard]] size_t MemtableBytes() const;
+  // Of cached blocks and of the readers of open files.
+  [[nodiscard]] size_t CacheBytes() const;
   // Estimates the size of the keys in [lower, upper) of one family. Reads indexes, not rows.
   struct RangeBytes {
     uint64_t files = 0;  // compressed

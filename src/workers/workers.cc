@@ -22,8 +22,7 @@ constexpr int kPagesOfAccount = 2;
 constexpr size_t kQueuedLiveOfAccountWhenBusy = 16;
 constexpr int kIdentityThreads = 4;
 // A slow reader keeps its thread, so it must take many accounts to occupy all of them. Downloads
-// that are paused (kPausedByClients) have threads in addition to these.
-constexpr int kDownloads = 64;
+// that are paused (kPausedByClients) have further threads.
 constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
@@ -98,9 +97,9 @@ PoolOptions LivePool(const char* name, int share, const ServerConfig& config, Lo
   return o;
 }
 
-PoolOptions DownloadPool(const char* name, Logger* log) {
+PoolOptions DownloadPool(const char* name, const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool(name, kStatementNiceness, log);
-  o.max_threads = kDownloads;
+  o.max_threads = static_cast<int>(config.memory.download_threads);
   o.share = kDownloadsOfAccount;
   o.max_queued_of_account = kQueuedOfAccount;  // a page may show many pictures
   return o;
@@ -144,8 +143,8 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       identities(IdentityPool(log)),
       pages(LivePool("live-pages", kPagesOfAccount, config, log)),
       answers(LivePool("live-answers", 1, config, log)),
-      downloads(DownloadPool("downloads", log)),
-      trusted_downloads(DownloadPool("downloads-trust", log)),
+      downloads(DownloadPool("downloads", config, log)),
+      trusted_downloads(DownloadPool("downloads-trust", config, log)),
       uploads(UploadPool(log)),
       forwards(ForwardPool("forwards", kForwards, log)),
       anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, log)),

@@ -1,13 +1,16 @@
 """Large rows, slow links and a follower that does not keep up cost a cluster neither its memory nor its leader."""
+import base64
+import os
 import signal
 import socket
 import unittest
 
 from clusters import REACHED, Cluster, health, log_of, until
-from kalamdb import GENEROUS
+from kalamdb import GENEROUS, SqlError
 from network import Network
 from test_cluster_changes import ClusterTest
 from test_memory import status
+from test_memory_budget import BUDGET, WITH_BUDGET
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 BUDGET_MIB = 64
@@ -49,11 +52,30 @@ class TestLoad(ClusterTest):
         def insert(keys):
             return "INSERT INTO large VALUES " + ", ".join("(%d, 'x')" % key for key in range(keys))
         self.assertIn("bytes of large rows", self.root.error(insert(ROWS)).message)
-        self.root.sql(insert(ROWS // 2))
+        self.root.sql(insert(8))
         self.root.sql("CREATE TABLE events (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
         self.fill("events")
         self.assertIn("writes more than", self.root.error("DELETE FROM events WHERE id >= 0").message)
         self.assertLess(status(self.leader, "VmHWM")[0], BUDGET_MIB)
+
+    def test_the_largest_update_keeps_every_node_within_the_budget(self):
+        nodes = self.serve(extra=GENEROUS + WITH_BUDGET)
+        root = self.at(self.cluster.leader())
+        root.sql("CREATE TABLE large (id INT PRIMARY KEY, n INT, v TEXT)")
+        for key in range(30):
+            root.sql("INSERT INTO large VALUES ($1, 0, $2)", [key, base64.b64encode(os.urandom(75_000)).decode()])
+        refused = 0
+        for rows in range(30, 0, -1):
+            try:
+                root.sql("UPDATE large SET n = n + 1 WHERE id < %d" % rows)
+            except SqlError as error:
+                self.assertIn("writes more than", error.message)
+                refused += 1
+        self.assertLess(refused, 25)
+        for node in nodes:
+            peak, files = status(node, "VmHWM", "RssFile")
+            self.assertLess(peak - files, BUDGET)
+        self.assertGreater(int(root.rows("SELECT bytes FROM system.memory WHERE subsystem = 'cluster'")[0][0]), 100_000)
 
     def test_indexes_in_a_transaction_make_no_long_entry(self):
         self.serve()

@@ -1,14 +1,17 @@
 """[memory] budget under all kinds of load at once. MEMORY_SECONDS: for how long (12)."""
 import contextlib
+import glob
 import json
 import os
+import select
 import socket
 import threading
 import time
 import unittest
 
+import uploads
 from consumers import Consumer, TopicError
-from kalamdb import Live, SqlError
+from kalamdb import PASSWORD, Live, SqlError
 from test_history import flush
 from test_jobs import wait_for
 from test_memory import MemoryTest, anonymous, fill, status
@@ -24,6 +27,15 @@ WORDS = " ".join("w%d" % i for i in range(128))
 def insert_texts(client, keys):
     for first in range(0, len(keys), 64):
         client.sql("INSERT INTO texts VALUES " + ", ".join("(%s, $1)" % key for key in keys[first:first + 64]), [WORDS])
+
+
+def state_of(task):
+    """Of a thread in /proc; "S": it waits, or has ended."""
+    try:
+        with open(task + "/stat") as f:
+            return f.read().rsplit(")", 1)[1].split()[0]
+    except OSError:
+        return "S"
 
 
 class TestBudget(MemoryTest):
@@ -197,6 +209,38 @@ class TestBudget(MemoryTest):
         self.say("peak of rules, filters and open transactions", self.peak_of(server, keep), BUDGET / 4 * 3)
         live.subscribe("SELECT id FROM m.rows WHERE room = 'small'")
         root.sql("SHOW TABLES")
+
+    def test_subscriptions_on_open_connections_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        connections = [Live(server, root.token) for _ in range(150)]
+        for live in connections:
+            self.addCleanup(live.close)
+
+        def subscribe():
+            with self.assertRaisesRegex(SqlError, "SUBSCRIPTION_LIMIT_EXCEEDED: the server has used up"):
+                for i in range(100 * len(connections)):
+                    connections[i // 100].subscribe("SELECT id FROM m.rows WHERE room = '%01000d'" % i)
+
+        self.say("peak of small filters", self.peak_of(server, subscribe), BUDGET)
+        root.sql("SELECT * FROM m.rows WHERE id = 1")
+
+    def test_downloads_that_nobody_reads_stay_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE m.files (id INT PRIMARY KEY, f FILE) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PUBLIC')")
+        path = uploads.address("m.files", uploads.insert(root, "m.files", 1, os.urandom(20 << 20)))
+        tokens = []
+        for i in range(12):
+            root.sql("CREATE USER u%d WITH PASSWORD '%s' ROLE user" % (i, PASSWORD))
+            tokens.append(server.login("u%d" % i).token)
+
+        def stall():
+            readers = [self.enterContext(socket.create_connection((server.host, server.port))) for _ in range(6 * len(tokens))]
+            for reader, token in zip(readers, tokens * 6):
+                reader.sendall(b"GET %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n" % (path.encode(), token.encode()))
+            wait_for(lambda: len(select.select(readers, [], [], 0)[0]) >= 32)
+            wait_for(lambda: {state_of(task) for task in glob.glob("/proc/%d/task/*" % server.process.pid)} == {"S"})
+
+        self.say("peak of unread downloads", self.peak_of(server, stall), BUDGET / 2)
 
     def test_copies_of_parameters_and_constants_are_bounded(self):
         server, root = self.start()

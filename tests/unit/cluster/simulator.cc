@@ -10,10 +10,10 @@ Status SimulatedLog::SetVote(uint64_t term, uint64_t vote) {
   return {};
 }
 
-Status SimulatedLog::Append(uint64_t first, std::span<const LogEntry> entries) {
+Status SimulatedLog::Append(uint64_t first, std::span<const EntryView> entries) {
   ++appends;
   entries_.erase(entries_.lower_bound(first), entries_.end());
-  for (const LogEntry& entry : entries) entries_[first++] = entry;
+  for (const EntryView& entry : entries) entries_[first++] = entry.Copy();
   state_.last = first - 1;
   return {};
 }

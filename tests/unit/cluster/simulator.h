@@ -24,7 +24,7 @@ class SimulatedLog final : public ReplicaLog {
   }
   [[nodiscard]] const ReplicaState& state() const override { return state_; }
   Status SetVote(uint64_t term, uint64_t vote) override;
-  Status Append(uint64_t first, std::span<const LogEntry> entries) override;
+  Status Append(uint64_t first, std::span<const EntryView> entries) override;
   Result<LogEntry> Read(uint64_t index) const override;
   Status Scan(uint64_t first, const Visit& visit) const override;
   Status SetBase(const LogBase& base) override;

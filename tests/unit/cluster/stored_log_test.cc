@@ -28,7 +28,7 @@ TEST_F(StoredLogTest, KeepsWhatItWasTold) {
     const auto log = Open();
     EXPECT_EQ(log->state().term, 0U);
     ASSERT_TRUE(log->Begin({10, 2, 5, "members"}, 3, 1, /*history=*/7).ok());
-    const LogEntry entries[] = {{3, EntryKind::kRecord, "a"}, {3, EntryKind::kBarrier, ""}};
+    const EntryView entries[] = {{3, EntryKind::kRecord, "a"}, {3, EntryKind::kBarrier, ""}};
     ASSERT_TRUE(log->Append(11, entries).ok());
     ASSERT_TRUE(log->SetVote(4, 2).ok());
   }
@@ -47,9 +47,9 @@ TEST_F(StoredLogTest, KeepsWhatItWasTold) {
 TEST_F(StoredLogTest, NewEntriesTakeThePlaceOfOldOnes) {
   const auto log = Open();
   ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
-  const LogEntry old[] = {
+  const EntryView old[] = {
       {1, EntryKind::kRecord, "a"}, {1, EntryKind::kRecord, "b"}, {1, EntryKind::kRecord, "c"}};
-  const LogEntry fresh[] = {{2, EntryKind::kRecord, "B"}};
+  const EntryView fresh[] = {{2, EntryKind::kRecord, "B"}};
   ASSERT_TRUE(log->Append(2, old).ok());
   ASSERT_TRUE(log->Append(3, fresh).ok());
   EXPECT_EQ(log->state().last, 3U);
@@ -63,7 +63,7 @@ TEST_F(StoredLogTest, NewEntriesTakeThePlaceOfOldOnes) {
 TEST_F(StoredLogTest, ScansFromAnEntryThatItStillHas) {
   const auto log = Open();
   ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
-  const LogEntry entries[] = {
+  const EntryView entries[] = {
       {1, EntryKind::kRecord, "a"}, {1, EntryKind::kRecord, "b"}, {1, EntryKind::kRecord, "c"}};
   ASSERT_TRUE(log->Append(2, entries).ok());
   ASSERT_TRUE(log->ReleaseMemory().ok());
@@ -87,7 +87,8 @@ TEST_F(StoredLogTest, KnowsItsSizeAfterAStart) {
   {
     const auto log = Open();
     ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
-    const LogEntry entries[] = {{1, EntryKind::kRecord, std::string(kMebibyte, 'x')}};
+    const std::string data(kMebibyte, 'x');
+    const EntryView entries[] = {{1, EntryKind::kRecord, data}};
     for (uint64_t index = 2; index <= 31; ++index) ASSERT_TRUE(log->Append(index, entries).ok());
   }
   const auto log = Open();
@@ -106,7 +107,7 @@ TEST_F(StoredLogTest, PowerLossLogDurability) {
       EXPECT_EQ(state.term, (round + 1) / 2);
       EXPECT_EQ(state.last, round / 2);
       // Each kind of write is the last one before a loss.
-      const LogEntry entries[] = {{state.term, EntryKind::kRecord, "a"}};
+      const EntryView entries[] = {{state.term, EntryKind::kRecord, "a"}};
       ASSERT_TRUE((round % 2 == 0 ? (*log)->SetVote(state.term + 1, 1)
                                   : (*log)->Append(state.last + 1, entries))
                       .ok());
