@@ -83,10 +83,10 @@ kdb_room(query DEPS scan SELDOM explanation grouping_plan row_explain view)
 kdb_room(dml DEPS query)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
-kdb_room(ddl DEPS dml auth jobs config
+kdb_room(ddl DEPS dml auth jobs workers
          SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
 kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
-kdb_room(engine DEPS admin workers SELDOM describe explain file_service statement_actions)
+kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)

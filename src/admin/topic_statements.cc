@@ -87,7 +87,7 @@ Status CheckGroupName(std::string_view group) {
 
 Status CommitOffsets(const Deps& deps, shard::Command command) {
   if (command.empty()) return {};
-  return deps.commit(deps.executor, std::move(command)).status;
+  return ddl::CommitPaused(deps.executor, std::move(command)).status;
 }
 
 }  // namespace

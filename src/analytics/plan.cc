@@ -122,7 +122,7 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
     KDB_RETURN_IF_ERROR(query::CheckRead(scan.lookup, context.role));
   }
   // A budget means that this thread must not be blocked for long.
-  if (context.must_be_short()) return Status(ErrorCode::kNeedsPool, "analytical query");
+  if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "analytical query");
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
   KDB_ASSIGN_OR_RETURN(

@@ -102,9 +102,9 @@ Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
                                                const VerifiedClaims& claims, Patience patience) {
   const ExternalLink link{issuer, claims.subject};
   KDB_ASSIGN_OR_RETURN(UserPtr user, users->FindLinked(link));
-  if (user == nullptr && leader_refuses) return Status(ErrorCode::kNeedsPool, "");
+  if (user == nullptr && leader_refuses) return Status(ErrorCode::kNeedsWorker, "");
   if (user != nullptr || !role_of_new || !claims.audience_checked) return user;
-  if (patience == Patience::kNone) return Status(ErrorCode::kNeedsPool, "");
+  if (patience == Patience::kNone) return Status(ErrorCode::kNeedsWorker, "");
   const std::string& name = link.subject;
   // OpenID subjects are ASCII. Other characters could imitate another user's name.
   const bool plain = std::ranges::all_of(name, [](char c) { return c > ' ' && c < '\x7f'; });
@@ -297,7 +297,7 @@ TokenCheck Authenticator::Impl::CheckForeign(std::string_view token, Patience pa
   };
   // Turns the error of a step into the result.
   const auto stop = [&](const Status& status, AuthFailure unavailable) {
-    if (status.code() == ErrorCode::kNeedsPool) return Refuse(AuthFailure::kForeign);
+    if (status.code() == ErrorCode::kNeedsWorker) return Refuse(AuthFailure::kForeign);
     // Errors other than kUnauthorized were already logged where they arose.
     if (status.code() != ErrorCode::kUnauthorized) return Refuse(unavailable);
     return refuse(AuthFailure::kInvalid, status.message());

@@ -148,7 +148,7 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
     // Older keys count only while their issuer is known to fail.
     const bool asked_lately = now - issuer->answered_micros < kKeysLastSeconds * kSecond;
     if (known && (age < kKeysLastSeconds || (asked_lately && !due))) return published;
-    if (patience == Patience::kNone) return Status(ErrorCode::kNeedsPool, "");
+    if (patience == Patience::kNone) return Status(ErrorCode::kNeedsWorker, "");
     if (due) {
       issuer->asked = true;
       lock.unlock();

@@ -54,9 +54,9 @@ class Issuers {
   [[nodiscard]] bool Trusts(std::string_view issuer) const;
   // Returns the token's claims if its issuer signed it for us; the caller has to check the times.
   // kUnauthorized: refused, with the reason. kUnavailable: the keys could not be fetched.
-  // kNeedsPool: the issuer must be asked, so call again with Patience::kSome.
+  // kNeedsWorker: the issuer must be asked, so call again with Patience::kSome.
   Result<VerifiedClaims> Verify(const Jwt& jwt, Patience patience);
-  // Where people log in. kNeedsPool: as for Verify.
+  // Where people log in. kNeedsWorker: as for Verify.
   Result<std::string> AuthorizationEndpoint(std::string_view issuer, Patience patience);
   // Exchanges `code` for the ID token of its login. kUnauthorized: the code is invalid. Waits for
   // the issuer.

@@ -55,10 +55,10 @@ enum class ErrorCode : unsigned char {
   kPostponed,       // the commit thread runs the command again later; no sender sees this
   kDecideOutside,   // the writer cannot decide this command: decide it first, and submit it again
   kNeedsAnalytics,  // the row engine cannot answer this; the analytical engine can
-  kNeedsPool,       // too slow or too large for this thread: run it again on a worker
+  kNeedsWorker,     // too slow or too large for this thread: run it again on a worker
 };
-// How many codes there are. kNeedsPool has to stay the last one.
-inline constexpr size_t kErrorCodes = static_cast<size_t>(ErrorCode::kNeedsPool) + 1;
+// How many codes there are. kNeedsWorker has to stay the last one.
+inline constexpr size_t kErrorCodes = static_cast<size_t>(ErrorCode::kNeedsWorker) + 1;
 
 // Whether the error is the server's fault, so that the operator needs to know.
 constexpr bool IsOurFault(ErrorCode code) {

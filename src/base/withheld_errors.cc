@@ -74,7 +74,7 @@ std::string_view WithheldAs(const Status& status, Role reader) {
     case ErrorCode::kNeedsAnalytics:
     case ErrorCode::kPostponed:
     case ErrorCode::kDecideOutside:
-    case ErrorCode::kNeedsPool:
+    case ErrorCode::kNeedsWorker:
     case ErrorCode::kOk:
       return "SQL request failed";
     default:

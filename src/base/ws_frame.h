@@ -27,9 +27,16 @@ enum class Opcode : uint8_t {
 
 enum class Sender : uint8_t { kClient, kServer };
 
-// Close codes that the codec itself answers with.
+// Close codes, as RFC 6455 and its registry name them. Clients come back after kGoingAway and
+// kTryAgainLater, and take kPolicyViolation for a refusal of their token.
+inline constexpr int kNormalClosure = 1000;
+inline constexpr int kGoingAway = 1001;
 inline constexpr int kProtocolError = 1002;
 inline constexpr int kBadPayload = 1007;
+inline constexpr int kPolicyViolation = 1008;
+inline constexpr int kInternalError = 1011;
+inline constexpr int kTryAgainLater = 1013;
+
 inline constexpr size_t kMaxControlPayload = 125;
 
 // Appends the header of an unmasked, unfragmented frame.

@@ -73,7 +73,7 @@ struct RunContext {
   storage::ReadView view;  // of all rows that the run reads
   // Meters the work on rows and expressions; only the thread that runs the plan uses it. A budget
   // means that others wait for that thread: long work then fails with the meter's status, or with
-  // kNeedsPool. Null: only `stop` ends the run.
+  // kNeedsWorker. Null: only `stop` ends the run.
   WorkMeter* work = nullptr;
   // Checked while rows are found and computed; null: use Sources::stop.
   const StopToken* stop = nullptr;

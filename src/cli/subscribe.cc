@@ -9,6 +9,7 @@
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
 #include "base/whole_number.h"
+#include "base/ws_frame.h"
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/live_query.h"
@@ -159,7 +160,7 @@ Status Ended(const client::LiveQuery& query, std::string_view id, const Status& 
     return Output::Reported();
   }
   PrintDiagnostic("Subscription ended by server");
-  if (code == "1000") return Status::Ok();
+  if (code == std::to_string(ws::kNormalClosure)) return Status::Ok();
   return {why.code(), fmt::format("Subscription error: {}", why.message())};
 }
 

@@ -126,7 +126,8 @@ Status LiveConnection::AwaitAuthentication(Deadline deadline) {
     while (reader_.Next(&message)) {
       if (message.opcode == ws::Opcode::kClose) {
         const LiveEvent event = Closed(message);
-        return {event.code == "1008" ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
+        return {event.code == std::to_string(ws::kPolicyViolation) ? ErrorCode::kUnauthorized
+                                                                   : ErrorCode::kUnavailable,
                 fmt::format("the server closed the connection: {} {}", event.code, event.message)};
       }
       if (message.opcode != ws::Opcode::kText) continue;
@@ -333,10 +334,9 @@ Status LiveConnection::OnText(std::string_view text, std::optional<LiveEvent>* e
 void LiveConnection::Close() {
   if (!closed_ && socket_.IsOpen()) {
     closed_ = true;
-    constexpr int kNormalClosure = 1000;
     // Nobody waits for an answer, so a failure changes nothing.
     static_cast<void>(
-        SendFrame(ws::Opcode::kClose, ws::ClosePayload(kNormalClosure, {}), kGoodbye).ok());
+        SendFrame(ws::Opcode::kClose, ws::ClosePayload(ws::kNormalClosure, {}), kGoodbye).ok());
   }
   socket_.Close();
 }

@@ -1,6 +1,13 @@
 #include "ddl/deps.h"
 
+#include "workers/workers.h"
+
 namespace kalamdb::ddl {
+
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
+  const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
+  return executor->Execute(std::move(command));
+}
 
 std::string CountedAccount(const Scope& scope) {
   return IsAdmin(scope.actor_role) ? std::string() : scope.actor;

@@ -38,10 +38,11 @@ struct Deps {
   Committer* committer = AtOnce();
   // False while the server takes back a change, which it must do whatever became of the account.
   bool checks_actor = true;
-  // Executes the command of a transaction, or of consumer offsets. The account's next statement may
-  // begin meanwhile.
-  shard::CommandOutcome (*commit)(shard::CommandExecutor*, shard::Command) = nullptr;
 };
+
+// Executes the command while the job of this thread is paused, so that the account's next statement
+// may begin meanwhile.
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, shard::Command command);
 
 inline Deps ForUndoing(Deps deps) {
   deps.checks_actor = false;

@@ -246,7 +246,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
-  const Status outcome = deps_.commit(deps_.executor, std::move(command)).status;
+  const Status outcome = CommitPaused(deps_.executor, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
   // Only now are the plans that would read these leftovers stale.

@@ -61,7 +61,7 @@ class PreparedDml {
 class DmlPlan {
  public:
   virtual ~DmlPlan() = default;
-  // kNeedsPool (only when context.work has a budget): run it on a worker thread without one.
+  // kNeedsWorker (only when context.work has a budget): run it on a worker thread without one.
   // kNeedsAnalytics: an INSERT ... SELECT outgrew the row engine, plan again with
   // EngineChoice::kAnalyticsOnly. The params that `context` points at are copied where the writer
   // needs them.

@@ -156,7 +156,7 @@ class InsertPlan::Builder final : public ResultSink {
   Result<Datum> DefaultOf(const Column& column) {
     // Several rows would often use up the reserve of the sequence half-way.
     if (!single_ && column.default_value.counts() && context_.must_be_short()) {
-      return Status(ErrorCode::kNeedsPool, "several rows take values of a sequence");
+      return Status(ErrorCode::kNeedsWorker, "several rows take values of a sequence");
     }
     return EvalDefault(*plan_.table_, column, plan_.sources_.counters, frame_,
                        context_.taken_values);

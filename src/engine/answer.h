@@ -36,7 +36,7 @@ struct Ending {
 };
 
 enum class Pace : uint8_t {
-  kAtOnce,  // on a thread that must not wait: rows are refused with kNeedsPool once they are many
+  kAtOnce,  // on a thread that must not wait: rows are refused with kNeedsWorker once they are many
   kCommitted,  // the same, but the rows are known to be few, and can no longer be refused
   kStreamed,   // rows are sent as they are produced, and Row waits for the client
   kTogether    // nothing is sent before End, however large the answer is; End waits for the client

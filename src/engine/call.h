@@ -65,7 +65,7 @@ struct Call {
   // Undoes AttachTransaction, if no statement has run.
   void DetachTransaction();
 
-  // What an I/O thread has found out about its only statement.
+  // What an I/O thread has found out about the statement, if the request has only one.
   Findings findings;
   // Looks the request up in the cache; null: it has no plan there.
   CachedStatementPtr FindPlan();

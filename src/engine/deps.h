@@ -25,17 +25,10 @@ using ddl::RecordAudit;
 using ddl::Report;
 using ddl::Scope;
 
-// Executes the command while the job of this thread is paused.
-inline shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor,
-                                          shard::Command command) {
-  const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
-  return executor->Execute(std::move(command));
-}
+using ddl::CommitPaused;
 
 // The rooms below, as the engine calls them. Not owned; all outlive the engine.
 struct EngineDeps : admin::Deps {
-  EngineDeps() { commit = CommitPaused; }
-
   TransactionBook* transactions = nullptr;
   workers::Workers* workers = nullptr;
   StatementMetrics* metrics = nullptr;           // null: nobody counts

@@ -24,7 +24,7 @@ bool PlanOnlyStatement(Call* call, const InlineLimits& limits) {
   const auto plan = [&]() -> Result<CachedStatement> {
     if (!call->Texts().ok() || call->Texts()->size() != 1) return NeedsWorker();
     KDB_ASSIGN_OR_RETURN(const sql::Statement statement, call->Parse(0, /*must_be_short=*/true));
-    WorkMeter budget(nullptr, limits.units, ErrorCode::kNeedsPool);
+    WorkMeter budget(nullptr, limits.units, ErrorCode::kNeedsWorker);
     const StatementSteps steps(call->deps, &call->session, call->request.params, &budget);
     return steps.Plan(statement, steps.Options());
   };
@@ -77,7 +77,7 @@ void CommitWrite(const CallPtr& call, query::PreparedDml&& prepared) {
 
 // OK: the call is answered, or waits for its commit. After an error nothing is written.
 Status RunOnlyStatement(const CallPtr& call, const CachedStatement& plan, uint64_t units) {
-  WorkMeter budget(nullptr, units, ErrorCode::kNeedsPool);
+  WorkMeter budget(nullptr, units, ErrorCode::kNeedsWorker);
   const StatementSteps steps(call->deps, &call->session, call->request.params, &budget);
   KDB_RETURN_IF_ERROR(steps.Admit(plan.traits));
   if (plan.select) {

@@ -21,7 +21,7 @@ constexpr size_t kInlineStatements = 16;
 class ShortTransaction {
  public:
   ShortTransaction(const CallPtr& call, uint64_t units)
-      : call_(call), budget_(nullptr, units, ErrorCode::kNeedsPool) {}
+      : call_(call), budget_(nullptr, units, ErrorCode::kNeedsWorker) {}
   bool Try();
 
  private:

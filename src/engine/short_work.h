@@ -12,11 +12,11 @@ inline constexpr size_t kInlineRows = 64;
 // The bytes of those that it stages or answers.
 inline constexpr size_t kInlineRowBytes = 128 << 10;
 
-inline Status NeedsWorker() { return {ErrorCode::kNeedsPool, ""}; }
+inline Status NeedsWorker() { return {ErrorCode::kNeedsWorker, ""}; }
 
 // These are not errors: the statement starts again where it may take longer.
 inline bool BelongsOnWorker(ErrorCode code) {
-  return code == ErrorCode::kNeedsPool || code == ErrorCode::kDecideOutside ||
+  return code == ErrorCode::kNeedsWorker || code == ErrorCode::kDecideOutside ||
          code == ErrorCode::kRetry || code == ErrorCode::kNeedsAnalytics;
 }
 

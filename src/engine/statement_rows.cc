@@ -65,7 +65,7 @@ Status StatementRows::Row(std::span<const Datum> cells) {
   constexpr size_t kMaxRowMebibytes = 64;
   size_t bytes = 0;
   for (const Datum& cell : cells) bytes += !cell.null && cell.has_bytes() ? cell.text().size() : 0;
-  if (at_once_ && bytes > kAtOnceBytes) return {ErrorCode::kNeedsPool, ""};
+  if (at_once_ && bytes > kAtOnceBytes) return {ErrorCode::kNeedsWorker, ""};
   if (bytes > kMaxRowMebibytes << 20)
     return LimitExceeded(fmt::format("a row of a result may have {} MiB", kMaxRowMebibytes));
   if (long_rows_ == nullptr || bytes * kMostGrowth <= LongRows::kFreeBytes) return Show(cells);

@@ -14,7 +14,7 @@ class Translator {
   struct Input {
     std::span<const Value> params;       // empty while the types of parameters are inferred
     std::span<const DataType> declared;  // see SqlRequest
-    bool must_be_short = false;          // others wait for this thread: long work is kNeedsPool
+    bool must_be_short = false;          // others wait for this thread: long work is kNeedsWorker
   };
   // kOnce: the statement now holds values of this run, so its plan must not be cached.
   enum class Use : uint8_t { kAgain, kOnce };

@@ -33,7 +33,7 @@ struct DecodedChange {
 Result<bool> Matched(const SubscriptionQuery& query, const DecodedChange& row, Arena* arena) {
   const Result<bool> matched = PassesFilterInline(query, *row.old_row, row.shared_units, arena);
   const ErrorCode code = matched.code();
-  if (code == ErrorCode::kNeedsPool || IsTransient(code) || IsOurFault(code)) return matched;
+  if (code == ErrorCode::kNeedsWorker || IsTransient(code) || IsOurFault(code)) return matched;
   return matched.ok() && *matched;
 }
 
@@ -264,9 +264,9 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         // Bound to columns that these rows may not have. Its snapshots hold these changes.
         if (shape->query->table->schema->version() > schema.version()) continue;
         const Result<Event> event = shape->costly && shape->IsBehind()
-                                        ? Status(ErrorCode::kNeedsPool, "read from storage")
+                                        ? Status(ErrorCode::kNeedsWorker, "read from storage")
                                         : EventOf(*shape->query, row, &arena);
-        shape->costly = event.code() == ErrorCode::kNeedsPool;
+        shape->costly = event.code() == ErrorCode::kNeedsWorker;
         if (shape->costly) {
           for (RowSubscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
           continue;

@@ -84,7 +84,7 @@ void LiveSession::OnAuthTimeout() {
   frames_.Text(
       AuthError(fmt::format("Authentication timeout - no auth message received within {} seconds",
                             deps().config->websocket.auth_timeout_secs)));
-  End(1008, "Authentication timeout");
+  End(ws::kPolicyViolation, "Authentication timeout");
 }
 
 void LiveSession::OnClosed() {
@@ -121,7 +121,7 @@ bool LiveSession::Admit(size_t bytes, std::string_view id) {
   frames_.Error(id,
                 {"RATE_LIMIT_EXCEEDED",
                  fmt::format("Too many messages: rate_limit.max_messages_per_sec is {}", rate)});
-  if (rate_.ignored()) End(1008, "Too many messages");
+  if (rate_.ignored()) End(ws::kPolicyViolation, "Too many messages");
   return false;
 }
 
@@ -138,12 +138,12 @@ bool LiveSession::EndsSubscription(Serialization serialization, std::string_view
 void LiveSession::OnTooLarge() {
   std::lock_guard lock(hub_->mutex);
   if (!Admit(0)) return;
-  if (phase_ == Phase::kAskingIssuer) return EndImpatient();
+  if (phase_ == Phase::kCheckingToken) return EndImpatient();
   RefuseLargeMessage();
 }
 
 void LiveSession::EndImpatient() {
-  End(1008, "Too many messages before the one at hand was answered");
+  End(ws::kPolicyViolation, "Too many messages before the one at hand was answered");
 }
 
 void LiveSession::RefuseLargeMessage() {
@@ -157,7 +157,7 @@ void LiveSession::OnText(std::string_view text) {
   if (!EndsSubscription(Serialization::kJson, text) && !Admit(text.size())) return;
   auto message = ParseClientMessage(Serialization::kJson, text);
   if (!message.ok()) {
-    return End(1011, fmt::format("Invalid message: {}", message.status().message()));
+    return End(ws::kInternalError, fmt::format("Invalid message: {}", message.status().message()));
   }
   Take(message.Take());
 }
@@ -262,7 +262,7 @@ void LiveSession::Handle(const AuthRequest& request) {
   // A good token takes no attempt: after a restart, all clients behind one address come at once.
   if (!check.ok() && !outbox()->AllowAuthAttempt()) {
     // This token may be good, and clients give up after 1008.
-    if (foreign) return End(1013, "Too many authentication attempts; try again");
+    if (foreign) return End(ws::kTryAgainLater, "Too many authentication attempts; try again");
     frames_.Text(AuthError("Too many authentication attempts. Please retry shortly."));
     return EndForRights();
   }
@@ -271,7 +271,7 @@ void LiveSession::Handle(const AuthRequest& request) {
 }
 
 void LiveSession::AskIssuer(const AuthRequest& request) {
-  phase_ = Phase::kAskingIssuer;
+  phase_ = Phase::kCheckingToken;
   BeginWait();
   const auto finish = [this, encoding = request.encoding](const auth::TokenCheck& check) {
     EndWait([&] { FinishAuthentication(check, encoding); });
@@ -296,7 +296,7 @@ void LiveSession::FinishAuthentication(const auth::TokenCheck& check, Encoding e
     return AdmitOrRefuse(check, encoding);
   }
   // The leader has vouched for an account, or a role, that this node may not have applied yet.
-  phase_ = Phase::kAskingIssuer;
+  phase_ = Phase::kCheckingToken;
   WaitUntilAllApplied([this, check, encoding] { AdmitOrRefuse(check, encoding); });
 }
 
@@ -305,13 +305,13 @@ void LiveSession::WaitUntilAllApplied(std::function<void()> step) {
   deps().when_all_applied([this, link = Link(), step = std::move(step)](bool applied) mutable {
     if (applied) return link.Post([this, step = std::move(step)] { EndWait(step); });
     // Clients resume by themselves after a closed connection, but not after an error.
-    link.Post([this] { End(1013, "Try again"); });
+    link.Post([this] { End(ws::kTryAgainLater, "Try again"); });
   });
 }
 
 void LiveSession::AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding) {
   if (check.failure == auth::AuthFailure::kIssuerGone) {
-    return End(1013, "The issuer of the token cannot be asked; try again");
+    return End(ws::kTryAgainLater, "The issuer of the token cannot be asked; try again");
   }
   // The account may have changed since the check. That closed only sessions that had a user.
   if (!check.ok() || !deps().authenticator->StillAdmits(check.identity)) {
@@ -321,7 +321,7 @@ void LiveSession::AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding
   identity_ = check.identity;
   if (request_->is_limited && !IsTrusted(identity_.role)) {
     counted_ = hub_->CountSessionIn(identity_.user);
-    if (!counted_) return End(1013, "Too many connections of this account");
+    if (!counted_) return End(ws::kTryAgainLater, "Too many connections of this account");
   }
   ends_seconds_ = check.expires_seconds;
   phase_ = Phase::kAuthenticated;

@@ -1,7 +1,7 @@
 // One connection's live protocol: it authenticates the client, takes its requests in order, and
 // owns its subscriptions. Delivery and AnswerDelivery send what those receive.
 //
-//   kAnonymous --token--> (kAskingIssuer) --> kAuthenticated      any of them --End--> kClosing
+//   kAnonymous --token--> (kCheckingToken) --> kAuthenticated      any of them --End--> kClosing
 //
 // A session that is closing has no subscriptions.
 #pragma once
@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/ws_frame.h"
 #include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/loop_hub.h"
@@ -77,7 +78,7 @@ class LiveSession final : public Session {
   void OnMemory();
   // Drops all subscriptions and closes the connection with this WebSocket code.
   void End(int code, std::string_view reason);
-  void EndForRights() { End(1008, "Authentication failed"); }
+  void EndForRights() { End(ws::kPolicyViolation, "Authentication failed"); }
   [[nodiscard]] bool closing() const { return phase_ == Phase::kClosing; }
   // system.live shows the id of a subscription behind this.
   [[nodiscard]] std::string LiveIdPrefix() const;
@@ -109,7 +110,7 @@ class LiveSession final : public Session {
   // Takes the hub's mutex.
   void EndIfExpired(int64_t now_millis);
 
-  enum class Phase : uint8_t { kAnonymous, kAskingIssuer, kAuthenticated, kClosing };
+  enum class Phase : uint8_t { kAnonymous, kCheckingToken, kAuthenticated, kClosing };
 
   // Messages that arrive while another thread works on an earlier one.
   struct Waiting {

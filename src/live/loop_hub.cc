@@ -1,6 +1,7 @@
 #include "live/loop_hub.h"
 
 #include "base/withheld_errors.h"
+#include "base/ws_frame.h"
 #include "live/live_session.h"
 
 namespace kalamdb::live {
@@ -67,7 +68,7 @@ void LoopHub::Drain() {
 
 void LoopHub::EndAllSessions() {
   for (LiveSession* session : sessions_) {
-    session->End(1013, "Changes could not be delivered; connect again");
+    session->End(ws::kTryAgainLater, "Changes could not be delivered; connect again");
   }
   // Other loops may have subscribers to the answers that this one keeps current.
   answers().OnDefinitionChanged(this);

@@ -56,10 +56,10 @@ void PageScheduler::Start(const RowSubscriptionPtr& s, PageRequest request,
   request.told_horizon = s->told_horizon;
   request.memory = session_.deps().send_memory;
   if (!s->costly) {
-    WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsPool);
+    WorkMeter work(nullptr, kInlinePageUnits, ErrorCode::kNeedsWorker);
     auto page = ReadPage(session_.deps().sources, request, snapshot,
                          session_.deps().clock->WallMicros(), &work);
-    if (page.code() != ErrorCode::kNeedsPool) {
+    if (page.code() != ErrorCode::kNeedsWorker) {
       return OnPage(s, std::move(request), std::move(page));
     }
   }

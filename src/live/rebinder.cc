@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/ws_frame.h"
 #include "live/live_session.h"
 
 namespace kalamdb::live {
@@ -96,7 +97,8 @@ void Rebinder::Step() {
 void Rebinder::ApplyWithinShare(RowSubscription* s) {
   int64_t& spent = spent_micros_[s->session->user()];
   if (late_ && spent > kShareMicros) {
-    return s->session->End(1013, "The table changes faster than its subscriptions can follow");
+    return s->session->End(ws::kTryAgainLater,
+                           "The table changes faster than its subscriptions can follow");
   }
   const int64_t begin = deps_.clock->MonotonicMicros();
   Apply(s);

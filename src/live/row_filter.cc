@@ -74,14 +74,14 @@ Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::Stored
 Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
                                 uint64_t* shared, Arena* arena) {
   if (query.filter == nullptr && query.guard == nullptr) return true;
-  WorkMeter work(nullptr, kInlineFilterUnits, ErrorCode::kNeedsPool);
+  WorkMeter work(nullptr, kInlineFilterUnits, ErrorCode::kNeedsWorker);
   Result<bool> seen = MaySee(query, row, &work);
   // A looked-up table was replaced at this moment. The change is read from storage instead.
-  if (seen.code() == ErrorCode::kRetry) return Status(ErrorCode::kNeedsPool, "");
+  if (seen.code() == ErrorCode::kRetry) return Status(ErrorCode::kNeedsWorker, "");
   if (!seen.ok() || !*seen) return seen;
   if (shared == nullptr) return Passes(query, row, arena, &work);
   WorkMeter share(nullptr, std::clamp(*shared, kFreeFilterUnits, kInlineFilterUnits),
-                  ErrorCode::kNeedsPool);
+                  ErrorCode::kNeedsWorker);
   Result<bool> passes = Passes(query, row, arena, &share);
   if (share.spent() > kFreeFilterUnits) *shared -= std::min(*shared, share.spent());
   return passes;

@@ -28,7 +28,7 @@ Result<expr::ExprPtr> NarrowingOf(const SubscriptionQuery& query, query::Effort 
 // null, pays as well.
 Result<bool> PassesOwnFilter(const SubscriptionQuery& query, const query::StoredRow& row,
                              Arena* arena, WorkMeter* run);
-// Both, within kInlineFilterUnits; kNeedsPool beyond. `shared`: what is left of kLateChangeUnits,
+// Both, within kInlineFilterUnits; kNeedsWorker beyond. `shared`: what is left of kLateChangeUnits,
 // which the filter draws on; null: the thread is not late.
 Result<bool> PassesFilterInline(const SubscriptionQuery& query, const query::StoredRow& row,
                                 uint64_t* shared, Arena* arena);

@@ -35,7 +35,7 @@ Binding OfBindError(const Status& status) {
   switch (status.code()) {
     case ErrorCode::kNeedsAnalytics:
       return Binding::Kind::kAnswer;
-    case ErrorCode::kNeedsPool:
+    case ErrorCode::kNeedsWorker:
       return Binding::Kind::kTooLongForLoop;
     case ErrorCode::kInvalidSql:
       return Refusal::InvalidSql(status.message());
@@ -110,7 +110,7 @@ Status BindFilter(const sql::Select& select, const query::BindScope& scope, cons
                   int64_t now_micros, SubscriptionQuery* query) {
   if (select.where == nullptr) return {};
   WorkMeter work(nullptr, who.on_loop ? kLoopBindUnits : kBindUnits,
-                 who.on_loop ? ErrorCode::kNeedsPool : ErrorCode::kLimit,
+                 who.on_loop ? ErrorCode::kNeedsWorker : ErrorCode::kLimit,
                  "the filter of the subscription takes too much work");
   query::BindScope metered = scope;
   metered.work = &work;

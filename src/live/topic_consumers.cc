@@ -6,6 +6,7 @@
 
 #include "base/id_source.h"
 #include "base/json_text.h"
+#include "base/ws_frame.h"
 #include "topics/broker.h"
 #include "topics/wire.h"
 
@@ -46,7 +47,7 @@ void TopicConsumers::Refuse(std::string_view id, const Status& status) {
   const bool in_cluster = static_cast<bool>(deps_->when_all_applied);
   if (in_cluster &&
       (status.code() == ErrorCode::kUnavailable || status.code() == ErrorCode::kOutcomeUnknown)) {
-    return frames_->outbox()->Close(1013, "Try again");
+    return frames_->outbox()->Close(ws::kTryAgainLater, "Try again");
   }
   const topics::WireError error = topics::WireErrorOf(status, role_);
   frames_->Error(id, {error.code, std::string(error.message)});

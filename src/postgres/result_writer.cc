@@ -133,7 +133,7 @@ Status ResultWriter::Row(std::span<const Datum> cells) {
   ++outcome_.rows;
   KDB_RETURN_IF_ERROR(options_.format->Row(&body_, cells));
   if (pace_ == Pace::kAtOnce && body_.size() > engine::kAtOnceBytes)
-    return {ErrorCode::kNeedsPool, ""};
+    return {ErrorCode::kNeedsWorker, ""};
   if (outcome_.kept != nullptr) return Keep();
   if (pace_ != Pace::kStreamed || body_.size() < kStreamChunkBytes) return {};
   streaming_ = true;

@@ -89,7 +89,7 @@ ExprPtr Rewriter::Copy(ExprPtr* e) {
 bool Rewriter::Add(size_t bytes) {
   added_ += bytes;
   if (error_.ok() && input_.must_be_short && added_ > kMostAddedInline) {
-    error_ = Status(ErrorCode::kNeedsPool, "");
+    error_ = Status(ErrorCode::kNeedsWorker, "");
   } else if (error_.ok() && added_ > kMostAdded) {
     error_ = LimitExceeded(
         "the statement has too many elements of arrays, or calls of functions of pg_catalog");

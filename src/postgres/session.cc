@@ -298,7 +298,7 @@ void Session::Abort() {
   skipping_ = true;
   if (block_ == nullptr) return;
   block_->failed = true;
-  if (block_->implicit) RollBack();
+  if (block_->implicit || block_->committing) RollBack();
 }
 
 bool Session::FailIfCancelled() {

@@ -134,6 +134,7 @@ class Session {
     };
     bool implicit = false;  // opened by a script, a pipeline or a COPY, and ends with it
     bool failed = false;
+    bool committing = false;      // an error ends it then, as it ends an implicit one
     bool queried = false;         // it is too late to make it READ WRITE
     bool has_local = false;       // settings that end with it
     bool skips_next = false;      // the next statement runs outside of the engine's transaction
@@ -281,10 +282,10 @@ class Session {
   bool owes_bind_complete_ = false;
   bool pending_runs_ = false;  // pending_ was executed, and not only described
   bool cancelled_ = false;
-  uint32_t pending_rows_ = 0;  // that it may give; 0: all
+  uint32_t pending_rows_ = 0;  // the row limit of its Execute; 0: none
   PortalPtr pending_;
   uint64_t last_portal_ = 0;    // Portal::number
-  Status refusal_;              // of the host
+  Status refusal_;              // why the host could not do what it was last asked
   std::function<void()> next_;  // Step
   std::unique_ptr<Script> script_;
   std::unique_ptr<Block> block_;

@@ -29,6 +29,7 @@ void Session::OpenBlock(bool implicit) {
 }
 
 void Session::Commit(std::function<void()> then) {
+  block_->committing = true;
   const auto committed = [this, then = std::move(then)] {
     EndBlock(block_->lasting);
     then();
@@ -39,7 +40,6 @@ void Session::Commit(std::function<void()> then) {
     // Paid only now: listeners may have come, and many open blocks may commit at once.
     if (const Status admitted = host_->AdmitDelivery(block_->notifications.size());
         !admitted.ok()) {
-      block_->implicit = true;  // so the error ends it
       return Fail(admitted);
     }
     options.on_success =
@@ -54,7 +54,6 @@ void Session::Commit(std::function<void()> then) {
     if (options.on_success) options.on_success();
     return committed();
   }
-  block_->implicit = true;  // so an error ends it too
   engine::SqlRequest request;
   request.sql = "COMMIT";
   Submit(std::move(request), std::move(options), [this, committed](Outcome&) {

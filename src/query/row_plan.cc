@@ -142,7 +142,7 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   }
   // Computed tables may walk the whole catalog or a log before they give their first row.
   if (from_.virtual_table != nullptr && context.must_be_short()) {
-    return {ErrorCode::kNeedsPool, "a computed table"};
+    return {ErrorCode::kNeedsWorker, "a computed table"};
   }
   KDB_ASSIGN_OR_RETURN(RowLimit limit, EvalLimit(context));
   if (limit.limit == 0) return sink.Begin(columns_);

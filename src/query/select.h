@@ -20,7 +20,7 @@ class SelectPlan {
  public:
   virtual ~SelectPlan() = default;
   // Rights are checked against context.role each time. kRetry: a table changed since planning, plan
-  // again. kNeedsPool (only when context.work has a budget): drop what was emitted and run it on
+  // again. kNeedsWorker (only when context.work has a budget): drop what was emitted and run it on
   // a worker thread without one. kNeedsAnalytics: nothing was emitted; a sort or DISTINCT outgrew
   // the row engine's memory, see EngineFallback. `truncated` is set when a configured
   // limit cut the result.

@@ -81,7 +81,7 @@ Status JsonAnswer::Row(std::span<const Datum> cells) {
   AppendRow(&body, rows_++ == 0, cells);
   switch (pace_) {
     case Pace::kAtOnce:
-      return body.size() > engine::kAtOnceBytes ? Status(ErrorCode::kNeedsPool, "") : Status();
+      return body.size() > engine::kAtOnceBytes ? Status(ErrorCode::kNeedsWorker, "") : Status();
     case Pace::kCommitted:
       return {};
     case Pace::kStreamed:

@@ -22,7 +22,7 @@ class LoginOptionsRoute final : public AuthRoute {
     if (!WithinRate(*x)) return x->Answer(RateLimited());
     // The workers may all wait for the issuer, and logins with a password need this answer too.
     const Result<std::string> page = LoginPage(deps, auth::Patience::kNone);
-    if (page.code() != ErrorCode::kNeedsPool) return x->Answer(OptionsWith(deps, page));
+    if (page.code() != ErrorCode::kNeedsWorker) return x->Answer(OptionsWith(deps, page));
     x->AnswerFrom(&deps.workers->identities, x->network(),
                   [&deps] { return OptionsWith(deps, LoginPage(deps, auth::Patience::kSome)); });
   }

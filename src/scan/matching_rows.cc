@@ -228,7 +228,7 @@ Result<std::unique_ptr<RankedKeys>> StartMatchingRows(const Sources& sources, co
                                                       const RunContext& context) {
   // Every match is ranked before the first row is known: a worker would too often begin again.
   if (scan.ranking != nullptr && context.must_be_short()) {
-    return Status(ErrorCode::kNeedsPool, "a search of an index");
+    return Status(ErrorCode::kNeedsWorker, "a search of an index");
   }
   std::unique_ptr<RankedKeys> none;
   if (!IsComplete(scan.table->indexes[scan.path.index], context.view)) return none;

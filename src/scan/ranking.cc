@@ -54,7 +54,7 @@ Result<std::unique_ptr<RankedKeys>> StartRanking(const Sources& sources, const S
                                                  const RunContext& context) {
   const Ranking& ranking = *scan.ranking;
   // Index files are read from the disk as they are touched.
-  if (context.must_be_short()) return Status(ErrorCode::kNeedsPool, "a search of an index");
+  if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "a search of an index");
   if (!IsComplete(scan.table->indexes[ranking.index], context.view)) {
     return std::unique_ptr<RankedKeys>();
   }

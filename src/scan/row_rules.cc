@@ -313,7 +313,7 @@ Result<ExprPtr> RowGate::Narrowing(RowAction action, Effort effort) {
   KDB_RETURN_IF_ERROR(frame_.work->status());
   // Sees reports a failure if a row needs what has failed.
   frame_.error = Status();
-  return plain.code() == ErrorCode::kNeedsPool ? plain : ExprPtr();
+  return plain.code() == ErrorCode::kNeedsWorker ? plain : ExprPtr();
 }
 
 Status RowGate::CheckNew(RowAction action, const expr::ColumnSource& row,

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "base/json_text.h"
+#include "base/ws_frame.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -63,7 +64,7 @@ std::string EventStream::CloseMessage(int code, std::string_view reason) {
 }
 
 Response EventStream::TryAgain(std::string_view reason) {
-  return {200, kEventsType, fmt::format("data: {}\n\n", CloseMessage(1013, reason)),
+  return {200, kEventsType, fmt::format("data: {}\n\n", CloseMessage(ws::kTryAgainLater, reason)),
           std::string(kEventsHeaders)};
 }
 
@@ -71,7 +72,7 @@ LiveConnection::Phase EventStream::QueueEnd(int code, std::string_view reason) {
   const std::string message = CloseMessage(code, reason);
   const std::unique_ptr<Heads> heads = std::move(heads_);
   // A browser connects again after a stream has ended, but never after a refusal.
-  const bool is_temporary = code == 1001 || code == 1013;
+  const bool is_temporary = code == ws::kGoingAway || code == ws::kTryAgainLater;
   if (heads != nullptr && !is_temporary) {
     queue_.Append(heads->refusal + message);
   } else {

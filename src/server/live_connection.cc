@@ -1,5 +1,6 @@
 #include "server/live_connection.h"
 
+#include "base/ws_frame.h"
 #include "server/server_context.h"
 #include "server/websocket_upgrade.h"
 
@@ -45,7 +46,7 @@ void LiveConnection::Send(live::ServerMessage&& message) {
   // The stop itself may have caused it. Clients come back after a close, but not after an error.
   if (message.kind == live::ServerMessage::Kind::kError) {
     const std::atomic<bool>* const stopping = loop_->context()->deps.stopping;
-    if (stopping != nullptr && *stopping) return Close(1001, kShuttingDown);
+    if (stopping != nullptr && *stopping) return Close(ws::kGoingAway, kShuttingDown);
   }
   Queue(std::move(message));
   queue_.ChargeTo(loop_->context()->deps.send_memory);
@@ -127,7 +128,7 @@ void LiveConnection::GiveUp() {
                     user, client);
         });
   }
-  Close(1013, "Slow consumer");
+  Close(ws::kTryAgainLater, "Slow consumer");
 }
 
 void LiveConnection::OnClose() {
@@ -136,7 +137,7 @@ void LiveConnection::OnClose() {
 }
 
 void LiveConnection::OnShutdown() {
-  Close(1001, kShuttingDown);
+  Close(ws::kGoingAway, kShuttingDown);
   if (loop_->context()->has_successor && Flush()) Stream::Close();
 }
 

@@ -82,7 +82,7 @@ void WsConnection::Receive(char* bytes, size_t size) {
     code = reader_.Feed(bytes + fed, std::min(kFedAtOnce, size - fed), this);
   }
   if (code == 0 && !CountHeld()) {
-    return Close(1013, "Too many large messages at once; try again");
+    return Close(ws::kTryAgainLater, "Too many large messages at once; try again");
   }
   if (code != 0) {
     EndSession();
@@ -183,7 +183,7 @@ void WsConnection::OnReadDeadline(DeadlineClass which) {
     case DeadlineClass::kSocketPong:
       // The client cannot answer the ping before it has read the data in front of it.
       if (blocked()) return wait_for_reader();
-      return Close(1000, "Heartbeat timeout");
+      return Close(ws::kNormalClosure, "Heartbeat timeout");
     default:
       return Stream::Close();
   }

@@ -165,7 +165,7 @@ struct Command {
   // command. Must be short and must not block. It runs exactly once, unless Submit throws: senders
   // keep their state until then.
   std::function<void(CommandOutcome)> done;
-  // The command fails with kNeedsPool if the rows that it changes have more bytes than this. 0: no
+  // The command fails with kNeedsWorker if the rows that it changes have more bytes than this. 0: no
   // bound.
   size_t most_changed_bytes = 0;
   // It runs after all that were submitted earlier. Otherwise it may overtake long ones.

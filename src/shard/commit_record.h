@@ -28,6 +28,9 @@ struct ChangedRow {
   // tombstone; it is empty for a purged event.
   std::string_view old_row;
   std::string_view new_row;  // as stored: the tombstone of a kDelete; empty: nothing is left
+
+  // The row that RETURNING gets.
+  [[nodiscard]] std::string_view returned() const { return new_row.empty() ? old_row : new_row; }
 };
 
 // Not thread-safe.

@@ -84,7 +84,7 @@ Result<Counters::Counter> Counters::Withdraw(const catalog::SequenceInfo& sequen
 
 Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_wait) {
   if (const auto value = TakeReserved(sequence)) return *value;
-  if (!may_wait) return Status(ErrorCode::kNeedsPool, "a sequence has to reserve values");
+  if (!may_wait) return Status(ErrorCode::kNeedsWorker, "a sequence has to reserve values");
   const Turn turn(this, sequence.counter);
   if (const auto value = TakeReserved(sequence)) return *value;
   KDB_ASSIGN_OR_RETURN(const Counter before, Withdraw(sequence));

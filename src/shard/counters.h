@@ -24,7 +24,7 @@ class Counters {
       : store_(store), executor_(executor) {}
   virtual ~Counters() = default;
 
-  // kNeedsPool: a mark has to be committed first, and the caller may not wait for that.
+  // kNeedsWorker: a mark has to be committed first, and the caller may not wait for that.
   virtual Result<int64_t> Next(const catalog::SequenceInfo& sequence, bool may_wait);
   // Makes `value` the next value, or the one after it if `given` is true. Waits for the commit.
   virtual Status Set(const catalog::SequenceInfo& sequence, int64_t value, bool given);

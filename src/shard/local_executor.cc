@@ -147,9 +147,7 @@ void LocalExecutor::Impl::CollectRows(Pending* p) {
     for (size_t i = p->first; i < p->end && !p->rows.empty(); ++i) {
       const ShardWriter::Origin& origin = writer->origin(i);
       if (!parts[origin.row_command].want_rows) continue;
-      const ChangedRow row = writer->record().change(i);
-      p->rows[first_row[origin.row_command] + origin.write] =
-          row.new_row.empty() ? row.old_row : row.new_row;
+      p->rows[first_row[origin.row_command] + origin.write] = writer->record().change(i).returned();
     }
   } catch (const std::exception&) {
     p->status = Status(ErrorCode::kOutcomeUnknown,

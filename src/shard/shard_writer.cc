@@ -31,10 +31,7 @@ std::string_view RowBefore(const RowWrite& w, const RowView* newest) {
 // The size of the rows as RETURNING gets them.
 size_t BytesOfChanges(const CommitRecord& record, size_t first) {
   size_t bytes = 0;
-  for (size_t i = first; i < record.changes(); ++i) {
-    const ChangedRow row = record.change(i);
-    bytes += row.new_row.empty() ? row.old_row.size() : row.new_row.size();
-  }
+  for (size_t i = first; i < record.changes(); ++i) bytes += record.change(i).returned().size();
   return bytes;
 }
 
@@ -125,7 +122,7 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
     if (status.code() == ErrorCode::kPostponed) status = Postpone(command, search->get());
     if (status.ok() && command->most_changed_bytes != 0 &&
         BytesOfChanges(record_, first_change) > command->most_changed_bytes) {
-      status = Status(ErrorCode::kNeedsPool, "");
+      status = Status(ErrorCode::kNeedsWorker, "");
     }
   } catch (const std::exception& e) {
     status = StatusOf(e);

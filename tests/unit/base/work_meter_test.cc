@@ -8,7 +8,7 @@
 namespace kalamdb {
 namespace {
 
-constexpr ErrorCode kBeyond = ErrorCode::kNeedsPool;
+constexpr ErrorCode kBeyond = ErrorCode::kNeedsWorker;
 
 TEST(WorkMeter, EndsWorkAtItsBudgetAndStaysEnded) {
   WorkMeter meter(nullptr, 100, kBeyond, "too much");

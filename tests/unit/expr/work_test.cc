@@ -60,7 +60,7 @@ class Work : public testing::Test {
     }
     if (!made.ok()) return;
     ++tried_;
-    WorkMeter meter(nullptr, kBudget, ErrorCode::kNeedsPool, "too much");
+    WorkMeter meter(nullptr, kBudget, ErrorCode::kNeedsWorker, "too much");
     Arena arena;
     EvalFrame frame;
     frame.row = &row_;
@@ -70,7 +70,7 @@ class Work : public testing::Test {
     (void)(*made)->Eval(frame);
     EXPECT_LT(CpuSeconds() - begin, kMostSeconds) << name << testing::PrintToString(picks);
     EXPECT_LE(arena.bytes(), kMaxArenaBytes) << name;
-    if (frame.error.code() == ErrorCode::kNeedsPool) ++stopped_;
+    if (frame.error.code() == ErrorCode::kNeedsWorker) ++stopped_;
   }
   void TryAll(std::string_view name, int min, int max) {
     const size_t n = values_.size(), step = Sized(31, 11);  // of the third operand
@@ -116,16 +116,16 @@ TEST_F(Work, IsPaidForBeforeItIsDone) {
            Call("repeat", Text("b"), Int(16'000))),
   };
   for (const ExprPtr& e : expensive) {
-    WorkMeter meter(nullptr, 1 << 20, ErrorCode::kNeedsPool, "too much");
+    WorkMeter meter(nullptr, 1 << 20, ErrorCode::kNeedsWorker, "too much");
     Evaluation run;
     run.frame.work = &meter;
     EXPECT_EQ(run.Run(*e), "error: too much");
     EXPECT_LT(run.arena.bytes(), size_t{1} << 20);
     // Folding is evaluating.
-    WorkMeter again(nullptr, 1 << 20, ErrorCode::kNeedsPool, "too much");
+    WorkMeter again(nullptr, 1 << 20, ErrorCode::kNeedsWorker, "too much");
     run.frame.work = &again;
     run.frame.error = {};
-    EXPECT_EQ(Fold(e, run.frame, false).code(), ErrorCode::kNeedsPool);
+    EXPECT_EQ(Fold(e, run.frame, false).code(), ErrorCode::kNeedsWorker);
   }
 }
 
@@ -144,7 +144,7 @@ TEST_F(Work, EndsWhenTheStatementDoes) {
 
 TEST_F(Work, OfBackReferencesThatFailIsPaidFor) {
   const Row row({Value::Text(std::string(50'000, 'a') + "b" + std::string(1'000, 'a'))});
-  WorkMeter meter(nullptr, 1 << 24, ErrorCode::kNeedsPool, "too much");
+  WorkMeter meter(nullptr, 1 << 24, ErrorCode::kNeedsWorker, "too much");
   Evaluation run;
   run.frame.row = &row;
   run.frame.work = &meter;

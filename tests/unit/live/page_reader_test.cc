@@ -116,9 +116,9 @@ TEST_F(PageReader, AnotherOwnersRowsAreNeverRead) {
 TEST_F(PageReader, ALongScanAsksForAWorker) {
   Change("INSERT INTO t (id, n) VALUES (1, 1), (2, 1), (3, 1), (4, 1)");
   const PageRequest request = Ask("SELECT id FROM app.t WHERE n = 2");
-  WorkMeter work(nullptr, 3 * query::kUnitsPerRow, ErrorCode::kNeedsPool);
+  WorkMeter work(nullptr, 3 * query::kUnitsPerRow, ErrorCode::kNeedsWorker);
   EXPECT_EQ(ReadPage(sources_, request, store_->GetSnapshot(), clock_.WallMicros(), &work).code(),
-            ErrorCode::kNeedsPool);
+            ErrorCode::kNeedsWorker);
   EXPECT_EQ(Ids(Read(request)), "");
 }
 

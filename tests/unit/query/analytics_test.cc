@@ -377,7 +377,7 @@ TEST_F(AnalyticsTest, ConfiguredLimitsCutAndSaySo) {
 
 TEST_F(AnalyticsTest, AsksForAWorkerThreadWhenItRunsUnderABudget) {
   budget_ = 100;
-  EXPECT_EQ(Refused("SELECT count(*) FROM rooms a, rooms b").code(), ErrorCode::kNeedsPool);
+  EXPECT_EQ(Refused("SELECT count(*) FROM rooms a, rooms b").code(), ErrorCode::kNeedsWorker);
 }
 
 TEST_F(AnalyticsTest, APlanOfAnAlteredTableIsPlannedAgain) {

@@ -151,7 +151,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     context.now_micros = clock_.WallMicros();
     context.view = storage::ReadView(store_.get(), store_->GetSnapshot());
     if (budget_ > 0) {
-      meter_.emplace(nullptr, budget_, ErrorCode::kNeedsPool);
+      meter_.emplace(nullptr, budget_, ErrorCode::kNeedsWorker);
       context.work = &*meter_;
     }
     context.decide_before_submit = decide_before_submit_;

@@ -250,7 +250,7 @@ TEST_F(SelectTest, TombstonesShowOnlyWhenDeletedIsMentioned) {
 TEST_F(SelectTest, ALongScanAsksForAWorker) {
   Fill();
   budget_ = 3 * kUnitsPerRow;  // two rows and their bytes
-  EXPECT_EQ(Run("SELECT id FROM t WHERE n = 77").status.code(), ErrorCode::kNeedsPool);
+  EXPECT_EQ(Run("SELECT id FROM t WHERE n = 77").status.code(), ErrorCode::kNeedsWorker);
   EXPECT_EQ(Query("SELECT id FROM t WHERE id = 3"), Rows{R"("3")"});
   EXPECT_EQ(Query("SELECT id FROM t LIMIT 2").size(), 2u);
 }

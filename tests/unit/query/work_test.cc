@@ -33,14 +33,14 @@ TEST_F(WorkTest, ExpensiveExpressionsAskForAWorkerWhereverTheyStand) {
            "SELECT id FROM t LIMIT " + e, "INSERT INTO t (id, n) VALUES (3, " + e + ")",
            "UPDATE t SET n = " + e + " WHERE n = 1", "DELETE FROM t WHERE n = " + e,
            "SELECT id FROM t WHERE repeat(v, 9000000) ~ 'a+b'"}) {
-    EXPECT_EQ(Inline(text), ErrorCode::kNeedsPool) << text;
+    EXPECT_EQ(Inline(text), ErrorCode::kNeedsWorker) << text;
   }
   EXPECT_EQ(Inline("SELECT upper(v), n + 1 FROM t WHERE v LIKE 'a%'"), ErrorCode::kOk);
 }
 
 TEST_F(WorkTest, PlanningHasABudgetToo) {
   std::string patterns = "SELECT id FROM t WHERE v ~ '(?:(?:ab){255}){7}'";
-  WorkMeter work(nullptr, 1 << 20, ErrorCode::kNeedsPool);
+  WorkMeter work(nullptr, 1 << 20, ErrorCode::kNeedsWorker);
   const auto plan = [&](const std::string& text) {
     Result<sql::Statement> parsed = sql::ParseStatement(text);
     EXPECT_TRUE(parsed.ok());
@@ -50,7 +50,7 @@ TEST_F(WorkTest, PlanningHasABudgetToo) {
   };
   EXPECT_EQ(plan(patterns), ErrorCode::kOk);
   for (int i = 0; i < 50; ++i) patterns += " OR v ~ '(?:(?:ab){255}){7}'";
-  EXPECT_EQ(plan(patterns), ErrorCode::kNeedsPool);
+  EXPECT_EQ(plan(patterns), ErrorCode::kNeedsWorker);
 }
 
 TEST_F(WorkTest, AShortTextCannotGrowIntoAnEndlessExpression) {
@@ -92,7 +92,7 @@ TEST_F(WorkTest, AThreadWithABudgetPaysForTheMutationsThatItDecides) {
   for (const std::string& text :
        {"UPDATE t SET n = " + e + " WHERE id = 1", "DELETE FROM t WHERE id = 1 AND " + e + " = 0",
         "INSERT INTO t (id) VALUES (1) ON CONFLICT (id) DO UPDATE SET n = " + e}) {
-    EXPECT_EQ(Inline(text), ErrorCode::kNeedsPool) << text;
+    EXPECT_EQ(Inline(text), ErrorCode::kNeedsWorker) << text;
     EXPECT_TRUE(Run(text).status.ok()) << text;
   }
   EXPECT_EQ(Inline("UPDATE t SET n = n + 1 WHERE id = 1"), ErrorCode::kOk);
@@ -102,8 +102,9 @@ TEST_F(WorkTest, ARowThatIsReadCostsItsBytesAlsoIfNothingIsDoneToIt) {
   Change("UPDATE t SET v = repeat('x', 2000000) WHERE id > 0");
   Change("DELETE FROM t WHERE id = 2");
   in_transaction_ = true;
-  EXPECT_EQ(Inline("INSERT INTO t (id) VALUES (1) ON CONFLICT DO NOTHING"), ErrorCode::kNeedsPool);
-  EXPECT_EQ(Inline("DELETE FROM t WHERE id = 2"), ErrorCode::kNeedsPool);
+  EXPECT_EQ(Inline("INSERT INTO t (id) VALUES (1) ON CONFLICT DO NOTHING"),
+            ErrorCode::kNeedsWorker);
+  EXPECT_EQ(Inline("DELETE FROM t WHERE id = 2"), ErrorCode::kNeedsWorker);
   EXPECT_EQ(Inline("DELETE FROM t WHERE id = 3"), ErrorCode::kOk);
 }
 

@@ -64,7 +64,7 @@ TEST_F(PipelineTest, ACommandMayBoundTheRowsThatItGetsBack) {
     command.most_changed_bytes = most;
     return executor_->Execute(std::move(command));
   };
-  EXPECT_EQ(remove(1000).status.code(), ErrorCode::kNeedsPool);
+  EXPECT_EQ(remove(1000).status.code(), ErrorCode::kNeedsWorker);
   EXPECT_FALSE(View(Stored(*table_, "u", 1)).deleted());
   EXPECT_EQ(remove(2000).deleted, 1u);
 }

@@ -59,9 +59,9 @@ TEST_F(TransactionTest, SeesItsOwnWritesAndNobodyElseDoesUntilCommit) {
 TEST_F(TransactionTest, AWritePaysForTheRowThatItReplaces) {
   const auto t = Begin();
   ASSERT_TRUE(Write(*t, {Insert(*table_, 1, std::string(10'000, 'a'))}).status.ok());
-  WorkMeter work(nullptr, 1000, ErrorCode::kNeedsPool);
+  WorkMeter work(nullptr, 1000, ErrorCode::kNeedsWorker);
   Command update = CommandOf(table_, "ann", {Update(*table_, 1, "b", SeqOf(*t, 1))});
-  EXPECT_EQ(t->Write(std::move(update.rows), &work).status.code(), ErrorCode::kNeedsPool);
+  EXPECT_EQ(t->Write(std::move(update.rows), &work).status.code(), ErrorCode::kNeedsWorker);
   EXPECT_EQ(Read(t->view(), 1).size(), 10'000u);
 }
 

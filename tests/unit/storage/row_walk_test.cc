@@ -151,11 +151,11 @@ class RowWalkTest : public ::testing::Test {
   }
   // Whether a thread that others wait for gets through.
   bool IsShort(const Part& part, ScanKind kind, bool reverse) {
-    WorkMeter work(nullptr, 1 << 18, ErrorCode::kNeedsPool);
+    WorkMeter work(nullptr, 1 << 18, ErrorCode::kNeedsWorker);
     RowWalk walk(*store_, part.Range(kind, reverse), store_->GetSnapshot(), &work);
     while (true) {
       const Result<bool> more = walk.Next();
-      EXPECT_TRUE(more.ok() || more.status().code() == ErrorCode::kNeedsPool);
+      EXPECT_TRUE(more.ok() || more.status().code() == ErrorCode::kNeedsWorker);
       if (!more.ok() || !*more) return more.ok();
     }
   }
