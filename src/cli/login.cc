@@ -51,14 +51,14 @@ std::optional<Credential> Login::OwnProfile() const {
   return same_user ? std::optional(*stored) : std::nullopt;
 }
 
-Status Login::UnlessRefused(const std::string& secret, Refusal* last,
-                            const std::function<Status()>& send) {
+Status Login::LogInWithPassword() {
   // Longer than the server takes to forgive one wrong password (docs/http.md).
   constexpr std::chrono::minutes kPause{3};
-  if (!last->status.ok() && last->secret == secret && client::Clock::now() < last->until)
-    return last->status;
-  Status status = send();
-  if (status.code() == ErrorCode::kUnauthorized) *last = {secret, status, client::In(kPause)};
+  KDB_ASSIGN_OR_RETURN(const std::string password, password_());
+  if (refused_ && refused_->password == password && client::Clock::now() < refused_->until)
+    return refused_->status;
+  Status status = session_.Login(user_, password);
+  if (session_.password_refused()) refused_ = {password, status, client::In(kPause)};
   return status;
 }
 
@@ -69,8 +69,7 @@ Status Login::Renew() {
   const bool saves = shared() && (first || stored);
   if (stored && stored->CanRefresh() && stored->refresh_token != spent_refresh_token_)
     session_.SetTokens(TokensFrom(*stored));
-  Status status = UnlessRefused(std::string(session_.tokens().refresh_token),
-                                &refused_refresh_token_, [this] { return session_.Refresh(); });
+  Status status = session_.Refresh();
   if (status.code() == ErrorCode::kUnauthorized) {
     if (!password_) {
       // Whoever keeps a profile without a refresh token replaces its access token instead.
@@ -82,9 +81,7 @@ Status Login::Renew() {
       return {status.code(), fmt::format("The credentials of '{}' have ended ({}). Log in again.",
                                          name(), status.message())};
     }
-    KDB_ASSIGN_OR_RETURN(const std::string password, password_());
-    status = UnlessRefused(password, &refused_password_,
-                           [&] { return session_.Login(user_, password); });
+    status = LogInWithPassword();
   }
   KDB_RETURN_IF_ERROR(status);
   if (stored) spent_refresh_token_ = stored->refresh_token;

@@ -42,17 +42,15 @@ class Login {
   Status Renew();
 
  private:
-  // A password or refresh token that the server has refused.
   struct Refusal {
-    std::string secret;
+    std::string password;
     Status status;
     client::Deadline until;
   };
 
-  // Returns what `send` returns, or the last refusal if that was of `secret` a short time ago. The
-  // server counts wrong passwords, and would soon refuse the right one from this machine too.
-  static Status UnlessRefused(const std::string& secret, Refusal* last,
-                              const std::function<Status()>& send);
+  // It does not send a password that was refused a short time ago. The server counts wrong
+  // passwords, and would soon refuse the right one from this machine too.
+  Status LogInWithPassword();
   // The profile as it is stored now; nothing if it is another user's or another server's.
   [[nodiscard]] std::optional<Credential> OwnProfile() const;
 
@@ -63,7 +61,7 @@ class Login {
   std::string instance_;
   // The one that the profile had at the last renewal. It stays there if the file cannot be written.
   std::string spent_refresh_token_;
-  Refusal refused_password_, refused_refresh_token_;
+  std::optional<Refusal> refused_;
 };
 
 }  // namespace kalamdb::cli

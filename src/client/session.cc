@@ -147,12 +147,12 @@ Status Session::ReadTokens(const HttpResponse& response) {
 }
 
 Status Session::Login(std::string_view user, std::string_view password) {
-  setup_required_ = false;
+  login_status_ = 0;
   KDB_ASSIGN_OR_RETURN(const HttpResponse response,
                        PostJson("/v1/api/auth/login", "{" + Member("user", user) + "," +
                                                           Member("password", password) + "}"));
+  login_status_ = response.status;
   if (response.status == 200) return ReadTokens(response);
-  setup_required_ = response.status == 428;
   const std::string text = ErrorText(response.body);
   const bool invalid = text.find("Invalid credentials") != std::string::npos;
   return {CodeOfFailedLogin(response.status),

@@ -39,7 +39,9 @@ class Session {
                std::string_view email);
   Result<bool> NeedsSetup();
   // The last Login() was answered with 428: the server has no root password yet.
-  [[nodiscard]] bool setup_required() const { return setup_required_; }
+  [[nodiscard]] bool setup_required() const { return login_status_ == 428; }
+  // The last Login() was answered with 401: the server has checked the password, and refused it.
+  [[nodiscard]] bool password_refused() const { return login_status_ == 401; }
 
   void SetTokens(Tokens tokens) { tokens_ = std::move(tokens); }
   [[nodiscard]] const Tokens& tokens() const { return tokens_; }
@@ -86,7 +88,7 @@ class Session {
   HttpClient http_;
   Tokens tokens_;
   std::function<Status()> renew_;
-  bool setup_required_ = false;
+  int login_status_ = 0;  // of HTTP; 0: no answer
 };
 
 // Whether a text has COMMIT, or ROLLBACK (not to a savepoint), as a statement.

@@ -94,14 +94,6 @@ void Account::SetHeaders(std::string headers) {
   headers_ = std::move(headers);
 }
 
-Status Account::Renew(const std::string& refused) {
-  const std::lock_guard lock(renewing_);
-  if (!renewal_ || token() != refused) return {};
-  KDB_ASSIGN_OR_RETURN(std::string renewed, renewal_());
-  SetToken(std::move(renewed));
-  return {};
-}
-
 template <typename Attempt>
 auto Account::WithToken(Attempt attempt) -> decltype(attempt(std::string())) {
   const std::string first = token();
@@ -109,7 +101,14 @@ auto Account::WithToken(Attempt attempt) -> decltype(attempt(std::string())) {
     auto result = attempt(first);
     if (result.code() != ErrorCode::kUnauthorized || (!renewal_ && token() == first)) return result;
   }
-  KDB_RETURN_IF_ERROR(Renew(first));
+  if (renewal_) {
+    const std::lock_guard lock(renewing_);
+    // Another thread may have renewed it meanwhile.
+    if (token() == first) {
+      KDB_ASSIGN_OR_RETURN(std::string renewed, renewal_());
+      SetToken(std::move(renewed));
+    }
+  }
   return attempt(token());
 }
 

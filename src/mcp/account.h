@@ -49,8 +49,6 @@ class Account {
   [[nodiscard]] const std::string& user() const { return user_; }
   [[nodiscard]] std::string token() const;
   void SetToken(std::string token);
-  // Gets a new token in the place of `refused`, if the account can do that and no other thread has.
-  Status Renew(const std::string& refused);
   // Further header lines for its statements, each with its CRLF.
   void SetHeaders(std::string headers);
 

@@ -168,7 +168,6 @@ void Subscriptions::Follow(const std::string& uri, Watch* watch) {
     if (!awaits_token) return;
     while (account_.token() == token) {
       if (!PauseUntil(client::In(kBetweenLooksAtToken), stop)) return;
-      (void)account_.Renew(token).ok();  // the password or the profile may have been corrected
     }
   }
 }

@@ -304,6 +304,7 @@ class TestMcpStdio(McpCase):
             self.assertIn("invalid credentials", pipe.refused("query", sql=NOTES))
         insert(self.server.login("fay", "another-password-2"), [1])
         path.write_text("another-password-2")
+        self.assertEqual(len(pipe.tool("query", sql=NOTES)["rows"]), 1)
         self.assertEqual(pipe.updated(), NOTES_URI)
 
     def test_it_needs_credentials(self):
