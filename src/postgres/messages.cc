@@ -151,16 +151,21 @@ Result<Bind> ReadBind(std::string_view body) {
   return bind;
 }
 
-bool SyncComesNext(std::string_view unread) {
+Sync LookForSync(std::string_view unread) {
   constexpr int kMostBetween = 4;
+  constexpr uint32_t kMostLength = 128;
   MessageReader in(unread);
+  bool flushes = false;
   for (int between = 0; between <= kMostBetween; ++between) {
     const char type = in.Byte();
     const auto length = static_cast<uint32_t>(in.Int32());
-    if (!in.ok() || (type != 'H' && type != 'C')) return in.ok() && type == 'S';
+    if (!in.ok()) return flushes ? Sync::kDoesNot : Sync::kNotKnownYet;
+    if (type == 'S') return Sync::kComesNext;
+    if ((type != 'H' && type != 'C') || length < sizeof length || length > kMostLength) break;
+    flushes = flushes || type == 'H';
     in.Bytes(length - sizeof length);
   }
-  return false;
+  return Sync::kDoesNot;
 }
 
 bool IsBinary(const std::vector<int16_t>& formats, size_t i) {

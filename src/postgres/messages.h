@@ -35,9 +35,10 @@ class MessageReader {
   bool ok_ = true;
 };
 
-// Whether `unread`, which begins with a message, leads to a Sync through nothing but a few Flush and
-// Close messages. False also if that Sync has not arrived yet.
-bool SyncComesNext(std::string_view unread);
+// Whether `unread`, which begins with a message, leads to a Sync through nothing but a few short
+// Flush and Close messages. After a Flush the client may be waiting, so the answer is then known.
+enum class Sync : uint8_t { kComesNext, kDoesNot, kNotKnownYet };
+Sync LookForSync(std::string_view unread);
 
 // While it lives, a message of that type grows at the end of `out`.
 class MessageWriter {

@@ -130,6 +130,7 @@ void Session::RunNextOfScript() {
 }
 
 void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
+  portal->alone = alone;
   if (portal->number != last_portal_) Out();  // the Bind of another portal has succeeded
   const Statement& statement = portal->prepared->statement;
   if (statement.sql.empty()) {
@@ -149,7 +150,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
       if (portal->rows->sent < portal->rows->messages.size()) {
         MessageWriter(&Out(), 's');
       } else {
-        AppendComplete(&Out(), TagOfRows(portal->prepared->statement.tag, sent));
+        SendTag(*portal, TagOfRows(portal->prepared->statement.tag, sent));
       }
     });
   };
@@ -168,7 +169,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   if (statement.own != nullptr) {
     std::visit([&](const auto& own) { Run(own, portal); }, *statement.own);
   } else if (most == 0) {
-    RunInEngine(portal, nullptr, /*commits=*/alone && block_ != nullptr && block_->implicit);
+    RunInEngine(portal);
   } else {
     RunKeeping(portal, statement.sql, send_some);
   }
@@ -197,11 +198,11 @@ ResultWriter::Options Session::OptionsOf(const Portal& portal, bool describes) {
   return options;
 }
 
-void Session::RunInEngine(const PortalPtr& portal, Then then, bool commits) {
+void Session::RunInEngine(const PortalPtr& portal, Then then) {
   const bool describes = portal->owes != Portal::Owes::kNothing;
   ResultWriter::Options options = OptionsOf(*portal, describes);
   const bool notes = options.notes_signature = describes && !then && !portal->prepared->described;
-  options.keeps_tag = commits;
+  const bool commits = options.keeps_tag = !then && EndsImplicitBlock(*portal);
   if (notes || commits) {
     then = [=, this](Outcome& outcome) {
       if (notes) NoteTold(portal->prepared.get(), std::move(outcome.signature));
@@ -278,7 +279,11 @@ bool Session::Hold(MemoryShare* share, size_t bytes) {
 
 void Session::Complete(const Portal& portal, std::string_view tag) {
   if (portal.owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');
-  AppendComplete(&Out(), tag);
+  SendTag(portal, tag);
+}
+
+void Session::SendTag(const Portal& portal, std::string_view tag) {
+  EndsImplicitBlock(portal) ? CommitAndComplete(std::string(tag)) : AppendComplete(&Out(), tag);
 }
 
 void Session::Fail(const ErrorFields& fields) {

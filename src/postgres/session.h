@@ -79,6 +79,9 @@ class Session {
   // `unread`: this message and all bytes that have arrived behind it. Both views are needed for the
   // call only. False: other work comes first; offer the message again after it.
   bool OnMessage(char type, std::string_view body, std::string_view unread);
+  // Whether the first message of `unread` has to wait for further bytes, which tell how to run the
+  // statement before it.
+  [[nodiscard]] bool NeedsMoreThan(std::string_view unread) const;
   [[nodiscard]] const Account& account() const { return account_; }
 
  private:
@@ -114,6 +117,7 @@ class Session {
     MemoryShare memory;
     std::unique_ptr<KeptRows> rows;  // that the client takes some at a time
     uint64_t number = 0;             // rises with each one that the session keeps
+    bool alone = false;              // see RunPortal
   };
   using PortalPtr = std::shared_ptr<Portal>;
   // A Query message.
@@ -156,8 +160,7 @@ class Session {
   void RunNextOfScript();
   // `alone`: no other statement follows before the client waits. `most`: rows, 0: all.
   void RunPortal(const PortalPtr& portal, bool alone, uint64_t most);
-  // `commits`: the statement ends an implicit block; there is no `then` in that case.
-  void RunInEngine(const PortalPtr& portal, Then then = nullptr, bool commits = false);
+  void RunInEngine(const PortalPtr& portal, Then then = nullptr);
   void NoteTold(Prepared* prepared, Signature told);
   // Runs `sql` with the values of the portal, which keeps its rows.
   void RunKeeping(const PortalPtr& portal, const std::string& sql, std::function<void()> then);
@@ -176,7 +179,12 @@ class Session {
   void Await(std::function<void()> then);
   // False: the account's sessions hold too much memory, and the statement has failed.
   bool Hold(MemoryShare* share, size_t bytes);
+  // Of a statement without rows.
   void Complete(const Portal& portal, std::string_view tag);
+  void SendTag(const Portal& portal, std::string_view tag);
+  [[nodiscard]] bool EndsImplicitBlock(const Portal& portal) const {
+    return portal.alone && block_ != nullptr && block_->implicit;
+  }
   void Fail(const ErrorFields& fields);
   void Fail(const Status& status);
   // Applies an error to the block, and to the messages and statements that follow.

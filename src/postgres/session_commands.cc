@@ -56,7 +56,7 @@ void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::
     for (const std::string& cell : row) cells.push_back(Datum::Text(cell));
     (void)format.Row(&out, cells);  // texts cannot fail
   }
-  AppendComplete(&out, tag);
+  SendTag(portal, tag);
 }
 
 void Session::Run(const SetSettings& s, const PortalPtr& portal) {
@@ -156,6 +156,7 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
     if (!bound.ok()) return Fail(bound.status());
     (*bound)->owes = portal->owes;
     (*bound)->formats = portal->formats;
+    (*bound)->alone = portal->alone;
     DropOffsets(*bound, [this, typed = *bound] { RunInEngine(typed); });
   };
   if (s.query.empty()) return run({});

@@ -229,13 +229,17 @@ void Session::OnExecute(std::string_view name, int32_t most) {
   pending_rows_ = static_cast<uint32_t>(std::max(most, 0));
 }
 
+bool Session::NeedsMoreThan(std::string_view unread) const {
+  return pending_ != nullptr && pending_runs_ && LookForSync(unread) == Sync::kNotKnownYet;
+}
+
 // A portal that runs right after it was described is planned once: its rows tell its columns. One
 // that Sync follows needs no transaction around it.
 bool Session::RunPending(char type, std::string_view body, std::string_view unread) {
   if (pending_ == nullptr) return false;
   const PortalPtr portal = std::exchange(pending_, nullptr);
   if (pending_runs_) {
-    RunPortal(portal, SyncComesNext(unread), pending_rows_);
+    RunPortal(portal, LookForSync(unread) == Sync::kComesNext, pending_rows_);
     return true;
   }
   if (type == 'E') {

@@ -158,6 +158,7 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
       OnGreeting(body);
     }
   } else if (phase_ == Phase::kOpen) {
+    if (session_->NeedsMoreThan(in)) return std::nullopt;
     // The session answers some statements itself, such as FETCH. A revoked session still gets the
     // answer to the Sync behind its last statement.
     const bool checks = in[0] == 'Q' || in[0] == 'E' || (revoked_ && in[0] != 'S');

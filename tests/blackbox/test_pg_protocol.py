@@ -209,6 +209,8 @@ class TestMessages(PgTest):
         rows = bind(b"1", b"1"), execute(), bind(b"2", b"9"), execute(), SYNC
         self.assertEqual(self.wire.ask(parse("INSERT INTO child VALUES ($1, $2)"), *rows), "1 2 C 2 E23503 Z")
         self.assertEqual(self.wire.ask(message("Q", "INSERT INTO child VALUES (1, 9); SELECT 1")), "C T D E23503 Z")
+        for last, answer in (("DEALLOCATE ALL", "C E23503 Z"), ("SELECT pg_notify('a', 'b')", "C T D E23503 Z"), ("PREPARE p AS SELECT 1; EXECUTE p", "C C T D E23503 Z")):
+            self.assertEqual(self.wire.ask(message("Q", "INSERT INTO child VALUES (1, 9); " + last)), answer)
         with self.assertRaises(psycopg.errors.ForeignKeyViolation):
             self.db.cursor().executemany("INSERT INTO child VALUES (%s, 9)", [(1,), (2,)])
         self.assertEqual(self.value("SELECT count(*) FROM child"), 0)
@@ -220,6 +222,9 @@ class TestMessages(PgTest):
         insert, flush, close = parse("INSERT INTO events VALUES (1)") + bind() + execute(), message("H"), message("C", b"P", "")
         self.assertEqual(self.wire.ask(insert + flush + SYNC), "1 2 C Z")
         self.assertEqual(self.wire.ask(insert + close + flush + SYNC), "1 2 C 3 Z")
+        self.wire.send(insert + close)
+        self.assertEqual(self.wire.read()[0], "1")  # the Sync comes in a later packet
+        self.assertEqual(self.wire.ask(SYNC), "2 C 3 Z")
         self.assertEqual(self.wire.ask(insert + flush + insert + SYNC), "1 2 E25001 Z")
 
     def test_a_described_statement_never_gives_other_columns(self):
