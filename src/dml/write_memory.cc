@@ -48,10 +48,11 @@ Status WriteMemory::Add(const catalog::TableInfo& table, const shard::RowWrite& 
                         const StoredRow* old, bool deletes) {
   bytes_ += sizeof(write) + write.key.size() + write.row.size() + write.replaced.size();
   writes_ += table.writes_per_row();
+  stores_rows_ = stores_rows_ || !deletes;
   if (first_table_ != nullptr) {
     several_rows_ =
         several_rows_ || first_table_ != &table || write.key.empty() || write.key != first_key_;
-  } else if (max_writes_ != 0) {
+  } else if (max_writes_ != 0 || deletes) {
     first_table_ = &table;
     first_key_ = write.key;
   }
@@ -96,6 +97,7 @@ Status WriteMemory::AddComputed(const catalog::TableInfo& table, size_t row_byte
 Status WriteMemory::AddWords(const catalog::TableInfo& table, const StoredRow* old, bool deletes,
                              shard::RowWrite* write) {
   if (table.indexes.empty()) return {};
+  stores_rows_ = stores_rows_ || !deletes;
   StoredRow fresh(table);
   if (!deletes) KDB_RETURN_IF_ERROR(fresh.Set(write->row));
   KDB_RETURN_IF_ERROR(catalog::PrepareWords(table, {old, deletes ? nullptr : &fresh}, work_,
@@ -119,8 +121,9 @@ size_t WriteMemory::KeyBytes(const catalog::TableInfo& table, const StoredRow& r
 }
 
 Status WriteMemory::Check() {
-  if (several_rows_ && writes_ > max_writes_) return TooManyWrites(max_writes_);
-  if (bytes_ > limit_) return shard::WritesTooMuch(limit_);
+  if (max_writes_ != 0 && several_rows_ && writes_ > max_writes_) return TooManyWrites(max_writes_);
+  // A stored row can always be deleted, also after the limit was lowered.
+  if (bytes_ > limit_ && (several_rows_ || stores_rows_)) return shard::WritesTooMuch(limit_);
   return claim_.Require(bytes_);
 }
 

@@ -52,6 +52,7 @@ class WriteMemory {
   const catalog::TableInfo* first_table_ = nullptr;
   std::string first_key_;
   bool several_rows_ = false;
+  bool stores_rows_ = false;  // it does not only delete
   MemoryBudget* budget_;
   MemoryClaim claim_;
   WorkMeter* work_;

@@ -26,7 +26,7 @@ class BackgroundPace {
 
   // Commits a step, and waits for it.
   Status Execute(Command step) {
-    step.is_paced = true;
+    step.is_paced = step.is_background = true;
     CommandOutcome outcome = executor_->Execute(std::move(step));
     if (!outcome.status.ok()) return std::move(outcome.status);
     const uint64_t others = outcome.rows_before - rows_.value_or(outcome.rows_before);

@@ -172,6 +172,9 @@ struct Command {
   bool is_barrier = false;
   // A step of BackgroundPace, which has sized it. It does not queue behind long commands.
   bool is_paced = false;
+  // A step of a job, sized by kBackgroundBytes. The limits on the bytes of clients' commands do not
+  // hold: the job could never get past them.
+  bool is_background = false;
   // From this command on, and for as long as the sender keeps the pointer, the writer refuses
   // changes to the rows of this owner. It still erases them.
   std::shared_ptr<const std::string> fenced_owner;

@@ -104,7 +104,8 @@ Result<Mutation::Action> DecideWrite(const catalog::TableInfo& table, RowWrite* 
 }
 
 Status WritesTooMuch(uint64_t most) {
-  return InvalidOperation(fmt::format("The statement writes more than {} bytes", most));
+  return InvalidOperation(
+      fmt::format("The statement writes more than {} bytes (execution.max_write_bytes)", most));
 }
 
 bool MayWriteHiddenRows(const catalog::TableInfo& table) {

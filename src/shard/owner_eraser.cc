@@ -186,6 +186,7 @@ Result<size_t> OwnerEraser::EraseRows(TableId id, const StopToken& stop) {
     KDB_RETURN_IF_ERROR(stop.Check());
     Command command;
     command.rows.push_back(std::move(part));
+    command.is_background = true;
     const Status status = executor_->Execute(std::move(command)).status;
     if (status.code() == ErrorCode::kRetry) continue;  // the table was altered at this moment
     KDB_RETURN_IF_ERROR(status);

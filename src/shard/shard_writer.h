@@ -144,6 +144,7 @@ class ShardWriter {
   const uint64_t max_added_bytes_;
   const size_t max_replicated_bytes_;
   CommitRecord::Mark command_start_{};
+  bool in_background_ = false;   // Command::is_background of the command at hand
   uint64_t added_bytes_ = 0;     // to the command at hand
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
   ReadAllowance reads_{max_added_bytes_};

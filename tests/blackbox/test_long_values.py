@@ -4,6 +4,7 @@ import unittest
 
 from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
 from test_history import flush
+from test_jobs import ended, job_of
 from test_memory import status
 
 MEASURES = True
@@ -102,6 +103,28 @@ class TestLongValues(unittest.TestCase):
         for change in ("UPDATE m.few SET n = 1", "DELETE FROM m.few"):
             self.assertIn("execution.max_user_writes", self.ann.error(change + " WHERE id IN (0, 1, 2, 3, 4, 5)").message)
         self.assertEqual(len(self.ann.rows("DELETE FROM m.few WHERE id IN (0, 1, 12, 13, 14, 15) RETURNING id")), 2)
+
+    def test_a_lower_limit_on_writes_stops_neither_the_delete_of_one_row_nor_an_erasure(self):
+        self.start()
+        root = self.server.login()
+        root.sql("CREATE SHARED TABLE m.docs (id INT PRIMARY KEY, n INT, body TEXT); CREATE INDEX ON m.docs USING GIN (to_tsvector('simple', body));"
+                 "CREATE TOPIC m.gone; ALTER TOPIC m.gone ADD SOURCE m.docs ON DELETE WITH (payload = 'full');"
+                 "CREATE SHARED TABLE m.plain (id INT PRIMARY KEY, n INT, body TEXT); CREATE STREAM TABLE m.events (id INT PRIMARY KEY, body TEXT) WITH (TTL_SECONDS = 600)")
+        words = " ".join("word%020d" % i for i in range(12000))
+        for key in range(4):
+            root.sql("INSERT INTO m.docs VALUES ($1, 0, $2)", [key, words])
+            root.sql("INSERT INTO m.plain VALUES ($1, 0, $2)", [key, words])
+            self.ann.sql("INSERT INTO m.events VALUES ($1, $2)", [key, words])
+        self.server.stop()
+        self.server.extra += "[execution]\nmax_write_bytes = 100000\n"
+        root = self.server.start().login()
+        for table in ("m.docs", "m.plain"):
+            root.sql("DELETE FROM %s WHERE id = 0" % table)
+            root.sql("DELETE FROM %s WHERE id < 2 AND n = 0" % table)
+            self.assertIn("execution.max_write_bytes", root.error("DELETE FROM %s WHERE id IN (2, 3)" % table).message)
+            self.assertEqual(root.value("SELECT count(*) FROM " + table), "2")
+        self.assertIn("execution.max_write_bytes", root.error("UPDATE m.plain SET body = body || body WHERE id = 2").message)
+        self.assertEqual(ended(root, job_of(root.sql("DROP USER ann CASCADE")), 20)["status"], "completed")
 
     def test_each_posting_and_each_file_counts_with_the_key_that_it_repeats(self):
         self.start("[execution]\nmax_write_bytes = 1500000\n")

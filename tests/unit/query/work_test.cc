@@ -138,7 +138,8 @@ TEST_F(WorkTest, BytesThatAStatementWritesAreBoundedByEveryWay) {
     keys += fmt::format(", {}", i);
   }
   Change(insert);
-  const std::string refused = "The statement writes more than 67108864 bytes";
+  const std::string refused =
+      "The statement writes more than 67108864 bytes (execution.max_write_bytes)";
   const std::string large = "repeat('x', 8000000)";
   EXPECT_EQ(Error("UPDATE t SET v = " + large + " WHERE id IN (" + keys + ")"), refused);
   EXPECT_EQ(Error("UPDATE t SET v = " + large + " WHERE id >= 100"), refused);
