@@ -48,6 +48,8 @@ constexpr int kRowsOfGroup = 32768;
 // The memory of queries has room for so many groups. Each thread of a reader holds up to two, in
 // buffers that DuckDB rounds up to a power of two.
 constexpr size_t kGroupsInMemory = 16;
+// However much memory there is: the file must stay readable when the limit is the default again.
+constexpr uint64_t kMostGroupBytes = 8 << 20;
 
 std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group) {
   std::string columns, ids;
@@ -126,13 +128,14 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
   };
   std::vector<ScanSource> scans;
   scans.push_back(std::move(source));
+  const uint64_t most_bytes = std::min<uint64_t>(
+      engine_->impl_->options.memory_limit_bytes / kGroupsInMemory, kMostGroupBytes);
   for (int rows_of_group = kRowsOfGroup;; rows_of_group /= 8) {
     size_t group_rows = 0, group_bytes = 0;
     scans[0].check_chunk = [&](size_t n, size_t bytes) -> Status {
       group_rows += n;
       group_bytes += bytes;
-      if (rows_of_group > 1 &&
-          group_bytes > engine_->impl_->options.memory_limit_bytes / kGroupsInMemory) {
+      if (rows_of_group > 1 && group_bytes > most_bytes) {
         return LimitExceeded("a row group is too large");
       }
       if (group_rows >= static_cast<size_t>(rows_of_group)) group_rows = group_bytes = 0;
