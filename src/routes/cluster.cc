@@ -69,7 +69,8 @@ class MessagesRoute final : public NodeRoute {
                          fmt::format("{}: {}\r\n", cluster::kTraitsHeader, gate->traits())});
     });
     if (taken.ok()) return;
-    channel->Complete(Response::Empty(taken.code() == ErrorCode::kUnavailable ? 503 : 400));
+    channel->Complete(Response::Text(taken.code() == ErrorCode::kUnavailable ? 503 : 400,
+                                     std::string(taken.message())));
   }
 };
 
