@@ -16,6 +16,7 @@ class MemoryGuard {
  public:
   enum class Room : uint8_t {
     kPlenty,
+    kEnough,  // new sessions and subscriptions are refused: they stay, and would crowd out statements
     kLittle,  // statements that may take much are refused
     kNone     // all statements are refused
   };
@@ -32,9 +33,10 @@ class MemoryGuard {
     if (now_micros >= next &&
         next_check_micros_.compare_exchange_strong(next, now_micros + kPeriodMicros)) {
       const uint64_t used = ReadAnonymousBytes();
-      room_.store(used > budget_ / 32 * 31 ? Room::kNone
-                  : used > budget_ / 8 * 7 ? Room::kLittle
-                                           : Room::kPlenty,
+      room_.store(used > budget_ / 32 * 31   ? Room::kNone
+                  : used > budget_ / 8 * 7   ? Room::kLittle
+                  : used > budget_ / 16 * 13 ? Room::kEnough
+                                             : Room::kPlenty,
                   std::memory_order_relaxed);
       if (used > budget_ / 2 && now_micros >= next_trim_micros_) {
         next_trim_micros_ = now_micros + kTrimMicros;

@@ -224,7 +224,7 @@ Status RequestRun::DescribeAndAnswer(const StatementSteps& steps, const sql::Sta
 void RunOnWorker(const CallPtr& call) {
   call->session.taken_values.StartOver();
   call->queued_micros = call->deps.clock->MonotonicMicros();
-  if (!call->HasRoom(call->queued_micros, MemoryGuard::Room::kPlenty)) return;
+  if (!call->HasRoom(call->queued_micros, MemoryGuard::Room::kEnough)) return;
   workers::Workers& workers = *call->deps.workers;
   workers::WorkerPool& pool = IsAdmin(call->request.role) ? workers.admin : workers.statements;
   workers::Job job;

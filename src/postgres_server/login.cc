@@ -202,6 +202,8 @@ void PostgresConnection::OpenSession(Login* login) {
                   fmt::format("database \"{}\" does not exist", start.database),
                   "A database is a namespace here; \"kalam\" is always there.");
   }
+  if (!IsAdmin(user.role) && context.MemoryIsShort())
+    return Refuse(postgres::kTooManyConnections, MemoryGuard::Refusal().message());
   postgres::Account account{user.id, user.role};
   const size_t most = context.max_websockets -
                       std::min(context.max_websockets, context.websockets.load()) +

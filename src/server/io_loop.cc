@@ -311,6 +311,7 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   // Clients that hold on to their refusals must not keep another node of the cluster out.
   if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
     CloseOldest({DeadlineClass::kLinger, DeadlineClass::kNodeProof});
+  if (context_->deps.tls) MakeRoomForTls();
   if (wire == Wire::kPostgres)
     return context_->deps.postgres->Begin(this, net::Transport(std::move(socket)), peer, crowded);
   std::unique_ptr<net::TlsSession> tls;
@@ -340,6 +341,17 @@ bool IoLoop::CloseOldest(std::initializer_list<DeadlineClass> classes) {
     }
   }
   return false;
+}
+
+void IoLoop::MakeRoomForTls() {
+  constexpr size_t kSpared = 16;  // so that an administrator gets in when others hold the memory
+  constexpr int kClosedAtOnce = 8;
+  if (!context_->MemoryIsShort()) return;
+  for (const DeadlineClass which : {DeadlineClass::kFirstByte, DeadlineClass::kRequest,
+                                    DeadlineClass::kKeepAlive, DeadlineClass::kLinger}) {
+    for (int i = 0; i < kClosedAtOnce && deadlines_.HasMoreThan(which, kSpared); ++i)
+      CloseOldest({which});
+  }
 }
 
 void IoLoop::DropSlowReaders() {
@@ -438,6 +450,7 @@ void IoLoop::QueueHandshake(Stream* stream) {
 
 void IoLoop::ContinueHandshake() {
   if (handshakes_.empty()) return;
+  MakeRoomForTls();
   Stream* const s = handshakes_.front();
   handshakes_.pop_front();
   s->in_read_list_ = false;

@@ -149,6 +149,9 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void SendHeld();
   void ContinueReading();
   void ContinueHandshake();
+  // An encrypted connection takes 15 KiB, and three times that during its handshake. So while memory
+  // is short, each new one ends some of the oldest that wait for their clients.
+  void MakeRoomForTls();
   void FlushDirty();
   void ReleaseClosed();
 

@@ -36,6 +36,11 @@ struct ServerContext {
   [[nodiscard]] bool AllowLogin(const IpAddress& client) {
     return auth_limiter.Allow(client.Network().ToString(), IoLoop::NowMillis());
   }
+  // Whether the memory budget leaves no room for further connections that stay.
+  [[nodiscard]] bool MemoryIsShort() const {
+    return deps.memory_guard != nullptr &&
+           deps.memory_guard->Check(deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty;
+  }
 
   const ServerDeps deps;
   const ServerConfig& config;

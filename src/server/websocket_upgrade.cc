@@ -48,9 +48,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
   if (gate != nullptr && !gate->IsCurrent()) {
     return refuse(Response::Text(503, "This node does not know the newest data; ask another one"));
   }
-  if (MemoryGuard* const memory = context->deps.memory_guard;
-      memory != nullptr &&
-      memory->Check(context->deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty) {
+  if (context->MemoryIsShort()) {
     return refuse(Response::Text(503, std::string(MemoryGuard::Refusal().message())));
   }
   if (!context->cors.any_origin()) {

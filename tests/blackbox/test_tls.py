@@ -255,6 +255,20 @@ class TestTls(unittest.TestCase):
         self.assertLess(each, MOST_KIB)
         self.assertEqual(server.request("GET", "/health")[0], 200)
 
+    def test_unfinished_handshakes_stay_within_the_budget(self):
+        raise_file_limit(3000)
+        server = self.enterContext(Server(GENEROUS + '[memory]\nbudget = "32MiB"\n', tls=(*self.first, self.authority.file)))
+        token, hello, most = server.login().token, client_hello(server), 0
+        for _ in range(4):
+            strangers = [self.enterContext(socket.create_connection((server.host, server.port), 30)) for _ in range(400)]
+            for stranger in strangers:
+                with contextlib.suppress(ConnectionError):
+                    stranger.sendall(hello)
+                    stranger.recv(1)
+                most = max(most, server.memory()[1])
+        self.assertLess(most, 32 << 10)
+        self.assertEqual(server.request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, {"Authorization": "Bearer " + token})[0], 200)
+
     def test_a_flood_of_handshakes_holds_nobody_up(self):
         cert, key = self.rsa()  # what costs the server most of all that is common
         server = Server(GENEROUS, tls=(cert, key, cert))

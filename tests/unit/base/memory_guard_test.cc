@@ -17,7 +17,8 @@ TEST(MemoryGuard, HasRoomByWhatTheProcessTakes) {
   EXPECT_EQ(shed, 0);
   EXPECT_EQ(MemoryGuard(used / 100 * 107, count).Check(1), Room::kLittle);
   EXPECT_EQ(MemoryGuard(used / 2, count).Check(1), Room::kNone);
-  EXPECT_EQ(shed, 2);
+  EXPECT_EQ(MemoryGuard(used / 100 * 119, count).Check(1), Room::kEnough);
+  EXPECT_EQ(shed, 3);
 }
 
 TEST(MemoryGuard, GivesCachesBackOnceASecond) {
