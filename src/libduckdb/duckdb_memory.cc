@@ -35,6 +35,9 @@ struct ExtentHooks {
                      unsigned arena);
   static bool Decommit(ExtentHooks* hooks, void* address, size_t size, size_t offset, size_t length,
                        unsigned arena);
+  // Allows every merge, as jemalloc's own hook does on Linux. But that one first sets up the calling
+  // thread. On a thread that has only freed so far, this allocates under a lock that it holds already.
+  static bool Merge(ExtentHooks*, void*, size_t, void*, size_t, bool, unsigned) { return false; }
 };
 
 namespace {
@@ -137,6 +140,7 @@ DuckDbMemory* DuckDbMemory::Install(void* library) {
       bounded->table.alloc = ExtentHooks::Alloc;
       bounded->table.commit = ExtentHooks::Commit;
       bounded->table.decommit = ExtentHooks::Decommit;
+      bounded->table.merge = ExtentHooks::Merge;
     }
     ExtentHooks* ours = &bounded->table;
     control(name.c_str(), nullptr, nullptr, &ours, sizeof(ours));

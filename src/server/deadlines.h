@@ -61,12 +61,6 @@ class Deadlines {
   [[nodiscard]] int64_t Next() const;
   // The one that was armed first; null: none is armed.
   [[nodiscard]] Deadline* First(DeadlineClass which) const { return lists_[Index(which)].first; }
-  // Walks up to `count` of them.
-  [[nodiscard]] bool HasMoreThan(DeadlineClass which, size_t count) const {
-    const Deadline* d = First(which);
-    for (; d != nullptr && count != 0; --count) d = d->next_;
-    return d != nullptr;
-  }
   // Calls OnDeadline of all that have expired; they are disarmed before.
   void Expire(int64_t now);
 

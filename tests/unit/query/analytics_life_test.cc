@@ -1,5 +1,7 @@
 // The analytical engine over time: it opens at need, closes when idle, serves several at once, and
 // keeps its bounds.
+#include <unistd.h>
+
 #include <atomic>
 #include <chrono>
 #include <stdexcept>
@@ -34,6 +36,27 @@ TEST_F(AnalyticsTest, SleepsWhenIdleAndWakesForTheNextQuery) {
     EXPECT_EQ(engine_->ReleaseIfIdle(now + 5 * kSecond), 0);
     EXPECT_FALSE(engine_->loaded());
   }
+}
+
+TEST_F(AnalyticsTest, AThreadThatNeverUsedDuckDbCanCloseIt) {
+  analytics::AnalyticsOptions options;
+  options.library_path = KDB_DUCKDB_LIBRARY;
+  options.threads = 1;  // with more, DuckDB allocates before it frees
+  analytics::DuckDbEngine engine(sources_, options);
+  Result<sql::Statement> parsed =
+      sql::ParseStatement("SELECT rank() OVER (ORDER BY id) FROM rooms");
+  ASSERT_TRUE(parsed.ok());
+  Result<SelectPlanPtr> plan =
+      engine.Plan(*std::get<sql::SelectPtr>(parsed->body), sources_, Options());
+  ASSERT_TRUE(plan.ok());
+  CollectingSink sink;
+  bool truncated = false;
+  ASSERT_TRUE((*plan)->Run(Context(), sink, &truncated).ok());
+  constexpr unsigned kPatienceSeconds = 60;
+  alarm(kPatienceSeconds);  // a deadlock ends the program
+  std::thread([&] { engine.ReleaseIfIdle(engine.ReleaseIfIdle(0)); }).join();
+  alarm(0);
+  EXPECT_FALSE(engine.loaded());
 }
 
 TEST_F(AnalyticsTest, AnswersSeveralThreadsAtOnce) {
