@@ -151,6 +151,12 @@ Result<Bind> ReadBind(std::string_view body) {
   return bind;
 }
 
+std::optional<Target> ReadTarget(MessageReader* in) {
+  const Target target{in->Byte(), in->Text()};
+  const bool valid = in->ok() && in->empty() && (target.kind == 'S' || target.kind == 'P');
+  return valid ? std::optional(target) : std::nullopt;
+}
+
 Sync LookForSync(std::string_view unread) {
   constexpr int kMostBetween = 4;
   constexpr uint32_t kMostLength = 128;
@@ -160,10 +166,12 @@ Sync LookForSync(std::string_view unread) {
     const char type = in.Byte();
     const auto length = static_cast<uint32_t>(in.Int32());
     if (!in.ok()) return flushes ? Sync::kDoesNot : Sync::kNotKnownYet;
-    if (type == 'S') return Sync::kComesNext;
+    if (type == 'S' && length == sizeof length) return Sync::kComesNext;
     if ((type != 'H' && type != 'C') || length < sizeof length || length > kMostLength) break;
     flushes = flushes || type == 'H';
-    in.Bytes(length - sizeof length);
+    MessageReader body(in.Bytes(length - sizeof length));
+    // A malformed message ends the session, and nothing may be committed before that.
+    if (in.ok() && type == 'C' && !ReadTarget(&body)) break;
   }
   return Sync::kDoesNot;
 }

@@ -35,6 +35,13 @@ class MessageReader {
   bool ok_ = true;
 };
 
+// The body of Describe and Close. Nothing: it is malformed.
+struct Target {
+  char kind;  // 'S': a statement; 'P': a portal
+  std::string_view name;
+};
+std::optional<Target> ReadTarget(MessageReader* in);
+
 // Whether `unread`, which begins with a message, leads to a Sync through nothing but a few short
 // Flush and Close messages. After a Flush the client may be waiting, so the answer is then known.
 enum class Sync : uint8_t { kComesNext, kDoesNot, kNotKnownYet };

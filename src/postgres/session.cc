@@ -46,10 +46,9 @@ bool Session::OnMessage(char type, std::string_view body, std::string_view unrea
       return OnBind(body);
     case 'D':
     case 'C': {
-      const char kind = in.Byte();
-      const std::string_view name = in.Text();
-      if (!whole() || (kind != 'S' && kind != 'P')) break;
-      type == 'D' ? OnDescribe(kind, name) : OnClose(kind, name);
+      const std::optional<Target> target = ReadTarget(&in);
+      if (!target) break;
+      type == 'D' ? OnDescribe(target->kind, target->name) : OnClose(target->kind, target->name);
       return true;
     }
     case 'E': {

@@ -226,6 +226,7 @@ class TestMessages(PgTest):
         self.assertEqual(self.wire.read()[0], "1")  # the Sync comes in a later packet
         self.assertEqual(self.wire.ask(SYNC), "2 C 3 Z")
         self.assertEqual(self.wire.ask(insert + flush + insert + SYNC), "1 2 E25001 Z")
+        self.assertEqual(self.wire.ask(insert + message("C", b"Z", "") + SYNC), "1 2 E25001 Z")
 
     def test_a_described_statement_never_gives_other_columns(self):
         self.wire.ask(parse("SELECT * FROM t", "all"), message("D", b"S", "all"), SYNC)

@@ -57,6 +57,7 @@ void FuzzMessages(std::string_view bytes) {
   (void)ReadStartUp(bytes);
   (void)ReadParse(bytes);
   (void)ReadBind(bytes);
+  (void)LookForSync(bytes);
 }
 
 }  // namespace
