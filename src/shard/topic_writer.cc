@@ -77,12 +77,13 @@ Status TopicWriter::Note(const Change& change, std::string_view before) {
 
 Status TopicWriter::EndCommand(uint64_t added, uint64_t most) {
   const size_t before = bytes();
-  // A stored row can always be deleted.
+  // A stored row can always be deleted, if its message goes to one topic.
+  constexpr uint64_t kLargestMessageBytes = 2 << 20;
   const bool deletes_one = left_keys_.empty() && changes_.size() == 1 &&
                            changes_[0].operation == catalog::Operation::kDelete;
   const auto publish = [&](const Change& change) -> Status {
     KDB_RETURN_IF_ERROR(Publish(change));
-    if (deletes_one) return {};
+    if (deletes_one && bytes() - before <= kLargestMessageBytes) return {};
     return added + bytes() - before > most ? WritesTooMuch(most) : Status();
   };
   // These come first, because another row of the command may have taken such a key.
