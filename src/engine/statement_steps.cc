@@ -179,8 +179,10 @@ shard::CommandOutcome StatementSteps::Stage(std::vector<shard::RowCommand> rows)
   shard::CommandOutcome outcome = t.work->Write(std::move(rows), work_);
   if (outcome.status.code() == ErrorCode::kLimit) {
     t.end = OpenTransaction::End::kKilled;
-    outcome.status = InvalidOperation(
-        fmt::format("transaction '{}' {} and was aborted", t.id, outcome.status.message()));
+    outcome.status =
+        InvalidOperation(fmt::format("transaction '{}' {} and was aborted "
+                                     "(execution.max_write_bytes, max_transaction_buffer_bytes)",
+                                     t.id, outcome.status.message()));
   }
   if (outcome.status.code() == ErrorCode::kUnavailable && t.lasting) {
     outcome.status = Status(ErrorCode::kUnavailable,
