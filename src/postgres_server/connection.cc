@@ -143,7 +143,8 @@ std::optional<size_t> PostgresConnection::ReadMessage(std::string_view in) {
   if (length < kLengthBytes || length > most) {
     // Another protocol, most likely.
     Refuse(postgres::kProtocolViolation,
-           fmt::format("invalid length of a message ({}; the most is {})", length, most));
+           fmt::format("invalid length of a message ({}; the most is {}{})", length, most,
+                       phase_ == Phase::kOpen ? ", security.max_request_body_size" : ""));
     return in.size();
   }
   const size_t size = head - kLengthBytes + length;

@@ -75,6 +75,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OnSendStalled() override { CloseUnlessReading(); }
   void OnClose() override;
   void OnShutdown() override;
+  [[nodiscard]] bool IsStranger() const override { return session_ == nullptr; }
   void FlushTurn() override;
 
   // --- postgres::Host, which its session alone calls

@@ -385,7 +385,10 @@ void HttpConnection::RecordStatus(int status) {
 
 void HttpConnection::WriteHead(std::string* out, int status, std::string_view content_type,
                                std::string_view headers, size_t content_length, bool streaming) {
-  if (loop_->context()->ends()) answer_.keep_alive = false;
+  // An idle TLS connection takes 15 KiB, so new ones do not stay while memory is short.
+  const bool has_no_room =
+      watched() && encrypted() && !from_node_ && loop_->context()->MemoryIsShort();
+  if (loop_->context()->ends() || has_no_room) answer_.keep_alive = false;
   AppendStatusLine(out, status);
   if (!content_type.empty()) {
     out->append("content-type: ").append(content_type).append("\r\n");

@@ -81,6 +81,10 @@ class HttpConnection final : public AnsweredStream {
   void OnClose() override;
   void OnShutdown() override;
   [[nodiscard]] bool OutlivesServer() const override { return true; }
+  [[nodiscard]] bool IsStranger() const override {
+    return account_.empty() && !from_node_ &&
+           (!pending_ || pending_->exchange.identity.user.empty());
+  }
 
   // One pass: parses and handles what can be, sends the answers, keeps the rest.
   void Drive(std::string_view in);

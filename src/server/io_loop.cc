@@ -311,7 +311,6 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   // Clients that hold on to their refusals must not keep another node of the cluster out.
   if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
     CloseOldest({DeadlineClass::kLinger, DeadlineClass::kNodeProof});
-  if (context_->deps.tls) MakeRoomForTls();
   if (wire == Wire::kPostgres)
     return context_->deps.postgres->Begin(this, net::Transport(std::move(socket)), peer, crowded);
   std::unique_ptr<net::TlsSession> tls;
@@ -343,15 +342,17 @@ bool IoLoop::CloseOldest(std::initializer_list<DeadlineClass> classes) {
   return false;
 }
 
-void IoLoop::MakeRoomForTls() {
-  constexpr size_t kSpared = 16;  // so that an administrator gets in when others hold the memory
-  constexpr int kClosedAtOnce = 8;
-  if (!context_->MemoryIsShort()) return;
-  for (const DeadlineClass which : {DeadlineClass::kFirstByte, DeadlineClass::kRequest,
-                                    DeadlineClass::kKeepAlive, DeadlineClass::kLinger}) {
-    for (int i = 0; i < kClosedAtOnce && deadlines_.HasMoreThan(which, kSpared); ++i)
-      CloseOldest({which});
-  }
+void IoLoop::WatchStranger(Stream* stream) {
+  constexpr size_t kSpared = 32;  // so that an administrator gets in when others hold the memory
+  if (stream->watched_ || stream->closed() || !stream->IsStranger() || !context_->MemoryIsShort())
+    return;
+  strangers_.push_back(stream);
+  stream->watched_ = true;
+  if (strangers_.size() <= kSpared) return;
+  Stream* const oldest = strangers_.front();
+  strangers_.erase(strangers_.begin());
+  oldest->watched_ = false;
+  if (oldest->IsStranger()) oldest->Guard([oldest] { oldest->Close(); });
 }
 
 void IoLoop::DropSlowReaders() {
@@ -381,6 +382,7 @@ void IoLoop::Add(Stream* stream) {
 }
 
 void IoLoop::Remove(Stream* stream) {
+  if (std::exchange(stream->watched_, false)) std::erase(strangers_, stream);
   (stream->prev_ ? stream->prev_->next_ : first_stream_) = stream->next_;
   if (stream->next_) stream->next_->prev_ = stream->prev_;
   stream->prev_ = nullptr;
@@ -450,7 +452,6 @@ void IoLoop::QueueHandshake(Stream* stream) {
 
 void IoLoop::ContinueHandshake() {
   if (handshakes_.empty()) return;
-  MakeRoomForTls();
   Stream* const s = handshakes_.front();
   handshakes_.pop_front();
   s->in_read_list_ = false;

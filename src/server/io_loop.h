@@ -95,6 +95,10 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // step can take a millisecond, so a turn has one, and the requests of others come between two
   // steps.
   void QueueHandshake(Stream* stream);
+  // Call it when the stream may have taken more memory. A stranger can hold some 100 KiB with a TLS
+  // handshake, half a request or unread answers, and no account pays for that. So while memory is
+  // short, only the last few strangers that were active stay connected.
+  void WatchStranger(Stream* stream);
   // Resumes reading in one of the next turns. A stream must not be in this list twice.
   void ReadSoon(Stream* stream);
   [[nodiscard]] static int64_t NowMillis();
@@ -149,9 +153,6 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void SendHeld();
   void ContinueReading();
   void ContinueHandshake();
-  // An encrypted connection takes 15 KiB, and three times that during its handshake. So while memory
-  // is short, each new one ends some of the oldest that wait for their clients.
-  void MakeRoomForTls();
   void FlushDirty();
   void ReleaseClosed();
 
@@ -181,6 +182,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   // Each place holds a reference.
   std::vector<Stream*> unread_;
   std::list<Stream*> handshakes_;
+  std::vector<Stream*> strangers_;  // of WatchStranger, the oldest first; all are open
   Stream* first_closed_ = nullptr;
   // Streams whose answers wait. They need no reference: they are sent before the turn frees any.
   std::array<Stream*, 16> held_{};

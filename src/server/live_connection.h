@@ -54,6 +54,7 @@ class LiveConnection : public Stream, public live::Outbox {
   void OnSendStalled() final;
   void OnClose() final;
   void OnShutdown() final;
+  [[nodiscard]] bool IsStranger() const final { return !session_ || !session_->auth_started(); }
 
   // The client does not read.
   void GiveUp();

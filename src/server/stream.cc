@@ -49,9 +49,12 @@ Stream::~Stream() = default;
 
 bool Stream::Open(bool handed_over) {
   net::Poller& poller = loop_->poller();
-  if (handed_over ? poller.Hand(fd(), this) : poller.Add(fd(), this)) return true;
-  Close();
-  return false;
+  if (!(handed_over ? poller.Hand(fd(), this) : poller.Add(fd(), this))) {
+    Close();
+    return false;
+  }
+  if (encrypted()) loop_->WatchStranger(this);
+  return true;
 }
 
 void Stream::Close() {
@@ -124,6 +127,7 @@ void Stream::ContinueReading() {
 
 void Stream::Read() {
   wants_read_ = false;
+  loop_->WatchStranger(this);
   if (!lingering_) return OnReadable();
   // Whatever still comes is dropped, a bounded amount per turn.
   const ssize_t n = Receive(loop_->scratch(), IoLoop::kScratchBytes);

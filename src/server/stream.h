@@ -29,6 +29,8 @@ class Stream : private Deadline, private net::Pollable {
   virtual void OnShutdown() = 0;
   // Whether the next server of a cluster's node can take the connection over.
   [[nodiscard]] virtual bool OutlivesServer() const { return false; }
+  // Whether neither an account nor a node of the cluster is known to use it.
+  [[nodiscard]] virtual bool IsStranger() const { return false; }
   // Ends the connection now. Safe to call again.
   void Close();
   [[nodiscard]] IoLoop* loop() const { return loop_; }
@@ -100,6 +102,8 @@ class Stream : private Deadline, private net::Pollable {
   // The peer has closed its side. Bytes that it sent before may still be unread.
   [[nodiscard]] bool peer_ended() const { return peer_ended_; }
   [[nodiscard]] bool yielded() const { return yielded_; }
+  // It was a stranger at a time when memory was short.
+  [[nodiscard]] bool watched() const { return watched_; }
   // False when the connection broke; it is closed then.
   bool Flush();
   // Sends what this pass has written into the loop's buffer for answers; likewise.
@@ -156,7 +160,8 @@ class Stream : private Deadline, private net::Pollable {
   bool blocked_ = false;
   bool drain_unreported_ = false;  // OnDrained is due
   bool lingering_ = false;
-  bool held_ = false;  // the queue has answers that the loop sends in a moment
+  bool held_ = false;     // the queue has answers that the loop sends in a moment
+  bool watched_ = false;  // see IoLoop::WatchStranger
   bool in_flush_list_ = false;
   bool in_read_list_ = false;  // or in the loop's queue of handshakes
 };

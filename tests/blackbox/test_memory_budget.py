@@ -15,6 +15,7 @@ from kalamdb import PASSWORD, Live, SqlError
 from test_history import flush
 from test_jobs import wait_for
 from test_memory import MemoryTest, anonymous, fill, status
+from wsloop import raise_file_limit
 
 MEASURES = True
 
@@ -36,6 +37,10 @@ def state_of(task):
             return f.read().rsplit(")", 1)[1].split()[0]
     except OSError:
         return "S"
+
+
+def wait_until_asleep(server):
+    wait_for(lambda: {state_of(task) for task in glob.glob("/proc/%d/task/*" % server.process.pid)} == {"S"})
 
 
 class TestBudget(MemoryTest):
@@ -238,9 +243,27 @@ class TestBudget(MemoryTest):
             for reader, token in zip(readers, tokens * 6):
                 reader.sendall(b"GET %s HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\n\r\n" % (path.encode(), token.encode()))
             wait_for(lambda: len(select.select(readers, [], [], 0)[0]) >= 32)
-            wait_for(lambda: {state_of(task) for task in glob.glob("/proc/%d/task/*" % server.process.pid)} == {"S"})
+            wait_until_asleep(server)
 
         self.say("peak of unread downloads", self.peak_of(server, stall), BUDGET / 2)
+
+    def test_strangers_that_read_no_answers_stay_within_the_budget(self):
+        raise_file_limit(3000)
+        server, root = self.start(WITH_BUDGET)
+
+        def stall():
+            for _ in range(1600):
+                stranger = self.enterContext(socket.socket())
+                stranger.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 2048)
+                stranger.setsockopt(socket.IPPROTO_TCP, socket.TCP_MAXSEG, 536)  # or the kernel takes all answers
+                stranger.connect((server.host, server.port))
+                with contextlib.suppress(ConnectionError):
+                    stranger.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n" * 1400)
+                    stranger.recv(1)
+            wait_until_asleep(server)
+
+        self.say("peak of strangers", self.peak_of(server, stall), BUDGET)
+        root.sql("SELECT * FROM m.rows WHERE id = 1")
 
     def test_copies_of_parameters_and_constants_are_bounded(self):
         server, root = self.start()
