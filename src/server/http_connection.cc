@@ -52,6 +52,7 @@ HttpConnection* HttpConnection::Accept(IoLoop* loop, net::Transport transport,
 void HttpConnection::Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer) {
   HttpConnection* const connection = Accept(loop, std::move(transport), peer);
   if (connection == nullptr) return;
+  if (connection->encrypted()) loop->WatchStranger(connection);
   connection->ArmRead(DeadlineClass::kFirstByte);
   connection->WaitReadable();
 }

@@ -25,6 +25,8 @@ void HttpConnection::Park() {
   ParkedConnection parked{HandOver(), peer_};
   parked.output = std::move(queue_);
   parked.ending = ending_;
+  parked.account = std::move(account_);
+  parked.from_node = from_node_;
   if (pending_ && pending_->reading_body()) {
     parked.input = std::move(pending_->head_bytes);
     if (pending_->chunked) {
@@ -45,6 +47,8 @@ void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
   c->Guard([&] {
     c->queue_ = std::move(parked.output);
     c->ending_ = parked.ending;
+    c->account_ = std::move(parked.account);
+    c->from_node_ = parked.from_node;
     std::string_view input = parked.input;
     if (parked.chunked && !parked.ending) {
       const size_t head = net::FindHeadEnd(input, 0);

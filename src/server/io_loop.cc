@@ -344,15 +344,28 @@ bool IoLoop::CloseOldest(std::initializer_list<DeadlineClass> classes) {
 
 void IoLoop::WatchStranger(Stream* stream) {
   constexpr size_t kSpared = 32;  // so that an administrator gets in when others hold the memory
+  constexpr int64_t kSweepMillis = 1000;
   if (stream->watched_ || stream->closed() || !stream->IsStranger() || !context_->MemoryIsShort())
     return;
   strangers_.push_back(stream);
   stream->watched_ = true;
+  if (const int64_t now = NowMillis(); now >= next_sweep_millis_) {
+    next_sweep_millis_ = now + kSweepMillis;
+    CloseSilentStrangers();
+  }
   if (strangers_.size() <= kSpared) return;
   Stream* const oldest = strangers_.front();
   strangers_.erase(strangers_.begin());
   oldest->watched_ = false;
   if (oldest->IsStranger()) oldest->Guard([oldest] { oldest->Close(); });
+}
+
+void IoLoop::CloseSilentStrangers() {
+  std::vector<Stream*> silent;  // closing takes a stream out of the list
+  for (Stream* s = first_stream_; s; s = s->next_) {
+    if (!s->watched_ && (s->encrypted() || s->blocked_) && s->IsStranger()) silent.push_back(s);
+  }
+  for (Stream* s : silent) s->Guard([s] { s->Close(); });
 }
 
 void IoLoop::DropSlowReaders() {

@@ -153,6 +153,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   void SendHeld();
   void ContinueReading();
   void ContinueHandshake();
+  // Those that took their memory before it became short.
+  void CloseSilentStrangers();
   void FlushDirty();
   void ReleaseClosed();
 
@@ -183,6 +185,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::vector<Stream*> unread_;
   std::list<Stream*> handshakes_;
   std::vector<Stream*> strangers_;  // of WatchStranger, the oldest first; all are open
+  int64_t next_sweep_millis_ = 0;   // for CloseSilentStrangers
   Stream* first_closed_ = nullptr;
   // Streams whose answers wait. They need no reference: they are sent before the turn frees any.
   std::array<Stream*, 16> held_{};

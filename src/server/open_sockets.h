@@ -22,6 +22,9 @@ struct ParkedConnection {
   std::string body = {};
   net::OutputQueue output = {};
   bool ending = false;  // behind the output
+  // Who has used it last; see Stream::IsStranger.
+  std::string account = {};
+  bool from_node = false;
 };
 
 struct OpenSockets {

@@ -49,12 +49,9 @@ Stream::~Stream() = default;
 
 bool Stream::Open(bool handed_over) {
   net::Poller& poller = loop_->poller();
-  if (!(handed_over ? poller.Hand(fd(), this) : poller.Add(fd(), this))) {
-    Close();
-    return false;
-  }
-  if (encrypted()) loop_->WatchStranger(this);
-  return true;
+  if (handed_over ? poller.Hand(fd(), this) : poller.Add(fd(), this)) return true;
+  Close();
+  return false;
 }
 
 void Stream::Close() {

@@ -46,6 +46,11 @@ def client_hello(server):
     return outgoing.read()
 
 
+def is_open(connection):
+    established = 1
+    return connection.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] == established
+
+
 class TestTls(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
@@ -259,6 +264,9 @@ class TestTls(unittest.TestCase):
         raise_file_limit(3000)
         server = self.enterContext(Server(GENEROUS + '[memory]\nbudget = "32MiB"\n', tls=(*self.first, self.authority.file)))
         token, hello, most = server.login().token, client_hello(server), 0
+        first = self.enterContext(self.connect(server=server))
+        first.sendall(b"GET /health HTTP/1.1\r\nHost: x\r\n\r\n")
+        self.assertTrue(first.recv(4096) and is_open(first))
         for _ in range(4):
             strangers = [self.enterContext(socket.create_connection((server.host, server.port), 30)) for _ in range(400)]
             for stranger in strangers:
@@ -267,6 +275,7 @@ class TestTls(unittest.TestCase):
                     stranger.recv(1)
                 most = max(most, server.memory()[1])
         self.assertLess(most, 32 << 10)
+        self.assertFalse(is_open(first), "it took its memory before that became short")
         self.assertEqual(server.request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, {"Authorization": "Bearer " + token})[0], 200)
 
     def test_a_flood_of_handshakes_holds_nobody_up(self):
