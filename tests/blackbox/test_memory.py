@@ -27,11 +27,13 @@ def anonymous(server):
 
 
 def settled(server, most, figure="RssAnon", seconds=60):
-    """A figure once it is below `most`, or after so many seconds."""
-    until = time.monotonic() + seconds
-    while status(server, figure)[0] > most and time.monotonic() < until:
+    """A figure once it is below `most` twice in a row, or after so many seconds. One low reading can be a dip between two steps of work."""
+    until, last = time.monotonic() + seconds, status(server, figure)[0]
+    while True:
         time.sleep(0.5)
-    return status(server, figure)[0]
+        before, last = last, status(server, figure)[0]
+        if max(before, last) <= most or time.monotonic() >= until:
+            return last
 
 
 def fill(client, rows, table="m.rows"):
