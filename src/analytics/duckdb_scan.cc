@@ -25,6 +25,10 @@ constexpr size_t kMaxChunkBytes = 1 << 20;
 // holds whole chunks. Queries keep kMaxChunkBytes: each chunk of one row counts as kept (KeepText).
 constexpr size_t kChunksInMemory = 64;
 
+EmbeddingForm FormOf(const ScanSource& source) {
+  return source.check_chunk ? EmbeddingForm::kList : EmbeddingForm::kArray;
+}
+
 struct ScanBind {
   const DuckDbApi* api;
   AnalyticalRun* run;
@@ -124,7 +128,7 @@ Status BindScan(const DuckDbDatabase& database, duckdb_bind_info info) {
     return Status::Ok();
   }
   for (const Column& column : source.schema().columns()) {
-    DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type));
+    DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type, FormOf(source)));
     api.bind_add_result_column(info, column.name.c_str(), type.get());
   }
   if (source.lookup.table != nullptr && source.spec.path.kind == query::AccessPath::Kind::kPoint) {
@@ -171,7 +175,8 @@ std::vector<VectorWriter> Writers(const ScanState& state, duckdb_data_chunk chun
     const idx_t ordinal = state.columns[i];
     const DataType type = ordinal < state.schema->size() ? state.schema->column(ordinal).type
                                                          : DataType::Of(TypeKind::kBigInt);
-    writers.emplace_back(*state.api, type, state.api->data_chunk_get_vector(chunk, i));
+    writers.emplace_back(*state.api, type, state.api->data_chunk_get_vector(chunk, i),
+                         FormOf(*state.source));
   }
   return writers;
 }
@@ -212,9 +217,9 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
       for (size_t i = 0; i < writers.size(); ++i) {
         if (state.columns[i] >= state.schema->size()) continue;
         const Datum value = row.Column(state.columns[i]);
-        // A NULL takes the room of all dimensions too.
+        // In an array, a NULL takes the room of all dimensions too.
         const DataType& type = state.schema->column(state.columns[i]).type;
-        if (type.kind == TypeKind::kEmbedding) {
+        if (type.kind == TypeKind::kEmbedding && FormOf(*state.source) == EmbeddingForm::kArray) {
           bytes += type.dimension * sizeof(float);
         } else if (value.has_bytes()) {
           bytes += value.text().size();

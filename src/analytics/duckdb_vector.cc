@@ -72,11 +72,12 @@ duckdb_type PlainDuckDbType(TypeKind kind) {
   }
 }
 
-duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type) {
+duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type, EmbeddingForm form) {
   if (type.kind == TypeKind::kDecimal) return api.create_decimal_type(type.precision, type.scale);
   if (type.kind == TypeKind::kEmbedding) {
     DuckDbType element(api.destroy_logical_type, api.create_logical_type(DUCKDB_TYPE_FLOAT));
-    return api.create_array_type(element.get(), type.dimension);
+    return form == EmbeddingForm::kList ? api.create_list_type(element.get())
+                                        : api.create_array_type(element.get(), type.dimension);
   }
   return api.create_logical_type(PlainDuckDbType(type.kind));
 }
@@ -230,6 +231,28 @@ VectorReader::VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_
   }
 }
 
+Result<Datum> VectorReader::ReadFloats(uint64_t begin, uint64_t size) const {
+  // The place of a NULL element holds whatever an earlier query left in that memory.
+  for (uint64_t i = 0; validity_ != nullptr && i < size; ++i) {
+    if (IsNull(begin + i)) return ExecutionError("An EMBEDDING cannot hold NULL");
+  }
+  const std::span numbers(static_cast<const float*>(data_) + begin, size);
+  // DuckDB's cast of a list lets them in.
+  if (!std::ranges::all_of(numbers, [](float number) { return std::isfinite(number); }))
+    return ExecutionError("The numbers of an EMBEDDING must be finite");
+  return Datum::Bytes(TypeKind::kEmbedding,
+                      {reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes()});
+}
+
+Result<Datum> VectorReader::ReadEmbeddingList(uint64_t row, uint64_t dimension) const {
+  if (IsNull(row)) return Datum::Null(TypeKind::kEmbedding);
+  if (type_->id != DUCKDB_TYPE_LIST || type_->children[0].id != DUCKDB_TYPE_FLOAT ||
+      At<duckdb_list_entry>(row).length != dimension) {
+    return ExecutionError(fmt::format("a value is no list of {} floats", dimension));
+  }
+  return children_[0].ReadFloats(At<duckdb_list_entry>(row).offset, dimension);
+}
+
 Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
   if (IsNull(row) || type_->id == DUCKDB_TYPE_SQLNULL) return Datum::Null(ReadType(*type_).kind);
   switch (type_->id) {
@@ -351,21 +374,8 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
       return Datum::Text(arena->Copy(text));
     }
     case DUCKDB_TYPE_ARRAY:
-      if (ReadType(*type_).kind == TypeKind::kEmbedding) {
-        // The place of a NULL element holds whatever an earlier query left in that memory.
-        const uint64_t begin = row * type_->array_size;
-        for (uint64_t i = 0; children_[0].validity_ != nullptr && i < type_->array_size; ++i) {
-          if (children_[0].IsNull(begin + i))
-            return ExecutionError("An EMBEDDING cannot hold NULL");
-        }
-        const std::span numbers(static_cast<const float*>(children_[0].data_) + begin,
-                                type_->array_size);
-        // DuckDB's cast of a list lets them in.
-        if (!std::ranges::all_of(numbers, [](float number) { return std::isfinite(number); }))
-          return ExecutionError("The numbers of an EMBEDDING must be finite");
-        return Datum::Bytes(TypeKind::kEmbedding,
-                            {reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes()});
-      }
+      if (ReadType(*type_).kind == TypeKind::kEmbedding)
+        return children_[0].ReadFloats(row * type_->array_size, type_->array_size);
       [[fallthrough]];
     case DUCKDB_TYPE_LIST:
     case DUCKDB_TYPE_MAP:
@@ -455,9 +465,10 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
   }
 }
 
-VectorWriter::VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector)
-    : api_(&api), type_(type), vector_(vector), data_(api.vector_get_data(vector)) {
-  if (type.kind == TypeKind::kEmbedding) {
+VectorWriter::VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector,
+                           EmbeddingForm form)
+    : api_(&api), type_(type), form_(form), vector_(vector), data_(api.vector_get_data(vector)) {
+  if (type.kind == TypeKind::kEmbedding && form == EmbeddingForm::kArray) {
     data_ = api.vector_get_data(api.array_vector_get_child(vector));
   }
 }
@@ -472,8 +483,9 @@ void VectorWriter::WriteNull(uint64_t row) {
     validity_ = api_->vector_get_validity(vector_);
   }
   SetNullRow(validity_, row);
-  // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
   if (type_.kind != TypeKind::kEmbedding) return;
+  if (form_ == EmbeddingForm::kList) return AppendList(row, {});
+  // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
   const uint64_t first = row * type_.dimension;
   std::fill_n(static_cast<float*>(data_) + first, type_.dimension, 0.0F);
   // Its sorts read them too. They are NULL as in its own arrays, so that all NULL arrays are equal.
@@ -481,6 +493,19 @@ void VectorWriter::WriteNull(uint64_t row) {
   api_->vector_ensure_validity_writable(elements);
   uint64_t* const valid = api_->vector_get_validity(elements);
   for (uint64_t i = first; i < first + type_.dimension; ++i) SetNullRow(valid, i);
+}
+
+void VectorWriter::AppendList(uint64_t row, std::string_view floats) {
+  const duckdb_list_entry entry{elements_, floats.size() / sizeof(float)};
+  elements_ += entry.length;
+  if (api_->list_vector_reserve(vector_, elements_) != DuckDBSuccess ||
+      api_->list_vector_set_size(vector_, elements_) != DuckDBSuccess) {
+    throw DuckDbFailure(kQueryMemoryExceeded);
+  }
+  static_cast<duckdb_list_entry*>(data_)[row] = entry;
+  auto* const elements =
+      static_cast<char*>(api_->vector_get_data(api_->list_vector_get_child(vector_)));
+  std::ranges::copy(floats, elements + entry.offset * sizeof(float));
 }
 
 void VectorWriter::Write(uint64_t row, const Datum& value) {
@@ -536,6 +561,7 @@ void VectorWriter::Write(uint64_t row, const Datum& value) {
     case TypeKind::kEmbedding: {
       const std::string_view bytes = value.has_bytes() ? value.text() : std::string_view();
       if (bytes.size() != type_.dimension * sizeof(float)) return WriteNull(row);
+      if (form_ == EmbeddingForm::kList) return AppendList(row, bytes);
       std::memcpy(static_cast<char*>(data_) + row * bytes.size(), bytes.data(), bytes.size());
       return;
     }

@@ -28,8 +28,12 @@ inline bool IsNullRow(const uint64_t* validity, uint64_t row) {
 
 // For a type without parameters. Types that DuckDB lacks become text.
 duckdb_type PlainDuckDbType(TypeKind kind);
+// Queries need an EMBEDDING as an array, whose vector takes the memory of 2048 rows however few it
+// has: 12 MiB at 1536 dimensions. Files hold lists, which take the memory of their elements.
+enum class EmbeddingForm : uint8_t { kArray, kList };
 // The caller destroys it.
-duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type);
+duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type,
+                                   EmbeddingForm form = EmbeddingForm::kArray);
 
 // A DuckDB type, taken apart once per result.
 struct VectorType {
@@ -64,8 +68,11 @@ class VectorReader {
   // Text points into the vector where it can, else into `arena`. kExecution when a HUGEINT is no
   // BIGINT.
   Result<Datum> Read(uint64_t row, Arena* arena) const;
+  // The same for a list of floats that holds an EMBEDDING.
+  Result<Datum> ReadEmbeddingList(uint64_t row, uint64_t dimension) const;
 
  private:
+  Result<Datum> ReadFloats(uint64_t begin, uint64_t size) const;
   [[nodiscard]] bool IsNull(uint64_t row) const { return IsNullRow(validity_, row); }
   template <typename T>
   [[nodiscard]] T At(uint64_t row) const {
@@ -87,14 +94,18 @@ class VectorReader {
 // Writes values of `type` into a fresh flat vector. Values of another kind must not be given.
 class VectorWriter {
  public:
-  VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector);
+  VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector,
+               EmbeddingForm form = EmbeddingForm::kArray);
   void Write(uint64_t row, const Datum& value);
 
  private:
   void WriteNull(uint64_t row);
+  void AppendList(uint64_t row, std::string_view floats);
 
   const DuckDbApi* api_;
   DataType type_;
+  EmbeddingForm form_;
+  uint64_t elements_ = 0;  // of all lists so far
   duckdb_vector vector_;
   void* data_;
   uint64_t* validity_ = nullptr;  // made when the first NULL comes

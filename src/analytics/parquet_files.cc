@@ -50,39 +50,34 @@ constexpr int kRowsOfGroup = 32768;
 constexpr size_t kGroupsInMemory = 16;
 // However much memory there is: the file must stay readable when the limit is the default again.
 constexpr uint64_t kMostGroupBytes = 8 << 20;
+constexpr uint64_t kMostDictionaryBytes = 1 << 20;  // DuckDB's default
 
-std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group) {
+std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group,
+                          uint64_t group_bytes) {
   std::string columns, ids;
   bool floating = false;
   for (const uint16_t ordinal : schema.stored()) {
     const Column& column = schema.column(ordinal);
     floating = floating || IsFloating(column.type.kind);
-    const std::string name = QuoteIdentifier(column.name);
-    // DuckDB writes NULL values of fixed-size arrays in a way that other readers refuse.
-    columns += column.type.kind == TypeKind::kEmbedding
-                   ? fmt::format("CAST({} AS FLOAT[]) AS {}, ", name, name)
-                   : name + ", ";
+    columns += QuoteIdentifier(column.name) + ", ";
     ids += fmt::format("{}{}: {}", ids.empty() ? "" : ", ", QuoteText(column.name), column.id);
   }
+  // DuckDB writes eight columns at once, and takes a whole dictionary for each that has strings.
+  const uint64_t dictionary_bytes = std::clamp<uint64_t>(group_bytes / 4, 1, kMostDictionaryBytes);
   // In DuckDB's dictionaries -0 and 0 are one.
   return fmt::format(
       "COPY (SELECT {}\"{}\", \"{}\" FROM kdb_scan(0)) TO {} (FORMAT parquet, COMPRESSION zstd, "
-      "COMPRESSION_LEVEL 1, ROW_GROUP_SIZE {},{} FIELD_IDS {{{}}})",
-      columns, kSeqColumn, kDeletedColumn, QuoteText(path), rows_of_group,
+      "COMPRESSION_LEVEL 1, ROW_GROUP_SIZE {}, STRING_DICTIONARY_PAGE_SIZE_LIMIT {},{} FIELD_IDS "
+      "{{{}}})",
+      columns, kSeqColumn, kDeletedColumn, QuoteText(path), rows_of_group, dictionary_bytes,
       floating ? " DICTIONARY_SIZE_LIMIT 0," : "", ids);
 }
 
 std::string ReadStatement(const std::string& path, const Schema& schema,
                           std::span<const int64_t> seqs) {
   std::string sql = fmt::format("SELECT \"{}\"", kSeqColumn);
-  for (const uint16_t ordinal : schema.stored()) {
-    const Column& column = schema.column(ordinal);
-    const std::string name = QuoteIdentifier(column.name);
-    // A list in the file.
-    sql += column.type.kind == TypeKind::kEmbedding
-               ? fmt::format(", CAST({} AS {})", name, DuckDbTypeName(column.type))
-               : ", " + name;
-  }
+  for (const uint16_t ordinal : schema.stored())
+    sql += ", " + QuoteIdentifier(schema.column(ordinal).name);
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
       QuoteText(path), kSeqColumn, seqs.front(), seqs.back());
@@ -92,6 +87,13 @@ std::string ReadStatement(const std::string& path, const Schema& schema,
     sql += fmt::format(" AND \"{}\" IN ({})", kSeqColumn, fmt::join(seqs, ", "));
   }
   return sql;
+}
+
+Result<Datum> ReadCell(const VectorReader& column, idx_t row, const DataType& type, Arena* arena) {
+  if (type.kind == TypeKind::kEmbedding) return column.ReadEmbeddingList(row, type.dimension);
+  KDB_ASSIGN_OR_RETURN(Datum cell, column.Read(row, arena));
+  cell.kind = type.kind;
+  return cell;
 }
 
 }  // namespace
@@ -141,8 +143,9 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
       if (group_rows >= static_cast<size_t>(rows_of_group)) group_rows = group_bytes = 0;
       return {};
     };
-    const Status copied = engine_->impl_->Run(
-        CopyStatement(*rows.table->schema, path, rows_of_group), scans, context, nullptr, count);
+    const Status copied =
+        engine_->impl_->Run(CopyStatement(*rows.table->schema, path, rows_of_group, most_bytes),
+                            scans, context, nullptr, count);
     if (copied.ok()) return written;
     if (copied.code() != ErrorCode::kLimit || rows_of_group == 1) return copied;
     written = 0;  // large rows: fewer at a time
@@ -160,25 +163,26 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
   std::vector<bool> given(seqs.size());
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
     Arena arena;
-    return ForEachChunk(api, result,
-                        [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
-                          for (idx_t i = 0; i < n; ++i) {
-                            KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
-                            // With IN, DuckDB gives the row groups in any order.
-                            const auto asked = std::ranges::lower_bound(seqs, seq.i);
-                            if (asked == seqs.end() || *asked != seq.i) continue;
-                            for (size_t slot = 0; slot < slots.size(); ++slot) {
-                              KDB_ASSIGN_OR_RETURN(slots[slot], columns[slot + 1].Read(i, &arena));
-                              slots[slot].kind = schema.column(schema.stored()[slot]).type.kind;
-                            }
-                            const auto index = static_cast<size_t>(asked - seqs.begin());
-                            given[index] = true;
-                            failed = visit(index, slots);
-                            KDB_RETURN_IF_ERROR(failed);
-                            arena.Reset();
-                          }
-                          return {};
-                        });
+    return ForEachChunk(
+        api, result, [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
+          for (idx_t i = 0; i < n; ++i) {
+            KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
+            // With IN, DuckDB gives the row groups in any order.
+            const auto asked = std::ranges::lower_bound(seqs, seq.i);
+            if (asked == seqs.end() || *asked != seq.i) continue;
+            for (size_t slot = 0; slot < slots.size(); ++slot) {
+              KDB_ASSIGN_OR_RETURN(slots[slot],
+                                   ReadCell(columns[slot + 1], i,
+                                            schema.column(schema.stored()[slot]).type, &arena));
+            }
+            const auto index = static_cast<size_t>(asked - seqs.begin());
+            given[index] = true;
+            failed = visit(index, slots);
+            KDB_RETURN_IF_ERROR(failed);
+            arena.Reset();
+          }
+          return {};
+        });
   };
   std::vector<ScanSource> scans;
   if (seqs.size() > kMaxListedRows) {

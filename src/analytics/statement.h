@@ -23,7 +23,7 @@ struct ScanSource {
   bool cold = false;
   // Instead of a table: one column of numbers, called _seq.
   std::shared_ptr<const std::vector<int64_t>> numbers;
-  // If set, it learns how many rows and bytes of texts each chunk has. Its error ends the run.
+  // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has. Its error ends the run.
   std::function<Status(size_t rows, size_t bytes)> check_chunk;
   [[nodiscard]] const Schema& schema() const {
     return lookup.table != nullptr ? *lookup.table->schema : *lookup.virtual_table->schema();

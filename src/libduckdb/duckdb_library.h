@@ -37,7 +37,8 @@ namespace kalamdb::analytics {
   X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
   X(function_set_error) X(get_int64) X(get_list_child) X(get_type_id) X(init_get_bind_data) X(init_get_column_count) \
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
-  X(library_version) X(list_type_child_type) X(list_vector_get_child) \
+  X(library_version) X(list_type_child_type) X(list_vector_get_child) X(list_vector_reserve) \
+  X(list_vector_set_size) X(create_list_type) \
   X(map_type_key_type) X(map_type_value_type) X(open_ext) X(prepare) X(prepare_error) X(query) X(register_scalar_function) \
   X(register_scalar_function_set) X(register_table_function) X(result_error) X(row_count) \
   X(scalar_function_add_parameter) X(scalar_function_bind_get_argument) \

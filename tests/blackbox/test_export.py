@@ -43,7 +43,6 @@ class Export(unittest.TestCase):
         ann, ben = self.person("ann b&c"), self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY, text TEXT) WITH (TYPE = 'USER')")
         self.root.sql("CREATE TABLE app.empty (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
-        self.root.sql("CREATE USER TABLE app.too_wide (id INT PRIMARY KEY, x EMBEDDING(8192), y EMBEDDING(8192))")
         self.root.sql("CREATE TABLE app.shared (id INT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         for client, whose in ((ann, "ann"), (ben, "ben")):
             client.sql("INSERT INTO app.notes VALUES " + ", ".join("(%d, '%s %d')" % (i, whose, i) for i in range(100)))
