@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string_view>
 #include <vector>
@@ -15,17 +16,23 @@ namespace kalamdb::cold {
 // thread-safe.
 class CheckedFiles {
  public:
-  [[nodiscard]] bool Has(std::string_view name) const {
-    const size_t digest = Digest(name);
+  // `stamp`: FileStamp, taken before the check. A file that was written since then is unknown.
+  [[nodiscard]] bool Has(std::string_view name, uint64_t stamp) const {
+    const size_t digest = Digest(name, stamp);
     return !places_.empty() && std::ranges::count(PlaceOf(digest), digest) != 0;
   }
-  void Add(std::string_view name) {
+  void Add(std::string_view name, uint64_t stamp) {
+    Remove(name);
     if (2 * added_ >= kShared * places_.size() && places_.size() < kMost) Grow();
-    Put(Digest(name));
+    Put(Digest(name, stamp));
     ++added_;
   }
   void Remove(std::string_view name) {
-    if (!places_.empty()) std::ranges::replace(places_[IndexOf(Digest(name))], Digest(name), 0U);
+    if (places_.empty()) return;
+    const size_t named = Digest(name, 0);
+    for (size_t& digest : places_[IndexOf(named)]) {
+      if (digest >> kStampBits == named >> kStampBits) digest = 0;
+    }
   }
   [[nodiscard]] size_t bytes() const { return places_.size() * sizeof(Place); }
 
@@ -33,8 +40,16 @@ class CheckedFiles {
   static constexpr size_t kShared = 8, kFirst = 64, kMost = 16 << 10;
   using Place = std::array<size_t, kShared>;  // digests; 0: none
 
-  static size_t Digest(std::string_view name) { return std::hash<std::string_view>()(name) | 1; }
-  [[nodiscard]] size_t IndexOf(size_t digest) const { return (digest >> 1) % places_.size(); }
+  static constexpr unsigned kStampBits = 24;
+
+  // The high bits stand for the name, the low ones for the stamp.
+  static size_t Digest(std::string_view name, uint64_t stamp) {
+    const size_t low = stamp & ((size_t{1} << kStampBits) - 1);
+    return (std::hash<std::string_view>()(name) << kStampBits) | low | 1;
+  }
+  [[nodiscard]] size_t IndexOf(size_t digest) const {
+    return (digest >> kStampBits) % places_.size();
+  }
   [[nodiscard]] const Place& PlaceOf(size_t digest) const { return places_[IndexOf(digest)]; }
   void Put(size_t digest) {
     Place& place = places_[IndexOf(digest)];

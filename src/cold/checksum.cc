@@ -1,5 +1,9 @@
 #include "cold/checksum.h"
 
+#include <sys/stat.h>
+
+#include <cerrno>
+
 #include "base/local_files.h"
 
 namespace kalamdb::cold {
@@ -17,6 +21,16 @@ Status CheckUploadHash(const Upload& upload, const Digest& found) {
   if (AsBytes(found) == upload.key.sha256) return {};
   return Corruption(fmt::format("the uploaded file {} in the storage '{}' is damaged", upload.path,
                                 upload.storage_id));
+}
+
+Result<uint64_t> FileStamp(const std::string& path) {
+  struct stat file {};
+  if (stat(path.c_str(), &file) != 0)
+    return FileError("look at", path, {errno, std::generic_category()});
+  const int64_t parts[] = {static_cast<int64_t>(file.st_ino), file.st_size, file.st_mtim.tv_sec,
+                           file.st_mtim.tv_nsec};
+  return uint64_t{
+      std::hash<std::string_view>()({reinterpret_cast<const char*>(parts), sizeof parts})};
 }
 
 Result<bool> MatchesSegment(const Segment& segment, const std::string& path) {

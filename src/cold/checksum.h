@@ -14,6 +14,9 @@ namespace kalamdb::cold {
 
 Result<Digest> Sha256OfFile(const std::string& path);
 
+// A hash that changes when a program writes or replaces the file. It does not show a disk's faults.
+Result<uint64_t> FileStamp(const std::string& path);
+
 // Whether the file at `path` has the checksum of the segment. An error: it cannot be read.
 Result<bool> MatchesSegment(const Segment& segment, const std::string& path);
 

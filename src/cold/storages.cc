@@ -131,9 +131,10 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
   }
   KDB_RETURN_IF_ERROR(file.status());
   const std::string name = CacheName(segment.storage_id, segment.path);
+  KDB_ASSIGN_OR_RETURN(const uint64_t stamp, FileStamp(**file));
   {
     std::lock_guard lock(mutex_);
-    if (checked_.Has(name)) return file;
+    if (checked_.Has(name, stamp)) return file;
   }
   KDB_ASSIGN_OR_RETURN(const bool intact, MatchesSegment(segment, **file));
   if (!intact) {
@@ -141,7 +142,7 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
     return Damaged(segment);
   }
   std::lock_guard lock(mutex_);
-  checked_.Add(name);
+  checked_.Add(name, stamp);
   return file;
 }
 

@@ -370,9 +370,23 @@ class History(unittest.TestCase):
             self.root.sql("INSERT INTO h.rotten VALUES ($1, $2)", [i, os.urandom(5000).hex()])
             flush(self.root, "h.rotten")
         self.root.sql("SELECT * FROM h.rotten")
-        flip_a_bit(next(p for p in segments(self.server) if "/rotten/" in p))
+        path = next(p for p in segments(self.server) if "/rotten/" in p)
+        before = os.stat(path)
+        flip_a_bit(path)
+        os.utime(path, ns=(before.st_atime_ns, before.st_mtime_ns))  # as a disk damages it
         self.assertIn("it is not what was written", ended(self.root, job_of(self.root.sql("STORAGE COMPACT TABLE h.rotten")))["message"])
         self.root.sql("DROP TABLE h.rotten")
+
+    def test_a_file_that_a_program_changes_after_the_first_read_is_checked_again(self):
+        self.root.sql("CREATE TABLE h.edited (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
+        self.root.sql("INSERT INTO h.edited VALUES (1, $1)", [os.urandom(5000).hex()])
+        flush(self.root, "h.edited")
+        path = next(p for p in segments(self.server) if "/edited/" in p)
+        os.utime(path, (0, 0))  # the time of the change differs from this one, however coarse the clock is
+        self.root.sql("SELECT * FROM h.edited")
+        flip_a_bit(path)
+        self.assertIn("it is not what was written", self.root.error("SELECT * FROM h.edited").message)
+        self.root.sql("DROP TABLE h.edited")
 
     def test_one_owner_s_damaged_segment_does_not_stop_the_merges_of_others(self):
         self.root.sql("CREATE TABLE h.shared_fate (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
@@ -566,15 +580,15 @@ class History(unittest.TestCase):
 
 class OversizedRows(unittest.TestCase):
     def test_their_automatic_flush_pauses_while_others_go_on(self):
-        with Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 1\n") as server:
+        with Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 1\n[datafusion]\nmemory_limit = 3000000\n") as server:
             root = server.login()
 
             def last_run():
                 return root.rows("SELECT status, message FROM system.jobs WHERE job_type = 'flush' AND finished_at IS NOT NULL "
                                  "ORDER BY finished_at DESC LIMIT 1")
-            for name, columns in (("wide", ", a EMBEDDING(8192), b EMBEDDING(8192), c EMBEDDING(8192)"), ("narrow", "")):
+            for name, columns in (("wide", ", v TEXT"), ("narrow", "")):
                 root.sql("CREATE TABLE %s (id INT PRIMARY KEY%s) WITH (TYPE = 'SHARED', FLUSH_POLICY = 'rows:1')" % (name, columns))
-            root.sql("INSERT INTO wide (id) VALUES (1)")
+            root.sql("INSERT INTO wide VALUES (1, repeat('x', 1000000))")
             (failed,) = wait_for(last_run, 30)
             self.assertEqual(failed[0], "failed")
             root.sql("INSERT INTO narrow VALUES (1)")
