@@ -15,8 +15,8 @@ namespace kalamdb::postgres {
 namespace {
 
 constexpr size_t kLongestRow = 1 << 20;
-// Of one INSERT.
-constexpr size_t kInsertBytes = 48 << 10;
+// Of one INSERT, which must fit the least memory budget. A value takes hundreds of bytes there.
+constexpr size_t kInsertBytes = 48 << 10, kInsertValues = 2048;
 constexpr std::string_view kSignature("PGCOPY\n\377\r\n\0", 11);
 
 // What a backslash and the next character mean in the text format.
@@ -85,6 +85,7 @@ Status CopyReader::Malformed(std::string_view why) const {
 Result<std::string> CopyReader::NextInsert(size_t most_rows) {
   std::string values;
   incomplete_ = 0;
+  most_rows = std::clamp<size_t>(kInsertValues / std::max<size_t>(types_.size(), 1), 1, most_rows);
   for (const uint64_t first = rows_;
        read_ < bytes_.size() && rows_ - first < most_rows && values.size() < kInsertBytes;) {
     if (closed_) return Malformed("there is data behind the mark of the end");

@@ -2,6 +2,7 @@
 #include "query/aggregate.h"
 
 #include <cmath>
+#include <cstring>
 
 #include "expr/functions.h"
 #include "scan/sort.h"
@@ -26,7 +27,13 @@ uint64_t UnitsToAccumulate(const Aggregate& aggregate, const Datum& d) {
 }  // namespace
 
 void AppendDistinctKey(const Datum& d, std::string* out) {
-  if (d.has_bytes()) {
+  if (d.kind == TypeKind::kEmbedding && d.has_bytes()) {
+    for (size_t at = 0; at < d.text().size(); at += sizeof(float)) {
+      float number = 0;
+      std::memcpy(&number, d.text().data() + at, sizeof number);
+      AppendFixed(out, number == 0 ? 0.0F : number);  // -0 equals 0
+    }
+  } else if (d.has_bytes()) {
     out->append(d.text());
   } else if (d.kind == TypeKind::kDecimal) {
     AppendFixed(out, d.words[0]);

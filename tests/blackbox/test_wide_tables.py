@@ -1,0 +1,59 @@
+"""Tables with many columns or long vectors go to files and come back, also with the least memory budget."""
+import json
+import random
+import unittest
+
+from kalamdb import GENEROUS
+from pgwire import PgServer
+from test_history import compact, flush
+from test_jobs import ended, job_of
+
+
+class LeastBudget(unittest.TestCase):
+    def setUp(self):
+        self.server = self.enterContext(PgServer(extra=GENEROUS + '[memory]\nbudget = "32MiB"\n'))
+        self.root = self.server.login()
+
+    def check_files(self, insert):
+        """Calls `insert` with 0 and 1. The rows of default.t stay the same through flushes and a merge, and can be exported."""
+        for half in range(2):
+            insert(half)
+            rows = self.root.rows("SELECT * FROM t ORDER BY id")
+            self.assertIn("1 files", flush(self.root, "default.t"))
+            self.assertEqual(self.root.rows("SELECT * FROM t ORDER BY id"), rows)
+        self.assertIn("became 1", compact(self.root, "default.t"))
+        self.assertEqual(self.root.rows("SELECT * FROM t ORDER BY id"), rows)
+        self.assertEqual(ended(self.root, job_of(self.root.sql("EXPORT USER DATA")))["status"], "completed")
+        return rows
+
+    def test_many_columns_of_text(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, %s)" % ", ".join("c%d TEXT" % i for i in range(30)))
+        self.check_files(lambda half: self.root.sql("INSERT INTO t VALUES (%d, %s)" % (half, ", ".join("'v%d'" % i for i in range(30)))))
+
+    def test_long_vectors_among_nulls(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, a EMBEDDING(1536), b EMBEDDING(8192))")
+        numbers = random.Random(1)
+
+        def insert(half):
+            for i in range(40 * half, 40 * half + 40):
+                vectors = [json.dumps([numbers.randrange(99) for _ in range(size)]) if i % step else None for size, step in ((1536, 3), (8192, 2))]
+                self.root.sql("INSERT INTO t VALUES ($1, $2, $3)", [i, *vectors])
+        self.assertEqual(len(self.check_files(insert)), 80)
+
+    def test_copy_of_many_short_values(self):
+        with self.server.pg("root") as db:
+            db.execute("SET copy_in_parts = on")
+            for columns, value in ((30, "1"), (100, "twelve bytes")):
+                db.execute("CREATE USER TABLE default.t%d (id INT PRIMARY KEY, %s)" % (columns, ", ".join("c%d TEXT" % i for i in range(columns))))
+                with db.cursor().copy("COPY default.t%d FROM STDIN" % columns) as copy:
+                    for i in range(600):
+                        copy.write_row([i] + [value] * columns)
+                self.assertEqual(self.root.value("SELECT count(*) FROM t%d" % columns), "600")
+
+    def test_vectors_with_either_zero_are_one_value(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, e EMBEDDING(2)); INSERT INTO t VALUES (1, '[0, 1]'), (2, '[-0.0, 1]'), (3, '[1, 0]')")
+        self.assertEqual(self.root.value("SELECT count(DISTINCT e) FROM t"), "2")
+
+
+if __name__ == "__main__":
+    unittest.main()
