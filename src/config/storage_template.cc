@@ -68,6 +68,8 @@ class Checker {
       text.remove_prefix(end + 1);
     }
     if (out.text.find("..") != std::string::npos) return Refuse("must not contain '..'");
+    if (out.text.find("lost+found") != std::string::npos)
+      return Refuse("must not contain 'lost+found', because backups leave such directories out");
     // Object stores refuse such names, or take them for another name.
     if (const std::string path = "/" + out.text;
         path.find("//") != std::string::npos || (path + "/").find("/./") != std::string::npos) {

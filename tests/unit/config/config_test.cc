@@ -392,6 +392,10 @@ TEST(ConfigRefusal, ChecksTemplatesOfTheLocalStorage) {
             start + "User table template: must not contain a backslash or a control character");
   EXPECT_EQ(Refusal(with("user_tables_template = \"../{userId}\"")),
             start + "User table template: must not contain '..'");
+  EXPECT_EQ(Refusal(with("user_tables_template = \"lost+found/{userId}\"")),
+            start +
+                "User table template: must not contain 'lost+found', because backups leave such "
+                "directories out");
   for (const std::string path : {"a//{userId}", "./{userId}", "{userId}/."}) {
     EXPECT_EQ(
         Refusal(with("user_tables_template = \"" + path + "\"")),
