@@ -102,10 +102,13 @@ Status DataLayer::OpenFiles() {
                     opened.status().message(), data.root()));
   }
   if (opened.code() == ErrorCode::kCorruption) {
-    return Corruption(
-        fmt::format("{}. Restore a backup into an empty data directory, or start once with "
-                    "--accept-lost-writes to go on without what is lost",
-                    opened.status().message()));
+    const std::string_view other_way =
+        options.accept_lost_writes
+            ? ""
+            : ". If only a log (*.log) is lost or damaged, you can instead start once with "
+              "--accept-lost-writes, and go on without its writes";
+    return Corruption(fmt::format("{}. Restore a backup into an empty data directory{}",
+                                  opened.status().message(), other_way));
   }
   KDB_RETURN_IF_ERROR(opened.status());
   store = opened.Take();

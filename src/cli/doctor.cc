@@ -282,7 +282,7 @@ constexpr const char* kClockVerdict =
 constexpr Sign kSigns[] = {
     {"rocksdb_background_errors", "Errors of the disk",
      "Check its free space and the kernel's log (dmesg). The server writes again by itself when "
-     "it can.",
+     "it can. If its log names a damaged file, restore a backup into an empty data directory.",
      true},
     {"clock_regressions", "Backward jumps of the clock",
      "The log says when and by how much. Tokens from before the jump are refused until the clock "
@@ -346,7 +346,8 @@ void LookAtLeader(Context* context, Report* report) {
   report->IsNew("no leader");
   report->Bad("This node knows no leader of its cluster, and answers no SQL",
               "More than half of the voters must run and reach each other; standbys do not count. "
-              "Its log names the nodes that it does not reach.");
+              "Its log names the nodes that it does not reach. If they are lost for good, see "
+              "docs/cluster.md.");
 }
 
 void LookAtNodes(Server* server, Report* report) {

@@ -140,6 +140,11 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (has_log) {
+    if (first && was_member) {
+      log->Warn("cluster",
+                "--first-node is ignored: {} makes this node a member of a cluster already",
+                data.Path(part::kLog));
+    }
     KDB_ASSIGN_OR_RETURN(const bool has_files,
                          FileExists(data.Path(part::kLocalStorage, kStorageMark)));
     if (!was_member || has_files) return Open(options, clock, log);
