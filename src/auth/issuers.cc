@@ -20,10 +20,10 @@ namespace json = boost::json;
 
 constexpr int64_t kSecond = 1'000'000;
 // The least time between two requests for an issuer's keys. The long pause follows a failure while
-// older keys are at hand.
+// older keys are available.
 constexpr int64_t kPauseSeconds = 5;
 constexpr int64_t kLongPauseSeconds = 30;
-// Timeout of each of the two requests for keys. The short one applies while older keys are at hand.
+// Timeout of each of the two requests for keys. The short one applies while older keys are available.
 constexpr int kAnswerSeconds = 10;
 constexpr int kShortAnswerSeconds = 2;
 // A key that its issuer has withdrawn may still be accepted for this long.

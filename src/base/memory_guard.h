@@ -7,6 +7,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/process_memory.h"
 #include "base/status.h"
 
@@ -46,6 +47,10 @@ class MemoryGuard {
       }
     }
     return room_.load(std::memory_order_relaxed);
+  }
+  // Whether new sessions and subscriptions are refused. `guard` is null without a budget.
+  static bool IsShort(MemoryGuard* guard, const Clock& clock) {
+    return guard != nullptr && guard->Check(clock.MonotonicMicros()) != Room::kPlenty;
   }
   static Status Refusal() {
     return {ErrorCode::kUnavailable,

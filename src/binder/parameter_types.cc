@@ -528,7 +528,7 @@ class Inference {
   }
 
   int64_t steps_left_ = kMostSteps;
-  int views_ = 0;  // around the query at hand
+  int views_ = 0;  // around the current query
   const Sources& sources_;
   const std::string& ns_;
   std::vector<DataType>& types_;

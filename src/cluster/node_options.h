@@ -21,7 +21,7 @@ struct NodeOptions {
   std::string program;  // the version of this server
   std::string zone;
   unsigned voters = 3;
-  size_t log_cache_bytes = 4 << 20;  // ConsensusOptions::cache_bytes
+  size_t log_cache_bytes = 0;  // ConsensusOptions::cache_bytes
   storage::DataDirectory data;
 };
 

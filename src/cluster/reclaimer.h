@@ -58,7 +58,7 @@ class Reclaimer final : public catalog::MetaListener {
   };
 
   [[nodiscard]] int64_t Now() const { return deps_.clock->MonotonicMicros() / 1000; }
-  // Makes sure that Run begins at that time or earlier, or after the run at hand.
+  // Makes sure that Run begins at that time or earlier, or after the current run.
   void RunBy(int64_t time);
   void OnTimer(int64_t time);
   void Run();

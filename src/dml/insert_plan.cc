@@ -343,7 +343,7 @@ class InsertPlan::Builder final : public ResultSink {
   std::shared_ptr<const WriterContext> writer_;
   std::shared_ptr<shard::Mutation> upsert_;
   std::vector<shard::RowWrite> writes_;
-  // Of rows that the statement writes: keys, and entries of unique indexes; and of the row at hand.
+  // Of rows that the statement writes: keys, and entries of unique indexes; and of the current row.
   std::unordered_set<std::string> keys_;
   std::vector<std::string> taken_;
   size_t row_number_ = 0;

@@ -81,7 +81,7 @@ class TsMatcher {
   float Rank(const TsVector& vector, const TsRanking& ranking);
 
  private:
-  // Where a word of the query stands in the document at hand.
+  // Where a word of the query stands in the current document.
   struct Hit {
     bool found = false;
     bool unplaced = false;   // by a lexeme without positions

@@ -143,7 +143,7 @@ void LiveSession::OnTooLarge() {
 }
 
 void LiveSession::EndImpatient() {
-  End(ws::kPolicyViolation, "Too many messages before the one at hand was answered");
+  End(ws::kPolicyViolation, "Too many messages before the current one was answered");
 }
 
 void LiveSession::RefuseLargeMessage() {

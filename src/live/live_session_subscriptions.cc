@@ -167,9 +167,7 @@ std::optional<Refusal> LiveSession::Refuse(const SubscribeRequest& request, cons
         fmt::format("the subscriptions of one connection may hold {} bytes of ids and SQL",
                     kMaxTextBytesPerConnection));
   }
-  if (MemoryGuard* const memory = deps().memory_guard;
-      memory != nullptr &&
-      memory->Check(deps().clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty) {
+  if (MemoryGuard::IsShort(deps().memory_guard, *deps().clock)) {
     return Refusal{kSubscriptionLimit, std::string(MemoryGuard::Refusal().message())};
   }
   return std::nullopt;

@@ -91,10 +91,10 @@ class LoopHub final : public ChangeSink, public AnswerLoop {
   void Drain();
   // Works off the inbox until it is empty, the time is over, or enough waits for the sockets.
   void DrainSlice();
-  // After an exception nobody knows which subscriber got the item at hand. Their clients connect
+  // After an exception nobody knows which subscriber got the current item. Their clients connect
   // again and resume by _seq.
   void EndAllSessions();
-  // Takes the next item, and applies it or makes it the work at hand. False: the inbox is empty.
+  // Takes the next item, and applies it or makes it the current work. False: the inbox is empty.
   bool TakeItem();
   // Distributes current_ until it is done or the slice is over.
   void Distribute();

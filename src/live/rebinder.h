@@ -32,7 +32,7 @@ class Rebinder {
   [[nodiscard]] bool busy() const { return change_.has_value() || !due_.empty(); }
   // Requires busy().
   void Step();
-  // Calls `f` in a step after the change at hand, or after the next one if there is none. Only a
+  // Calls `f` in a step after the current change, or after the next one if there is none. Only a
   // subscription whose table is stale may wait so: the catalog reports a change to every loop after
   // it has set that flag, so the change comes even if it is not in the inbox yet.
   void AfterChange(std::function<void()> f) { parked_.push_back(std::move(f)); }

@@ -399,7 +399,7 @@ class Connection {
   Quota::Slot waiting_;  // the right to wait for a request: as a stranger, or kept for a user
   std::string input_;
   bool streaming_ = false;
-  // Of the request at hand.
+  // Of the current request.
   IncomingRequest request_;
   std::string headers_;  // of its answer
   boost::json::value id_;

@@ -88,7 +88,7 @@ void WriteLabels(std::string* text) {
   if (calls.labels.empty()) return;
   std::string labelled;
   size_t copied = 0;
-  std::vector<const std::string*> open(1);  // for each bracket: the label of the item at hand
+  std::vector<const std::string*> open(1);  // for each bracket: the label of the current item
   const auto end_item = [&](size_t at) {
     const std::string* const label = std::exchange(open.back(), nullptr);
     if (label == nullptr) return;

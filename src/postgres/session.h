@@ -284,7 +284,7 @@ class Session {
   SettingsPtr settings_;
   bool busy_ = false;
   bool skipping_ = false;    // after an error, until Sync
-  bool owes_ready_ = false;  // once the work at hand is done
+  bool owes_ready_ = false;  // once the current work is done
   // BindComplete goes out with whatever follows it. PostgreSQL finds a stale plan at Bind, and some
   // drivers prepare their statement anew only if that error comes without a BindComplete.
   bool owes_bind_complete_ = false;

@@ -301,7 +301,7 @@ class Translation final : public sql::TreeWalk {
   Rewriter rewriter_;
   bool reads_catalog_ = false;
   bool calls_for_rows_ = false;
-  int open_subqueries_ = 0;             // around the node at hand, of those that may be correlated
+  int open_subqueries_ = 0;             // around the current node, of those that may be correlated
   const Expr* shown_vector_ = nullptr;  // an item of a select list or GROUP BY; it stays a text
 };
 

@@ -64,7 +64,7 @@ class JsonAnswer final : public engine::Answer {
   std::unique_ptr<BodyBuffer> buffer_;  // in its place: kTogether
   bool streaming_ = false;              // a part has left
   bool first_result_ = true;
-  uint64_t rows_ = 0;  // of the result at hand
+  uint64_t rows_ = 0;  // of the current result
 };
 
 }  // namespace kalamdb::server

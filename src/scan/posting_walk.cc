@@ -177,7 +177,7 @@ class PostingWalk::List {
     }
     return false;
   }
-  // The entry at hand, which lies under `last`. It has no members when it is damaged.
+  // The current entry, which lies under `last`. It has no members when it is damaged.
   void EnterBlock(std::string_view last) {
     block_ = storage::BlockReader();
     if (last.size() != sizeof(uint64_t)) return frame_.Fail(DamagedEntry());

@@ -23,7 +23,7 @@ class AnsweredStream : public Stream {
   virtual void OnStreamBegin(const Response& head) = 0;
   // `broken`: nothing follows, and it is not complete.
   virtual void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) = 0;
-  // A hand-over of the cluster's lead does not wait for the request at hand any more.
+  // A hand-over of the cluster's lead does not wait for the current request any more.
   void ReleaseAdmission();
 
  protected:

@@ -33,7 +33,7 @@ class HttpConnection final : public AnsweredStream {
   static void TurnAway(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                        Response refusal);
 
-  // --- the answer to the request at hand; the loop's thread
+  // --- the answer to the current request; the loop's thread
   void OnAnswer(Response&& response) override;
   void OnRestart(Restart&& restart) override;
   void OnStreamBegin(const Response& head) override;
@@ -97,7 +97,7 @@ class HttpConnection final : public AnsweredStream {
   // cluster then counts the request until EndRequest.
   void AnswerAsLeader(Exchange* exchange);
   void EndRequest();
-  // The request at hand is no longer deferred.
+  // The current request is no longer deferred.
   void TakeBack();
   // Suspends the current request until the issuer of its token has answered, then restarts it.
   void AskIssuer(const Exchange& exchange);
@@ -126,13 +126,13 @@ class HttpConnection final : public AnsweredStream {
   // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
   std::string account_;          // of the last request that was handled; empty: none
-  AnswerContext answer_;         // of the request at hand, while it is not deferred
-  bool answered_ = true;         // no request is at hand
-  bool asks_issuer_ = false;     // the request at hand will be begun anew
+  AnswerContext answer_;         // of the current request, while it is not deferred
+  bool answered_ = true;         // there is no current request
+  bool asks_issuer_ = false;     // the current request will be begun anew
   bool handled_before_ = false;  // a route gave the next request back; its nonce is known
   bool ending_ = false;          // nothing more is read; closed once the queue is empty
   bool unread_ = false;          // ... and bytes of the client may lie unread: linger
-  bool sends_chunks_ = false;    // the answer at hand
+  bool sends_chunks_ = false;    // the current answer
   bool moved_ = false;           // its socket has another owner
   bool node_only_ = false;       // by BeginIfNode
   bool from_node_ = false;       // the last request

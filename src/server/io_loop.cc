@@ -30,7 +30,7 @@ constexpr size_t kKeptEntries = 256;
 // WebSockets are written for so long before the loop looks at its other work.
 constexpr int64_t kFlushSliceMicros = 200;
 constexpr size_t kFlushesBetweenLooks = 8;
-// An answer that has waited so long is sent as soon as the loop is done with the stream at hand.
+// An answer that has waited so long is sent as soon as the loop is done with the current stream.
 constexpr int64_t kHoldMicros = 200;
 // Between two log lines about exceptions.
 constexpr int64_t kReportPauseMillis = 1000;

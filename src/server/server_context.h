@@ -38,8 +38,7 @@ struct ServerContext {
   }
   // Whether the memory budget leaves no room for further connections that stay.
   [[nodiscard]] bool MemoryIsShort() const {
-    return deps.memory_guard != nullptr &&
-           deps.memory_guard->Check(deps.clock->MonotonicMicros()) != MemoryGuard::Room::kPlenty;
+    return MemoryGuard::IsShort(deps.memory_guard, *deps.clock);
   }
 
   const ServerDeps deps;

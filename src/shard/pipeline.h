@@ -34,7 +34,7 @@ struct PipelineOptions {
   // the values of rows that are deleted by key, and messages of topics.
   uint64_t max_added_bytes = 64 << 20;
   // In a cluster: the limit for what one command adds to a record, with old rows and index entries.
-  size_t max_replicated_bytes = 48 << 20;
+  size_t max_replicated_bytes = SIZE_MAX;
   size_t max_batch_bytes = 4 << 20;
 };
 

@@ -61,7 +61,7 @@ class RecordApplier {
   std::mutex mutex_;  // guards listeners_
   std::vector<catalog::MetaListener*> listeners_;
   std::vector<KeptRecord> kept_;  // of the record that was written last
-  storage::OwnedKey scope_;       // of the rows at hand
+  storage::OwnedKey scope_;       // of the current rows
   int64_t committed_micros_ = 0;
   size_t unsynced_ = 0;  // records of WriteAgreed
 };

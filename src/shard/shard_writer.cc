@@ -144,15 +144,14 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
 Status ShardWriter::AddAll(Command* command) {
   added_bytes_ = replaced_bytes_ = 0;
   command_start_ = record_.mark();
-  in_background_ = command->is_background;
+  limits_ = command->is_background ? Limits() : client_limits_;
   reads_.Reset();
   references_.Begin(shards_.back().seq.last());  // the last shard is that of SHARED tables
   if (command->fenced_owner != nullptr) fenced_owners_.push_back(command->fenced_owner);
   for (uint32_t i = 0; i < command->rows.size(); ++i) {
     KDB_RETURN_IF_ERROR(AddRows(&command->rows[i], i));
   }
-  KDB_RETURN_IF_ERROR(
-      topics_.EndCommand(added_bytes_, in_background_ ? UINT64_MAX : max_added_bytes_));
+  KDB_RETURN_IF_ERROR(topics_.EndCommand(added_bytes_, limits_.added_bytes));
   for (const TopicWrite& write : command->topics) KDB_RETURN_IF_ERROR(topics_.Add(write));
   return command->meta && !command->meta->batch.empty() ? AddMeta(*command->meta) : Status();
 }
@@ -245,7 +244,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   const size_t brought = std::max(w->row.size(), is_first ? stored.size() : 0);
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
-  if (added_bytes_ > max_added_bytes_ && !in_background_) return WritesTooMuch(max_added_bytes_);
+  if (added_bytes_ > limits_.added_bytes) return WritesTooMuch(limits_.added_bytes);
   if (action == Mutation::Action::kNothing) return reads_.Charge(stored.size());
   if (action == Mutation::Action::kUpdate) KDB_RETURN_IF_ERROR(CountReplaced(stored.size()));
   if (action == Mutation::Action::kDelete) {
@@ -270,16 +269,16 @@ Status ShardWriter::CheckRecordSize() const {
   // and entries so far, and leaves room for the largest UPDATE with its old rows.
   const CommitRecord::Mark now = record_.mark();
   const size_t bytes = now.writes - command_start_.writes + now.old_rows - command_start_.old_rows;
-  if (bytes <= max_replicated_bytes_ || in_background_) return {};
+  if (bytes <= limits_.replicated_bytes) return {};
   return InvalidOperation(
       fmt::format("The statement or transaction sends more than {} bytes to the other nodes of the "
                   "cluster, with its old rows and index entries",
-                  max_replicated_bytes_));
+                  limits_.replicated_bytes));
 }
 
 Status ShardWriter::CountReplaced(size_t bytes) {
   // One row can always be changed.
-  if (replaced_bytes_ > max_added_bytes_ && !in_background_) return WritesTooMuch(max_added_bytes_);
+  if (replaced_bytes_ > limits_.added_bytes) return WritesTooMuch(limits_.added_bytes);
   replaced_bytes_ += bytes;
   return {};
 }

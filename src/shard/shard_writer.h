@@ -76,7 +76,7 @@ class ShardWriter {
     std::string scope;
     int64_t seq = 0;
   };
-  // Where the write at hand goes.
+  // Where the current write goes.
   struct Target {
     const catalog::TableInfo* table;
     std::string_view owner;
@@ -89,12 +89,18 @@ class ShardWriter {
     std::optional<int64_t> judged_at;
   };
 
+  // Of one command; see PipelineOptions. Background commands have none: their jobs bound them.
+  struct Limits {
+    uint64_t added_bytes = UINT64_MAX;
+    size_t replicated_bytes = SIZE_MAX;
+  };
+
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
       : store_(store),
         clock_(clock),
         rules_(options.retention),
-        max_added_bytes_(options.max_added_bytes),
-        max_replicated_bytes_(options.log != nullptr ? options.max_replicated_bytes : SIZE_MAX),
+        client_limits_{options.max_added_bytes,
+                       options.log != nullptr ? options.max_replicated_bytes : SIZE_MAX},
         index_entries_(store, &overlay_),
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
@@ -141,13 +147,12 @@ class ShardWriter {
   storage::HotStore* store_;
   const Clock* clock_;
   RetentionRules rules_;
-  const uint64_t max_added_bytes_;
-  const size_t max_replicated_bytes_;
+  const Limits client_limits_;
   CommitRecord::Mark command_start_{};
-  bool in_background_ = false;   // Command::is_background of the command at hand
-  uint64_t added_bytes_ = 0;     // to the command at hand
+  Limits limits_;                // of the current command
+  uint64_t added_bytes_ = 0;     // to the current command
   uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
-  ReadAllowance reads_{max_added_bytes_};
+  ReadAllowance reads_{client_limits_.added_bytes};
   std::vector<Shard> shards_;
   std::vector<std::weak_ptr<const std::string>> fenced_owners_;  // Command::fenced_owner
   GivenKeys given_keys_;

@@ -90,8 +90,8 @@ class TopicWriter {
   // `_commit_seq`: the _seq of a command's first published row, or more, so that it rises over all
   // shards.
   int64_t commit_seq_ = 0;
-  bool has_commit_seq_ = false;  // of the command at hand
-  // Of the command at hand: its changes, and tombstones with the committed values of rows that have
+  bool has_commit_seq_ = false;  // of the current command
+  // Of the current command: its changes, and tombstones with the committed values of rows that have
   // left their key.
   std::vector<Change> changes_;
   std::vector<std::pair<Change, std::string>> left_keys_;

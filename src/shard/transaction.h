@@ -99,7 +99,7 @@ class Transaction {
     size_t topic_writes;
     bool sealed = false;
   };
-  // Where the write at hand goes.
+  // Where the current write goes.
   struct Target {
     const catalog::TableInfo* table;
     std::string_view owner;
@@ -145,7 +145,7 @@ class Transaction {
     size_t entry;  // of its entries
     const catalog::IndexInfo* index;
   };
-  std::vector<Claim> claims_;  // of the command at hand
+  std::vector<Claim> claims_;  // of the current command
   std::string key_;            // a buffer
 };
 

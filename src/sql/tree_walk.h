@@ -29,13 +29,13 @@ class TreeWalk {
   virtual void LeaveExpr(ExprPtr*) {}
   virtual void LeaveTable(TableRef*) {}
   virtual void LeaveSelect(Select*) {}
-  // Whether the table at hand names a WITH query of the walked tree. Without RECURSIVE, a WITH
+  // Whether the current table names a WITH query of the walked tree. Without RECURSIVE, a WITH
   // query sees only those before it.
   [[nodiscard]] bool NamesWithQuery(const TableRef& table) const {
     return table.kind == TableRef::Kind::kTable && table.schema.empty() &&
            with_names_.contains(table.table);
   }
-  // Walks a query that does not see the WITH queries around the node at hand, such as a view's.
+  // Walks a query that does not see the WITH queries around the current node, such as a view's.
   void WalkApart(Select* select);
 
  private:

@@ -42,7 +42,7 @@ class CompleteWalk {
   [[nodiscard]] std::string_view row() const {
     return ahead_ == nullptr ? walk_.row() : std::string_view(ahead_->row->row);
   }
-  // Whether the row at hand was read together with cold rows.
+  // Whether the current row was read together with cold rows.
   [[nodiscard]] bool among_cold_rows() const { return ahead_ != nullptr; }
 
  private:
@@ -65,7 +65,7 @@ class CompleteWalk {
   WorkMeter* work_;
   const bool by_index_, hot_only_;
   RowWalk walk_;
-  std::unique_ptr<Ahead> ahead_;  // null: the row at hand is the walk's
+  std::unique_ptr<Ahead> ahead_;  // null: the current row is the walk's
   size_t batch_ = 32;             // rows to read ahead
 };
 

@@ -95,7 +95,7 @@ Result<LogScan> ScanLog(const std::function<Status(std::string*)>& next_block) {
   LogScan scan;
   bool damaged = false;
   bool in_record = false;
-  bool synced = false;           // the record at hand
+  bool synced = false;           // the current record
   std::optional<uint64_t> last;  // sequence number of the last record that began intact
   std::optional<Remains> remains;
   std::string block;

@@ -133,7 +133,7 @@ class ViewWalk {
     std::string_view next_entry;                   // under which the walk found it
     bool stored_is_left = true;
     bool move_stored = true, move_own = true;  // before the next look
-    std::string key;                           // of the stored row at hand
+    std::string key;                           // of the current stored row
     std::string entry;                         // likewise, of a walk by an index
   };
 

@@ -73,7 +73,7 @@ class ManifestRows {
   const ScanContext& context_;
   RowWriter& rows_;
   const storage::SnapshotPtr snapshot_;
-  std::string scope_;  // storage::OwnerPrefix of the part at hand
+  std::string scope_;  // storage::OwnerPrefix of the current part
   std::vector<cold::Segment> segments_;
 };
 
