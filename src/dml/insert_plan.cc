@@ -257,8 +257,11 @@ class InsertPlan::Builder final : public ResultSink {
     KDB_RETURN_IF_ERROR(rules_->Check(*plan_.table_, frame_, row));
     if (!gate_) return {};
     KDB_RETURN_IF_ERROR(gate_->CheckNew(RowAction::kInsert, row));
-    // RETURNING and ON CONFLICT reveal rows, so the run must be allowed to see this one.
-    if (plan_.returning_ == nullptr && plan_.conflict_ == nullptr) return {};
+    // RETURNING and ON CONFLICT read rows, so the run must be allowed to see this one. A bare DO
+    // NOTHING tells no more than the error of a plain INSERT.
+    const BoundConflict* const conflict = plan_.conflict_.get();
+    const bool reads = conflict != nullptr && (conflict->has_target || !conflict->do_nothing);
+    if (plan_.returning_ == nullptr && !reads) return {};
     KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(RowAction::kSelect, row));
     return seen ? Status() : RowGate::Violation(*plan_.table_);
   }

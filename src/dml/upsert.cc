@@ -139,6 +139,7 @@ Result<BoundConflictPtr> BindOnConflict(const sql::OnConflict& conflict,
   if (!pk) return InvalidOperation("ON CONFLICT needs a table with a primary key");
   auto bound = std::make_shared<BoundConflict>();
   bound->do_nothing = conflict.do_nothing;
+  bound->has_target = !conflict.target.empty();
   KDB_RETURN_IF_ERROR(BindConflictTarget(conflict, table, schema.column(*pk).name, bound.get()));
   if (!conflict.do_nothing) {
     scope.allow_excluded = true;

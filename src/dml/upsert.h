@@ -13,6 +13,7 @@ namespace kalamdb::query {
 
 struct BoundConflict {
   bool do_nothing = false;
+  bool has_target = false;      // the statement names columns
   bool on_key = true;           // the primary key is among the targets
   std::vector<size_t> indexes;  // unique indexes among the targets: of TableInfo::indexes
   std::vector<BoundAssignment> set;

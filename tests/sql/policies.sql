@@ -332,3 +332,25 @@ INSERT INTO papers VALUES (1) ON CONFLICT DO NOTHING
 
 statement count 0
 DELETE FROM papers WHERE id = 2
+
+# An account may write what it cannot read, unless the statement reads the row.
+user root
+
+statement ok
+CREATE TABLE inbox (id INT PRIMARY KEY, recipient TEXT) WITH (TYPE = 'SHARED');
+CREATE POLICY own ON inbox FOR SELECT USING (recipient = CURRENT_USER());
+CREATE POLICY send ON inbox FOR INSERT WITH CHECK (true)
+
+user alice
+
+statement count 1
+INSERT INTO inbox VALUES (1, 'policies_bob') ON CONFLICT DO NOTHING
+
+statement count 0
+INSERT INTO inbox VALUES (1, 'policies_bob') ON CONFLICT DO NOTHING
+
+statement error PERMISSION_DENIED
+INSERT INTO inbox VALUES (2, 'policies_bob') ON CONFLICT (id) DO NOTHING
+
+statement error PERMISSION_DENIED
+INSERT INTO inbox VALUES (2, 'policies_bob') ON CONFLICT DO NOTHING RETURNING id
