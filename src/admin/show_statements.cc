@@ -384,6 +384,10 @@ Status SubscribeTo(const Deps& deps, const Scope& scope, const sql::SubscribeTo&
   AppendJsonString(&subscription, fmt::format("sub-{}-{}-{}", ns, s.name.table, RandomHex32()));
   subscription += ",\"sql\":";
   AppendJsonString(&subscription, s.query);
+  if (s.name.schema.empty()) {
+    subscription += ",\"namespace\":";
+    AppendJsonString(&subscription, ns);
+  }
   if (!s.options_json.empty()) subscription += ",\"options\":" + s.options_json;
   subscription += '}';
   KDB_RETURN_IF_ERROR(rows.Begin(SubscribeColumns()));

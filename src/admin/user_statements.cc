@@ -21,8 +21,12 @@ Status CheckUserId(std::string_view id) {
 }
 
 Result<std::string> HashNewPassword(const Deps& deps, std::string_view password) {
-  // No login takes an empty password, so it would lock the account.
+  // No login takes such a password, so it would lock the account.
   if (password.empty()) return InvalidOperation("The password must not be empty");
+  if (password.size() > auth::kMaxSentPasswordBytes) {
+    return InvalidOperation(
+        fmt::format("The password may have at most {} bytes", auth::kMaxSentPasswordBytes));
+  }
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }

@@ -1,9 +1,9 @@
 #include "system/running_statements.h"
-#include "base/characters.h"
 
 #include <fmt/format.h>
 
-#include <charconv>
+#include "base/characters.h"
+#include "base/whole_number.h"
 
 namespace kalamdb::system {
 
@@ -28,8 +28,7 @@ void RunningStatements::Listed::Leave() {
 }
 
 Status RunningStatements::Kill(std::string_view id, std::string_view asker, bool is_admin) {
-  uint64_t number = 0;
-  std::from_chars(id.data(), id.data() + id.size(), number);
+  const uint64_t number = ParseWhole<uint64_t>(id).value_or(0);  // ids begin at 1
   const std::lock_guard lock(mutex_);
   const auto at = all_.find(number);
   // Another user's statement gets the same answer as a missing one, so that nothing is revealed.

@@ -177,6 +177,7 @@ class TestTokens(unittest.TestCase):
 
     def test_no_account_gets_a_password_that_no_login_takes(self):
         self.assertIn("must not be empty", self.root.error("ALTER USER %s SET PASSWORD ''" % self.account("blank")).message)
+        self.assertIn("at most 256 bytes", self.root.error("ALTER USER %s SET PASSWORD '%s'" % (self.account("wordy"), "x" * 257)).message)
 
     def test_a_socket_ends_with_its_token(self):
         now = int(time.time())

@@ -72,6 +72,7 @@ class Costs(unittest.TestCase):
             found = wait_for(lambda: root.dicts("SELECT * FROM system.running_statements WHERE user_id = 'greedy'"))[0]
             self.assertEqual(found["query"], endless)
             self.assertIn("No statement", server.login("ann").error("KILL STATEMENT '%s'" % found["statement_id"]).message)
+            self.assertIn("No statement", root.error("KILL STATEMENT '%sx'" % found["statement_id"]).message)
             root.sql("KILL STATEMENT '%s'" % found["statement_id"])
             thread.join(10)
             self.assertIn("was ended by KILL STATEMENT", outcome[0])

@@ -38,6 +38,14 @@ class TestLive(unittest.TestCase):
             self.assertEqual((live.auth["type"], live.auth["user"], live.auth["role"]), ("auth_success", "ann", "user"))
             live.close()
 
+    def test_the_message_of_subscribe_to_names_the_namespace_of_the_request(self):
+        name = self.table()
+        subscription = self.ann.rows("SUBSCRIBE TO " + name.removeprefix("l."), ns="l")[0][2]
+        live = Live(self.server, self.ann.token)
+        self.addCleanup(live.close)
+        live.send({"type": "subscribe", "subscription": subscription})
+        self.assertEqual(live.queue_of(subscription["id"]).get(timeout=20)["type"], "subscription_ack")
+
     def test_a_bad_token_ends_the_connection_with_1008(self):
         ws = websocket.create_connection("ws://127.0.0.1:%d/v1/ws" % self.server.port, timeout=10)
         ws.send(json.dumps({"type": "authenticate", "method": "jwt", "token": "x"}))
