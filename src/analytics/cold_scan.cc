@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "analytics/duckdb_spelling.h"
+#include "analytics/listed_filter.h"
 #include "analytics/scope.h"
-#include "analytics/superseded_filter.h"
 #include "base/ascii.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
@@ -219,7 +219,7 @@ class ColdTable {
       if (!comparisons.empty())
         rows = fmt::format("SELECT * FROM ({}) WHERE {}", rows, fmt::join(comparisons, " AND "));
       if (superseded) {
-        rows = fmt::format("SELECT * FROM ({}) WHERE NOT {}({}, \"{}\")", rows, kSupersededFunction,
+        rows = fmt::format("SELECT * FROM ({}) WHERE NOT {}({}, \"{}\")", rows, kListedFunction,
                            *superseded, kSeqColumn);
       }
       sql += " UNION ALL " + rows;

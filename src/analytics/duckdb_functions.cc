@@ -13,7 +13,7 @@
 
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
-#include "analytics/superseded_filter.h"
+#include "analytics/listed_filter.h"
 #include "binder/binder.h"
 #include "expr/expr.h"
 #include "expr/functions.h"
@@ -563,7 +563,7 @@ Status RegisterFunctions(DuckDbDatabase* database, duckdb_connection connection)
   }
   KDB_RETURN_IF_ERROR(RegisterArithmetic(api, connection));
   KDB_RETURN_IF_ERROR(RegisterBounds(database, connection));
-  KDB_RETURN_IF_ERROR(RegisterSuperseded(database, connection));
+  KDB_RETURN_IF_ERROR(RegisterListed(database, connection));
   Registration keep(api, kKeepFunction.data(), DUCKDB_TYPE_BOOLEAN, Keep);
   keep.Parameter(DUCKDB_TYPE_BIGINT).OfRun(database);
   api.scalar_function_set_volatile(keep.get());

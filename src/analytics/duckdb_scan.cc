@@ -103,8 +103,7 @@ struct ScanState {
   std::vector<idx_t> columns;  // ordinals, as DuckDB wants them
   std::unique_ptr<query::ScanCursor> cursor;
   std::optional<BufferedRows> buffered;
-  const std::vector<int64_t>* numbers = nullptr;
-  size_t next = 0;  // of buffered or numbers
+  size_t next = 0;  // of buffered
   bool done = false;
 };
 
@@ -120,13 +119,6 @@ Status BindScan(const DuckDbDatabase& database, duckdb_bind_info info) {
     return InternalError("no such scan");
   }
   const ScanSource& source = run->scans[static_cast<size_t>(index)];
-  if (source.numbers != nullptr) {
-    DuckDbType type(api.destroy_logical_type, api.create_logical_type(DUCKDB_TYPE_BIGINT));
-    api.bind_add_result_column(info, std::string(kSeqColumn).c_str(), type.get());
-    api.bind_set_cardinality(info, source.numbers->size(), true);
-    api.bind_set_bind_data(info, new ScanBind{&api, run, &source}, DeleteOwned<ScanBind>);
-    return Status::Ok();
-  }
   for (const Column& column : source.schema().columns()) {
     DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type, FormOf(source)));
     api.bind_add_result_column(info, column.name.c_str(), type.get());
@@ -144,12 +136,6 @@ Status StartScan(const ScanBind& bind, duckdb_init_info info) {
   state->api = &api;
   state->run = bind.run;
   state->source = bind.source;
-  if (bind.source->numbers != nullptr) {
-    state->numbers = bind.source->numbers.get();
-    api.init_set_max_threads(info, 1);
-    api.init_set_init_data(info, state.release(), DeleteOwned<ScanState>);
-    return Status::Ok();
-  }
   state->schema = &bind.source->schema();
   const idx_t columns = api.init_get_column_count(info);
   for (idx_t i = 0; i < columns; ++i) {
@@ -181,21 +167,8 @@ std::vector<VectorWriter> Writers(const ScanState& state, duckdb_data_chunk chun
   return writers;
 }
 
-Status FillNumbers(ScanState& state, duckdb_data_chunk chunk) {
-  const size_t n = std::min<size_t>(state.api->vector_size(), state.numbers->size() - state.next);
-  if (state.api->data_chunk_get_column_count(chunk) > 0) {
-    auto* out = static_cast<int64_t*>(
-        state.api->vector_get_data(state.api->data_chunk_get_vector(chunk, 0)));
-    std::copy_n(state.numbers->data() + state.next, n, out);
-  }
-  state.next += n;
-  state.api->data_chunk_set_size(chunk, n);
-  return Status::Ok();
-}
-
 // Fills one chunk; an empty one ends the scan.
 Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
-  if (state.numbers != nullptr) return FillNumbers(state, chunk);
   if (state.done) return Status::Ok();
   std::vector<VectorWriter> writers = Writers(state, chunk);
   const idx_t capacity = state.api->vector_size();

@@ -12,11 +12,18 @@ namespace kalamdb::analytics {
 
 std::string LimitParameter(size_t index) { return fmt::format("{0}{1}{0}", '\0', index); }
 
-Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params) {
+Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params,
+                                        OrderedLimit ordered) {
   std::string filled;
   Arena arena;
   for (size_t begin = sql.find('\0'); begin != std::string_view::npos; begin = sql.find('\0')) {
     const size_t end = sql.find('\0', begin + 1);
+    if (end == begin + 1) {
+      filled.append(sql.substr(0, begin))
+          .append(ordered == OrderedLimit::kSortsAll ? " + (SELECT 0)" : "");
+      sql.remove_prefix(end + 1);
+      continue;
+    }
     const std::optional<size_t> index = ParseWhole<size_t>(sql.substr(begin + 1, end - begin - 1));
     if (end == std::string_view::npos || !index || *index >= params.size())
       return InternalError("the plan names no parameter for its LIMIT");

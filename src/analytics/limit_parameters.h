@@ -2,6 +2,9 @@
 // a correlated subquery, and reads on behind the limit. Plans hold no values, so the SQL of a plan
 // has a mark for each, and every run puts a number in its place.
 //
+// For ORDER BY with a constant LIMIT, DuckDB sets aside room for 10 000 rows, which wide rows may not
+// find. So such a LIMIT ends with an empty mark, where a run can ask for a plain sort instead.
+//
 //   a mark: NUL | index of the parameter, in digits | NUL      no other part of the SQL has a NUL
 #pragma once
 
@@ -14,7 +17,10 @@
 namespace kalamdb::analytics {
 
 std::string LimitParameter(size_t index);
+inline constexpr std::string_view kEndOfOrderedLimit("\0\0", 2);
+enum class OrderedLimit : uint8_t { kKeepsFirstRows, kSortsAll };
 // Fails if a value is no number, or is negative.
-Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params);
+Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params,
+                                        OrderedLimit ordered);
 
 }  // namespace kalamdb::analytics

@@ -6,6 +6,7 @@
 
 #include "analytics/duckdb_spelling.h"
 #include "analytics/duckdb_vector.h"
+#include "analytics/listed_filter.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"
 #include "libduckdb/duckdb_callback.h"
@@ -15,7 +16,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-// So many rows are named in the statement. More come from a scan of their _seq.
+// So many rows are named in the statement. More are picked by kListedFunction.
 constexpr size_t kMaxListedRows = 32;
 
 // Calls `visit` with the readers of each chunk's columns and its number of rows.
@@ -50,6 +51,10 @@ constexpr int kRowsOfGroup = 32768;
 constexpr size_t kGroupsInMemory = 16;
 // However much memory there is: the file must stay readable when the limit is the default again.
 constexpr uint64_t kMostGroupBytes = 8 << 20;
+// Each read parses the index of all row groups of its file, and groups shrink with the memory.
+constexpr uint64_t kFileToMemoryRatio = 4;
+// A column takes some 150 KiB in a read, however few rows it has, and a write may run beside it.
+constexpr size_t kBytesPerReadColumn = 512 << 10;
 constexpr uint64_t kMostDictionaryBytes = 1 << 20;  // DuckDB's default
 
 std::string CopyStatement(const Schema& schema, const std::string& path, int rows_of_group,
@@ -58,7 +63,7 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
   bool floating = false;
   for (const uint16_t ordinal : schema.stored()) {
     const Column& column = schema.column(ordinal);
-    floating = floating || IsFloating(column.type.kind);
+    floating = floating || IsFloating(column.type.kind) || column.type.kind == TypeKind::kEmbedding;
     columns += QuoteIdentifier(column.name) + ", ";
     ids += fmt::format("{}{}: {}", ids.empty() ? "" : ", ", QuoteText(column.name), column.id);
   }
@@ -74,15 +79,15 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
 }
 
 std::string ReadStatement(const std::string& path, const Schema& schema,
-                          std::span<const int64_t> seqs) {
+                          std::span<const uint16_t> ordinals, std::span<const int64_t> seqs) {
   std::string sql = fmt::format("SELECT \"{}\"", kSeqColumn);
-  for (const uint16_t ordinal : schema.stored())
+  for (const uint16_t ordinal : ordinals)
     sql += ", " + QuoteIdentifier(schema.column(ordinal).name);
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
       QuoteText(path), kSeqColumn, seqs.front(), seqs.back());
   if (seqs.size() > kMaxListedRows) {
-    sql += fmt::format(" AND \"{0}\" IN (SELECT \"{0}\" FROM kdb_scan(0))", kSeqColumn);
+    sql += fmt::format(" AND {}(0, \"{}\")", kListedFunction, kSeqColumn);
   } else if (seqs.size() > 1) {
     sql += fmt::format(" AND \"{}\" IN ({})", kSeqColumn, fmt::join(seqs, ", "));
   }
@@ -152,44 +157,21 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
   }
 }
 
+uint64_t ParquetFiles::MostBytesOfFile() const {
+  return kFileToMemoryRatio * engine_->impl_->options.memory_limit_bytes;
+}
+
 Status ParquetFiles::Read(const std::string& path, const Schema& schema,
                           std::span<const int64_t> seqs, const StopToken* stop,
                           const RowVisitor& visit) {
   if (seqs.empty()) return {};
-  query::RunContext context;
-  context.stop = stop;
-  std::vector<Datum> slots(schema.stored().size());
   Status failed;  // of `visit`
   std::vector<bool> given(seqs.size());
-  const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
-    Arena arena;
-    return ForEachChunk(
-        api, result, [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
-          for (idx_t i = 0; i < n; ++i) {
-            KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
-            // With IN, DuckDB gives the row groups in any order.
-            const auto asked = std::ranges::lower_bound(seqs, seq.i);
-            if (asked == seqs.end() || *asked != seq.i) continue;
-            for (size_t slot = 0; slot < slots.size(); ++slot) {
-              KDB_ASSIGN_OR_RETURN(slots[slot],
-                                   ReadCell(columns[slot + 1], i,
-                                            schema.column(schema.stored()[slot]).type, &arena));
-            }
-            const auto index = static_cast<size_t>(asked - seqs.begin());
-            given[index] = true;
-            failed = visit(index, slots);
-            KDB_RETURN_IF_ERROR(failed);
-            arena.Reset();
-          }
-          return {};
-        });
-  };
-  std::vector<ScanSource> scans;
-  if (seqs.size() > kMaxListedRows) {
-    scans.emplace_back().numbers = std::make_shared<std::vector<int64_t>>(seqs.begin(), seqs.end());
-  }
   Status read =
-      engine_->impl_->Run(ReadStatement(path, schema, seqs), scans, context, nullptr, take);
+      ReadTogether({path, schema, seqs, stop}, [&](size_t index, std::span<const Datum> row) {
+        given[index] = true;
+        return failed = visit(index, row);
+      });
   if (read.code() == ErrorCode::kLimit && failed.ok() && seqs.size() > 1) {
     // The rows are too large to be in DuckDB's memory together, so each half is read by itself.
     const size_t half = seqs.size() / 2;
@@ -207,6 +189,70 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
     return read;
   }
   return StorageError(fmt::format("cannot read the segment {}: {}", path, read.message()));
+}
+
+Status ParquetFiles::ReadTogether(const Request& request, const RowVisitor& visit) {
+  const size_t memory = engine_->impl_->options.memory_limit_bytes;
+  const std::span<const uint16_t> all = request.schema.stored();
+  const size_t step = std::max<size_t>(memory / kBytesPerReadColumn, 1);
+  if (all.size() <= step) return ReadColumns(request, all, visit);
+  // The rows wait here until their last columns are read.
+  size_t bytes = request.seqs.size() * all.size() * sizeof(Datum);
+  const auto check_memory = [&] {
+    return bytes > memory / 4 && request.seqs.size() > 1 ? QueryMemoryExceeded() : Status();
+  };
+  KDB_RETURN_IF_ERROR(check_memory());
+  std::vector<Datum> cells(request.seqs.size() * all.size());
+  Arena arena;
+  for (size_t first = 0; first < all.size(); first += step) {
+    const bool is_last = first + step >= all.size();
+    const auto take = [&](size_t index, std::span<const Datum> part) {
+      const std::span<Datum> row = std::span(cells).subspan(index * all.size(), all.size());
+      std::ranges::copy(part, &row[first]);
+      if (is_last) return visit(index, row);
+      for (Datum& cell : row.subspan(first, part.size())) {
+        if (cell.null || !cell.has_bytes()) continue;
+        bytes += cell.text().size();
+        cell = Datum::Bytes(cell.kind, arena.Copy(cell.text()));
+      }
+      return check_memory();
+    };
+    KDB_RETURN_IF_ERROR(
+        ReadColumns(request, all.subspan(first, std::min(step, all.size() - first)), take));
+  }
+  return {};
+}
+
+Status ParquetFiles::ReadColumns(const Request& request, std::span<const uint16_t> ordinals,
+                                 const RowVisitor& visit) {
+  const std::span<const int64_t> seqs = request.seqs;
+  std::vector<Datum> cells(ordinals.size());
+  Arena arena;
+  const auto take_chunk = [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
+    for (idx_t i = 0; i < n; ++i) {
+      KDB_ASSIGN_OR_RETURN(const Datum seq, columns[0].Read(i, &arena));
+      // With IN, DuckDB gives the row groups in any order.
+      const auto asked = std::ranges::lower_bound(seqs, seq.i);
+      if (asked == seqs.end() || *asked != seq.i) continue;
+      for (size_t k = 0; k < cells.size(); ++k) {
+        const DataType& type = request.schema.column(ordinals[k]).type;
+        KDB_ASSIGN_OR_RETURN(cells[k], ReadCell(columns[k + 1], i, type, &arena));
+      }
+      KDB_RETURN_IF_ERROR(visit(static_cast<size_t>(asked - seqs.begin()), cells));
+      arena.Reset();
+    }
+    return {};
+  };
+  std::vector<ScanSource> scans;
+  if (seqs.size() > kMaxListedRows) {
+    scans.emplace_back().numbers = std::make_shared<std::vector<int64_t>>(seqs.begin(), seqs.end());
+  }
+  query::RunContext context;
+  context.stop = request.stop;
+  return engine_->impl_->Run(ReadStatement(request.path, request.schema, ordinals, seqs), scans,
+                             context, nullptr, [&](const DuckDbApi& api, duckdb_result* result) {
+                               return ForEachChunk(api, result, take_chunk);
+                             });
 }
 
 }  // namespace kalamdb::analytics

@@ -21,8 +21,21 @@ class ParquetFiles final : public cold::SegmentFiles {
                          const StopToken* stop) override;
   Status Read(const std::string& path, const Schema& schema, std::span<const int64_t> seqs,
               const StopToken* stop, const RowVisitor& visit) override;
+  [[nodiscard]] uint64_t MostBytesOfFile() const override;
 
  private:
+  struct Request {
+    const std::string& path;
+    const Schema& schema;
+    std::span<const int64_t> seqs;
+    const StopToken* stop;
+  };
+  // Reads whole rows, in as many statements as their columns need. kLimit: ask for fewer rows.
+  Status ReadTogether(const Request& request, const RowVisitor& visit);
+  // One statement; `visit` gets only these columns.
+  Status ReadColumns(const Request& request, std::span<const uint16_t> ordinals,
+                     const RowVisitor& visit);
+
   DuckDbEngine* const engine_;
   const query::Sources* const sources_;
 };

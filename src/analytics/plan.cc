@@ -126,12 +126,16 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
   KDB_ASSIGN_OR_RETURN(
-      std::vector<ScanSource> scans,
+      const std::vector<ScanSource> scans,
       ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
-  KDB_ASSIGN_OR_RETURN(const std::string sql, FillLimitParameters(statement_.sql, context.params));
-  KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
-                       ExpandColdScans(sql, std::move(scans), engine_->sources, context,
-                                       engine_->options.memory_limit_bytes));
+  const auto expand = [&](OrderedLimit ordered) -> Result<ExpandedStatement> {
+    KDB_ASSIGN_OR_RETURN(const std::string sql,
+                         FillLimitParameters(statement_.sql, context.params, ordered));
+    return ExpandColdScans(sql, scans, engine_->sources, context,
+                           engine_->options.memory_limit_bytes);
+  };
+  KDB_ASSIGN_OR_RETURN(ExpandedStatement expanded, expand(OrderedLimit::kKeepsFirstRows));
+  bool may_sort_all = statement_.sql.find(kEndOfOrderedLimit) != std::string::npos;
   bool began = false;
   const auto bind = [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
     return BindValues(api, prepared, context);
@@ -143,9 +147,12 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
     const uint64_t ended_before = engine_->runs_ended;
     const auto start = std::chrono::steady_clock::now();
     Status status = engine_->Run(expanded.sql, expanded.scans, context, bind, take);
-    const bool may_repeat = status.reason() == Reason::kQueryMemory && !began && runs < kMostRuns &&
+    const bool may_repeat = status.reason() == Reason::kQueryMemory && !began &&
                             std::chrono::steady_clock::now() - start <= kLongestRepeatedRun;
-    if (!may_repeat || !engine_->AwaitOthers(ended_before)) return status;
+    if (!may_repeat) return status;
+    if (runs < kMostRuns && engine_->AwaitOthers(ended_before)) continue;
+    if (!std::exchange(may_sort_all, false)) return status;
+    KDB_ASSIGN_OR_RETURN(expanded, expand(OrderedLimit::kSortsAll));
   }
 }
 

@@ -111,6 +111,7 @@ class SqlWriter {
   Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
   Status WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
+  Result<std::string> WriteRowCount(const sql::Expr& e, int64_t for_null, const Scope& scope);
 
   // --- FROM
   Status WriteFrom(const sql::Select& select, Scope* scope, std::string* sql, TableCount* tables);

@@ -21,7 +21,7 @@ struct ScanSource {
   // Some rows of the table were in segments when the statement was written: its conditions are in
   // the SQL too.
   bool cold = false;
-  // Instead of a table: one column of numbers, called _seq.
+  // Instead of a table: ascending values of _seq, for kListedFunction.
   std::shared_ptr<const std::vector<int64_t>> numbers;
   // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has. Its error ends the run.
   std::function<Status(size_t rows, size_t bytes)> check_chunk;

@@ -4,7 +4,6 @@
 #include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
 #include "analytics/evaluated_calls.h"
-#include "analytics/limit_parameters.h"
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
 #include "scan/ranking.h"
@@ -545,41 +544,6 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
       *sql += key;
     }
     *sql += Direction(item);
-  }
-  return Status::Ok();
-}
-
-Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql) {
-  for (const auto& [word, expr] :
-       {std::pair{" LIMIT ", &select.limit}, {" OFFSET ", &select.offset}}) {
-    if (*expr == nullptr) continue;
-    // DuckDB adds the two in a correlated subquery, and gives no rows if that overflows.
-    const sql::Expr* bare = expr->get();
-    while (bare->kind == sql::ExprKind::kCast && bare->type.kind == TypeKind::kBigInt)
-      bare = bare->args[0].get();
-    if (bare->whole_number() > kMostRows) {
-      *sql += fmt::format("{}{}", word, kMostRows);
-      continue;
-    }
-    const sql::Expr* param = bare;
-    while (param->kind == sql::ExprKind::kCast && IsInteger(param->type.kind))
-      param = param->args[0].get();
-    if (const auto index = static_cast<size_t>(param->number - 1);
-        param->kind == sql::ExprKind::kParam && index < options_.params.size() &&
-        !options_.params[index].null()) {
-      *sql += word + LimitParameter(index);
-      continue;
-    }
-    // No columns here: only what surrounds the query.
-    KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(**expr, scope));
-    if (bare->whole_number() >= 0) {
-      *sql += word + count.sql;
-      continue;
-    }
-    // NULL means no limit, or no offset.
-    *sql += fmt::format("{}least(coalesce({}, {}), {})", word,
-                        Cast(count, DataType::Of(TypeKind::kBigInt), false).sql,
-                        expr == &select.limit ? kMostRows : 0, kMostRows);
   }
   return Status::Ok();
 }

@@ -88,6 +88,7 @@ Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> seg
                                                         const std::string& scope,
                                                         const storage::Snapshot& snapshot) const {
   std::vector<Group> groups;
+  uint64_t group_bytes = 0;  // of the last group
   int64_t after = 0;
   for (Segment& segment : segments) {
     uint64_t superseded = 0;
@@ -97,12 +98,16 @@ Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> seg
           return Status();
         }));
     const uint64_t left = segment.rows - std::min(segment.rows, superseded);
-    if (groups.empty() || groups.back().rows + left > kRowsPerSegment) {
+    const uint64_t bytes = left == 0 ? 0 : segment.bytes * left / segment.rows;
+    if (groups.empty() || groups.back().rows + left > kRowsPerSegment ||
+        group_bytes + bytes > deps_.files->MostBytesOfFile()) {
+      group_bytes = 0;
       groups.emplace_back().marks_after = after;
     }
     after = segment.until;
     Group& group = groups.back();
     group.rows += left;
+    group_bytes += bytes;
     group.superseded += superseded;
     group.segments.push_back(std::move(segment));
   }

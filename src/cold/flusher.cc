@@ -32,6 +32,15 @@ void Skip(std::string_view owner, const Status& failure, Flushed* flushed) {
   flushed->first_failure = {failure.code(), whose + std::string(failure.message())};
 }
 
+storage::RowRange SeqRange(std::string_view scope, int64_t after, int64_t until) {
+  storage::RowRange range;
+  range.prefix = range.lower = range.upper = scope;
+  storage::AppendSeqKey(&range.lower, after + 1);
+  storage::AppendSeqKey(&range.upper, until + 1);
+  range.by_seq = true;
+  return range;
+}
+
 }  // namespace
 
 Result<Flusher::Pending> Flusher::FindPending(const storage::Snapshot* snapshot,
@@ -79,13 +88,24 @@ Status Flusher::ForEachPart(
 
 Result<bool> Flusher::HasRows(const storage::SnapshotPtr& snapshot, std::string_view scope,
                               int64_t after, int64_t until) const {
-  storage::RowRange range;
-  range.prefix = range.lower = range.upper = scope;
-  storage::AppendSeqKey(&range.lower, after + 1);
-  storage::AppendSeqKey(&range.upper, until + 1);
-  range.by_seq = true;
   WorkMeter work(nullptr);
-  return storage::RowWalk(*deps_.store, std::move(range), snapshot, &work).Next();
+  return storage::RowWalk(*deps_.store, SeqRange(scope, after, until), snapshot, &work).Next();
+}
+
+Result<uint64_t> Flusher::RowsOfNextFile(const storage::SnapshotPtr& snapshot,
+                                         std::string_view scope, int64_t after,
+                                         int64_t until) const {
+  constexpr uint64_t kSampledRows = 256;
+  WorkMeter work(nullptr);
+  storage::RowWalk walk(*deps_.store, SeqRange(scope, after, until), snapshot, &work);
+  uint64_t rows = 0, bytes = 0;
+  for (; rows < kSampledRows; ++rows) {
+    KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
+    if (!found) break;
+    bytes += walk.row().size();
+  }
+  if (bytes == 0) return kRowsPerSegment;
+  return std::max<uint64_t>(deps_.files->MostBytesOfFile() / (bytes / rows), 1);
 }
 
 void Flusher::Discard(std::span<const NewSegment> files) const {
@@ -183,9 +203,14 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
   std::vector<NewSegment> written;
   const auto write_all = [&]() -> Status {
     while (true) {
-      KDB_ASSIGN_OR_RETURN(const Pending pending,
+      KDB_ASSIGN_OR_RETURN(Pending pending,
                            FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
       if (pending.rows == 0) return {};
+      KDB_ASSIGN_OR_RETURN(const uint64_t most,
+                           RowsOfNextFile(snapshot, part.scope, after, pending.last_seq));
+      if (most < pending.rows) {
+        KDB_ASSIGN_OR_RETURN(pending, FindPending(snapshot.get(), part.scope, after, most));
+      }
       const RowsToWrite rows{table, part.owner, snapshot, after, pending.last_seq};
       after = pending.last_seq;
       KDB_ASSIGN_OR_RETURN(const bool some, HasRows(snapshot, part.scope, rows.after, rows.until));

@@ -31,6 +31,9 @@ class SegmentFiles {
   virtual Result<uint64_t> Write(const RowsToWrite& rows, const std::string& path,
                                  const StopToken* stop) = 0;
 
+  // A file should have about this size at most, so that a read of it fits into the memory.
+  [[nodiscard]] virtual uint64_t MostBytesOfFile() const = 0;
+
   // Gets the index of a _seq that was asked for, and the stored columns of its row.
   using RowVisitor = std::function<Status(size_t index, std::span<const Datum> slots)>;
   // Reads the rows with the given `seqs`, which are ascending, and visits them in any order.

@@ -1,11 +1,13 @@
 """Tables with many columns or long vectors go to files and come back, also with the least memory budget."""
+import base64
 import json
+import os
 import random
 import unittest
 
 from kalamdb import GENEROUS
 from pgwire import PgServer
-from test_history import compact, flush
+from test_history import compact, flush, segments
 from test_jobs import ended, job_of
 
 
@@ -27,8 +29,30 @@ class LeastBudget(unittest.TestCase):
         return rows
 
     def test_many_columns_of_text(self):
-        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, %s)" % ", ".join("c%d TEXT" % i for i in range(30)))
-        self.check_files(lambda half: self.root.sql("INSERT INTO t VALUES (%d, %s)" % (half, ", ".join("'v%d'" % i for i in range(30)))))
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, %s)" % ", ".join("c%d TEXT" % i for i in range(60)))
+
+        def insert(half):
+            for row in range(200 * half, 200 * half + 200):
+                self.root.sql("INSERT INTO t VALUES (%d, %s)" % (row, ", ".join("'row %d, column %d'" % (row, i) if (row + i) % 7 else "NULL" for i in range(60))))
+        rows = self.check_files(insert)
+        self.assertEqual(self.root.rows("SELECT * FROM t WHERE id = 7"), [rows[7]])
+        self.root.sql("DELETE FROM t WHERE id % 5 = 0")
+        self.assertEqual(self.root.rows("SELECT * FROM t ORDER BY id"), [row for i, row in enumerate(rows) if i % 5])
+
+    def test_the_first_rows_of_a_wide_join(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, %s)" % ", ".join("c%d TEXT" % i for i in range(20)))
+        self.root.sql("INSERT INTO t (id, c0) VALUES (1, 'c'), (2, 'b'), (3, 'a')")
+        for limit, params in (("2", []), ("$1", [2])):
+            rows = self.root.rows("SELECT t.* FROM t JOIN t u ON u.id = t.id ORDER BY t.c0 LIMIT %s OFFSET 1" % limit, params)
+            self.assertEqual([row[0] for row in rows], [2, 1])
+
+    def test_files_stay_small_enough_to_be_read(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, v TEXT)")
+        for i in range(700):
+            self.root.sql("INSERT INTO t VALUES ($1, $2)", [i, base64.b64encode(os.urandom(45000)).decode()])
+        self.assertIn("(700 rows, 2 files)", flush(self.root, "default.t"))
+        compact(self.root, "default.t")
+        self.assertEqual(len(segments(self.server)), 2)
 
     def test_long_vectors_among_nulls(self):
         self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, a EMBEDDING(1536), b EMBEDDING(8192))")
@@ -53,6 +77,9 @@ class LeastBudget(unittest.TestCase):
     def test_vectors_with_either_zero_are_one_value(self):
         self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, e EMBEDDING(2)); INSERT INTO t VALUES (1, '[0, 1]'), (2, '[-0.0, 1]'), (3, '[1, 0]')")
         self.assertEqual(self.root.value("SELECT count(DISTINCT e) FROM t"), "2")
+        rows = repr(self.root.rows("SELECT e FROM t ORDER BY id"))
+        flush(self.root, "default.t")
+        self.assertEqual(repr(self.root.rows("SELECT e FROM t ORDER BY id")), rows)
 
 
 if __name__ == "__main__":

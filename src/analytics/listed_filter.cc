@@ -1,4 +1,4 @@
-#include "analytics/superseded_filter.h"
+#include "analytics/listed_filter.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-void AreSuperseded(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
+void AreListed(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector output) {
   AnswerForRun(info, [&](AnalyticalRun& run) {
     const DuckDbApi& api = CallbackApi();
     const auto argument = [&](idx_t i) {
@@ -32,9 +32,8 @@ void AreSuperseded(duckdb_function_info info, duckdb_data_chunk input, duckdb_ve
 
 }  // namespace
 
-Status RegisterSuperseded(DuckDbDatabase* database, duckdb_connection connection) {
-  Registration function(database->api(), kSupersededFunction.data(), DUCKDB_TYPE_BOOLEAN,
-                        AreSuperseded);
+Status RegisterListed(DuckDbDatabase* database, duckdb_connection connection) {
+  Registration function(database->api(), kListedFunction.data(), DUCKDB_TYPE_BOOLEAN, AreListed);
   function.Parameter(DUCKDB_TYPE_BIGINT).Parameter(DUCKDB_TYPE_BIGINT).OfRun(database);
   // So that DuckDB calls it only for rows, and does not move it into the reader of the file.
   database->api().scalar_function_set_volatile(function.get());

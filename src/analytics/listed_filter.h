@@ -1,0 +1,16 @@
+// kdb_listed(n, _seq): whether a row of a Parquet file is among the sorted
+// ScanSource::numbers of scan n, such as the superseded rows. A join with these numbers would need
+// a hash table, which does not fit into a small memory budget.
+#pragma once
+
+#include <string_view>
+
+#include "analytics/duckdb_database.h"
+
+namespace kalamdb::analytics {
+
+inline constexpr std::string_view kListedFunction = "kdb_listed";
+
+Status RegisterListed(DuckDbDatabase* database, duckdb_connection connection);
+
+}  // namespace kalamdb::analytics

@@ -1,0 +1,54 @@
+// LIMIT and OFFSET.
+#include <fmt/format.h>
+
+#include "analytics/casts.h"
+#include "analytics/limit_parameters.h"
+#include "analytics/planning_size.h"
+#include "analytics/sql_writer.h"
+
+namespace kalamdb::analytics {
+namespace {
+
+bool MayBeCorrelated(const Scope& around) {
+  return !around.relations.empty() || (around.parent != nullptr && MayBeCorrelated(*around.parent));
+}
+
+}  // namespace
+
+Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql) {
+  if (select.limit != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.limit, kMostRows, scope));
+    *sql += " LIMIT " + count;
+    // DuckDB takes only a constant in a correlated subquery.
+    if (!select.order_by.empty() && !MayBeCorrelated(scope)) *sql += kEndOfOrderedLimit;
+  }
+  if (select.offset != nullptr) {
+    KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.offset, 0, scope));
+    *sql += " OFFSET " + count;
+  }
+  return Status::Ok();
+}
+
+Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_null,
+                                             const Scope& scope) {
+  // DuckDB adds the two in a correlated subquery, and gives no rows if that overflows.
+  const sql::Expr* bare = &e;
+  while (bare->kind == sql::ExprKind::kCast && bare->type.kind == TypeKind::kBigInt)
+    bare = bare->args[0].get();
+  if (bare->whole_number() > kMostRows) return fmt::to_string(kMostRows);
+  const sql::Expr* param = bare;
+  while (param->kind == sql::ExprKind::kCast && IsInteger(param->type.kind))
+    param = param->args[0].get();
+  if (const auto index = static_cast<size_t>(param->number - 1);
+      param->kind == sql::ExprKind::kParam && index < options_.params.size() &&
+      !options_.params[index].null()) {
+    return LimitParameter(index);
+  }
+  // No columns here: only what surrounds the query.
+  KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(e, scope));
+  if (bare->whole_number() >= 0) return std::move(count.sql);
+  return fmt::format("least(coalesce({}, {}), {})",
+                     Cast(count, DataType::Of(TypeKind::kBigInt), false).sql, for_null, kMostRows);
+}
+
+}  // namespace kalamdb::analytics
