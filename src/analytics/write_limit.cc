@@ -19,8 +19,9 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
   if (select.limit != nullptr) {
     KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.limit, kMostRows, scope));
     *sql += " LIMIT " + count;
-    // DuckDB takes only a constant in a correlated subquery.
-    if (!select.order_by.empty() && !MayBeCorrelated(scope)) *sql += kEndOfOrderedLimit;
+    // DuckDB takes only a constant in a correlated subquery and after a set operation.
+    if (!select.order_by.empty() && select.set_op == sql::SetOp::kNone && !MayBeCorrelated(scope))
+      *sql += kEndOfOrderedLimit;
   }
   if (select.offset != nullptr) {
     KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.offset, 0, scope));

@@ -16,6 +16,7 @@
 #include "shard/shard_map.h"
 #include "storage/keys.h"
 #include "storage/row_walk.h"
+#include "types/row_codec.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -92,20 +93,27 @@ Result<bool> Flusher::HasRows(const storage::SnapshotPtr& snapshot, std::string_
   return storage::RowWalk(*deps_.store, SeqRange(scope, after, until), snapshot, &work).Next();
 }
 
-Result<uint64_t> Flusher::RowsOfNextFile(const storage::SnapshotPtr& snapshot,
-                                         std::string_view scope, int64_t after,
-                                         int64_t until) const {
+Result<std::optional<int64_t>> Flusher::EndOfNextFile(const storage::SnapshotPtr& snapshot,
+                                                      std::string_view scope,
+                                                      const Pending& pending,
+                                                      const StopToken& stop) const {
   constexpr uint64_t kSampledRows = 256;
-  WorkMeter work(nullptr);
-  storage::RowWalk walk(*deps_.store, SeqRange(scope, after, until), snapshot, &work);
+  const uint64_t most_bytes = deps_.files->MostBytesOfFile();
+  WorkMeter work(&stop);
+  storage::RowWalk walk(*deps_.store, SeqRange(scope, pending.first_seq - 1, pending.last_seq),
+                        snapshot, &work);
   uint64_t rows = 0, bytes = 0;
-  for (; rows < kSampledRows; ++rows) {
+  // Most tables are far below the limit, and their first rows show that.
+  while (rows != kSampledRows || bytes / rows * pending.rows > most_bytes) {
     KDB_ASSIGN_OR_RETURN(const bool found, walk.Next());
     if (!found) break;
+    ++rows;
     bytes += walk.row().size();
+    if (bytes < most_bytes) continue;
+    KDB_ASSIGN_OR_RETURN(const RowView last, RowView::Parse(walk.row()));
+    return std::optional(last.seq());
   }
-  if (bytes == 0) return kRowsPerSegment;
-  return std::max<uint64_t>(deps_.files->MostBytesOfFile() / (bytes / rows), 1);
+  return rows == 0 ? std::nullopt : std::optional(pending.last_seq);
 }
 
 void Flusher::Discard(std::span<const NewSegment> files) const {
@@ -203,19 +211,15 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
   std::vector<NewSegment> written;
   const auto write_all = [&]() -> Status {
     while (true) {
-      KDB_ASSIGN_OR_RETURN(Pending pending,
+      KDB_ASSIGN_OR_RETURN(const Pending pending,
                            FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
       if (pending.rows == 0) return {};
-      KDB_ASSIGN_OR_RETURN(const uint64_t most,
-                           RowsOfNextFile(snapshot, part.scope, after, pending.last_seq));
-      if (most < pending.rows) {
-        KDB_ASSIGN_OR_RETURN(pending, FindPending(snapshot.get(), part.scope, after, most));
-      }
-      const RowsToWrite rows{table, part.owner, snapshot, after, pending.last_seq};
-      after = pending.last_seq;
-      KDB_ASSIGN_OR_RETURN(const bool some, HasRows(snapshot, part.scope, rows.after, rows.until));
-      if (!some && written.empty()) RememberTombstones(part.scope, pending);
-      if (!some) continue;
+      KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
+                           EndOfNextFile(snapshot, part.scope, pending, stop));
+      const RowsToWrite rows{table, part.owner, snapshot, after, end.value_or(pending.last_seq)};
+      after = rows.until;
+      if (!end && written.empty()) RememberTombstones(part.scope, pending);
+      if (!end) continue;
       KDB_ASSIGN_OR_RETURN(Segment segment, WriteSegment(deps_, rows, number++, stop));
       written.push_back({std::string(part.scope), part.owner, std::move(segment)});
     }

@@ -77,9 +77,10 @@ class Flusher {
 
   Result<Pending> FindPending(const storage::Snapshot* snapshot, std::string_view scope,
                               int64_t after, uint64_t most) const;
-  // How many rows of this range fit into one file, judged by the first of them.
-  Result<uint64_t> RowsOfNextFile(const storage::SnapshotPtr& snapshot, std::string_view scope,
-                                  int64_t after, int64_t until) const;
+  // The last _seq of `pending` that the next file takes; nothing: there are only tombstones.
+  Result<std::optional<int64_t>> EndOfNextFile(const storage::SnapshotPtr& snapshot,
+                                               std::string_view scope, const Pending& pending,
+                                               const StopToken& stop) const;
   // Whether the part has a row, and not only tombstones, with after < _seq <= until.
   Result<bool> HasRows(const storage::SnapshotPtr& snapshot, std::string_view scope, int64_t after,
                        int64_t until) const;

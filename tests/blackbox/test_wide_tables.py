@@ -54,6 +54,14 @@ class LeastBudget(unittest.TestCase):
         compact(self.root, "default.t")
         self.assertEqual(len(segments(self.server)), 2)
 
+    def test_deleted_rows_take_no_room_in_a_file(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, v TEXT)")
+        for i in range(1, 11):
+            self.root.sql("INSERT INTO t (id) SELECT $1::int + g FROM generate_series(1, 400) g(g)", [1000 * i])
+            self.root.sql("DELETE FROM t WHERE id > 1000")
+            self.root.sql("INSERT INTO t VALUES ($1, repeat('x', 60000))", [i])
+        self.assertIn("(10 rows, 1 files)", flush(self.root, "default.t"))
+
     def test_long_vectors_among_nulls(self):
         self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, a EMBEDDING(1536), b EMBEDDING(8192))")
         numbers = random.Random(1)
