@@ -77,8 +77,8 @@ Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope) 
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
   if (IsVolatile(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
   const Fragment& value = args[0];
-  std::string sql = fmt::format("nullif({}, {})", AsBranch(value), AsBranch(args[1]));
-  sql = OfBranches(operands.Wrap(std::move(sql)), value.type);
+  std::string sql = fmt::format("nullif({}, {})", value.sql, args[1].sql);
+  sql = operands.Wrap(std::move(sql));
   if (value.interval) return Fragment::Interval(std::move(sql));
   if (known && !value.Is(TypeKind::kList)) return WithType(std::move(sql), **known);
   return Fragment::Of(std::move(sql), value.type);
@@ -98,13 +98,7 @@ Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& f
   if (e.name == "nullif") return WriteNullIf(e, std::move(args), scope);
   if (function.result.unifies()) {
     Unify(asts, &args);
-    KDB_ASSIGN_OR_RETURN(const std::optional<DataType> common, CastToCommonType(asts, &args));
-    if (common && common->kind == TypeKind::kEmbedding) {
-      std::vector<std::string> branches;
-      for (const Fragment& arg : args) branches.push_back(AsBranch(arg));
-      KDB_ASSIGN_OR_RETURN(std::string sql, ExpandTemplate(e.name, function.duckdb, branches));
-      return Fragment::Of(OfBranches(std::move(sql), common), common);
-    }
+    KDB_RETURN_IF_ERROR(CastToCommonType(asts, &args).status());
   }
   std::optional<DataType> type;
   if (function.result.of_argument() && !args.empty()) {

@@ -44,9 +44,13 @@ Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast) {
   const bool from_number = arg.type && IsNumeric(arg.type->kind);
   const bool from_bool = arg.Is(TypeKind::kBoolean);
   const bool from_null = arg.Is(TypeKind::kNull);
+  if (to.kind == TypeKind::kEmbedding && !from_null && arg.type != to) {
+    // The cast to an array checks the number of elements.
+    out.sql = fmt::format("CAST({}({} AS FLOAT[{}]) AS FLOAT[])", word, arg.sql, to.dimension);
+    return out;
+  }
   // What DuckDB does as we do; everything else is done by our own conversion.
-  bool plain = from_null || (same_form && !IsFloating(to.kind)) || to.kind == TypeKind::kDecimal ||
-               to.kind == TypeKind::kEmbedding;
+  bool plain = from_null || (same_form && !IsFloating(to.kind)) || to.kind == TypeKind::kDecimal;
   if (to.kind == TypeKind::kJson) plain = from_null || arg.Is(TypeKind::kJson);
   if (IsInteger(to.kind)) plain = plain || from_number;
   if (IsFloating(to.kind)) {
@@ -63,7 +67,7 @@ Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast) {
       !(from_number && !IsFloating(arg.type->kind))) {
     // The number of a request is the decimal that was written; others keep the digits of their
     // type.
-    std::string value = arg.sql;
+    std::string value = AsArgument(arg);
     if (arg.parameter && IsFloating(arg.type->kind)) {
       value = fmt::format("{}({})", FindEvaluatedCast(TypeKind::kText, false)->function, value);
     }
@@ -79,7 +83,7 @@ Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast) {
   if (cast == nullptr) {
     native();
   } else {
-    out.sql = fmt::format("{}({})", cast->function, ForAnything(arg.sql));
+    out.sql = fmt::format("{}({})", cast->function, ForAnything(AsArgument(arg)));
   }
   return out;
 }

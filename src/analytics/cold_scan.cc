@@ -29,6 +29,7 @@ bool Widens(const DataType& from, const DataType& to) {
   if (from.kind == to.kind && from.kind == TypeKind::kDecimal) {
     return from.scale == to.scale && from.precision <= to.precision;
   }
+  if (from.kind == TypeKind::kEmbedding) return from == to;
   if (DuckDbTypeName(from) == DuckDbTypeName(to)) return true;
   return IsInteger(from.kind) && IsInteger(to.kind) && IsWidening(from, to);
 }
@@ -66,8 +67,7 @@ Result<std::optional<std::string>> ColumnsOf(const catalog::TableInfo& table,
       value = Constant(added.Column(i), column.type);
     } else if (Widens(written.column(*then).type, column.type)) {
       value = QuoteIdentifier(written.column(*then).name);
-      const bool list = column.type.kind == TypeKind::kEmbedding;
-      if (list || DuckDbTypeName(written.column(*then).type) != DuckDbTypeName(column.type)) {
+      if (DuckDbTypeName(written.column(*then).type) != DuckDbTypeName(column.type)) {
         value = fmt::format("CAST({} AS {})", *value, DuckDbTypeName(column.type));
       }
     }

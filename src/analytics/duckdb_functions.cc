@@ -135,8 +135,8 @@ Result<VectorType> ArgumentType(const DuckDbApi& api, duckdb_logical_type type) 
 
 // The row engine has neither arrays nor rows, and reads them as JSON.
 bool IsNested(const VectorType& type) {
-  return type.id == DUCKDB_TYPE_STRUCT || type.id == DUCKDB_TYPE_MAP ||
-         ReadType(type).kind == TypeKind::kList;
+  return type.dimension == 0 && (type.id == DUCKDB_TYPE_STRUCT || type.id == DUCKDB_TYPE_MAP ||
+                                 type.id == DUCKDB_TYPE_LIST);
 }
 
 // One call in a statement. What it computes is built when the first values come: they bring their

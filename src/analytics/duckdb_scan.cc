@@ -25,10 +25,6 @@ constexpr size_t kMaxChunkBytes = 1 << 20;
 // holds whole chunks. Queries keep kMaxChunkBytes: each chunk of one row counts as kept (KeepText).
 constexpr size_t kChunksInMemory = 64;
 
-EmbeddingForm FormOf(const ScanSource& source) {
-  return source.check_chunk ? EmbeddingForm::kList : EmbeddingForm::kArray;
-}
-
 struct ScanBind {
   const DuckDbApi* api;
   AnalyticalRun* run;
@@ -120,7 +116,7 @@ Status BindScan(const DuckDbDatabase& database, duckdb_bind_info info) {
   }
   const ScanSource& source = run->scans[static_cast<size_t>(index)];
   for (const Column& column : source.schema().columns()) {
-    DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type, FormOf(source)));
+    DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type));
     api.bind_add_result_column(info, column.name.c_str(), type.get());
   }
   if (source.lookup.table != nullptr && source.spec.path.kind == query::AccessPath::Kind::kPoint) {
@@ -161,8 +157,7 @@ std::vector<VectorWriter> Writers(const ScanState& state, duckdb_data_chunk chun
     const idx_t ordinal = state.columns[i];
     const DataType type = ordinal < state.schema->size() ? state.schema->column(ordinal).type
                                                          : DataType::Of(TypeKind::kBigInt);
-    writers.emplace_back(*state.api, type, state.api->data_chunk_get_vector(chunk, i),
-                         FormOf(*state.source));
+    writers.emplace_back(*state.api, type, state.api->data_chunk_get_vector(chunk, i));
   }
   return writers;
 }
@@ -190,13 +185,7 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
       for (size_t i = 0; i < writers.size(); ++i) {
         if (state.columns[i] >= state.schema->size()) continue;
         const Datum value = row.Column(state.columns[i]);
-        // In an array, a NULL takes the room of all dimensions too.
-        const DataType& type = state.schema->column(state.columns[i]).type;
-        if (type.kind == TypeKind::kEmbedding && FormOf(*state.source) == EmbeddingForm::kArray) {
-          bytes += type.dimension * sizeof(float);
-        } else if (value.has_bytes()) {
-          bytes += value.text().size();
-        }
+        if (value.has_bytes()) bytes += value.text().size();
         writers[i].Write(n, value);
       }
     } else {

@@ -36,7 +36,7 @@ std::string DuckDbTypeName(const DataType& type) {
     case TypeKind::kDecimal:
       return fmt::format("DECIMAL({},{})", type.precision, type.scale);
     case TypeKind::kEmbedding:
-      return fmt::format("FLOAT[{}]", type.dimension);
+      return "FLOAT[]";
     default:
       return "VARCHAR";
   }

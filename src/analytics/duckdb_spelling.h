@@ -7,7 +7,7 @@
 
 namespace kalamdb::analytics {
 
-// "DECIMAL(10,2)", "VARCHAR", "FLOAT[3]": what DuckDB calls a type of ours.
+// "DECIMAL(10,2)", "VARCHAR", "FLOAT[]": what DuckDB calls a type of ours.
 std::string DuckDbTypeName(const DataType& type);
 // CAST('2024-02-29' AS DATE): a value that is not null, as a text that DuckDB reads.
 std::string DuckDbConstant(const Datum& value, const DataType& type);

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
+#include "base/whole_number.h"
 #include "types/convert.h"
 #include "types/json_cell.h"
 
@@ -72,17 +73,21 @@ duckdb_type PlainDuckDbType(TypeKind kind) {
   }
 }
 
-duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type, EmbeddingForm form) {
+duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type) {
   if (type.kind == TypeKind::kDecimal) return api.create_decimal_type(type.precision, type.scale);
   if (type.kind == TypeKind::kEmbedding) {
     DuckDbType element(api.destroy_logical_type, api.create_logical_type(DUCKDB_TYPE_FLOAT));
-    return form == EmbeddingForm::kList ? api.create_list_type(element.get())
-                                        : api.create_array_type(element.get(), type.dimension);
+    return api.create_list_type(element.get());
   }
   return api.create_logical_type(PlainDuckDbType(type.kind));
 }
 
-Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type) {
+static bool IsListOfFloats(const VectorType& type) {
+  return type.id == DUCKDB_TYPE_LIST && type.children[0].id == DUCKDB_TYPE_FLOAT;
+}
+
+Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type,
+                                const DataType& known) {
   VectorType t;
   t.id = api.get_type_id(type);
   auto add_child = [&](duckdb_logical_type child) -> Status {
@@ -109,10 +114,7 @@ Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type) 
     }
     case DUCKDB_TYPE_LIST:
       KDB_RETURN_IF_ERROR(add_child(api.list_type_child_type(type)));
-      return t;
-    case DUCKDB_TYPE_ARRAY:
-      t.array_size = api.array_type_array_size(type);
-      KDB_RETURN_IF_ERROR(add_child(api.array_type_child_type(type)));
+      if (known.kind == TypeKind::kEmbedding && IsListOfFloats(t)) t.dimension = known.dimension;
       return t;
     case DUCKDB_TYPE_MAP:
       KDB_RETURN_IF_ERROR(add_child(api.map_type_key_type(type)));
@@ -125,8 +127,13 @@ Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type) 
         api.free(name);
         KDB_RETURN_IF_ERROR(add_child(api.struct_type_child_type(type, i)));
       }
+      if (t.names.size() == 1 && t.names[0].starts_with(kEmbeddingField) &&
+          IsListOfFloats(t.children[0])) {
+        t.dimension = ParseWhole<uint16_t>(t.names[0].substr(kEmbeddingField.size())).value_or(0);
+      }
       return t;
     case DUCKDB_TYPE_BIT:
+    case DUCKDB_TYPE_ARRAY:
     case DUCKDB_TYPE_UNION:
     case DUCKDB_TYPE_BIGNUM:
     case DUCKDB_TYPE_ANY:
@@ -138,6 +145,7 @@ Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type) 
 }
 
 DataType ReadType(const VectorType& type) {
+  if (type.dimension != 0) return DataType::Embedding(type.dimension);
   switch (type.id) {
     case DUCKDB_TYPE_BOOLEAN:
       return DataType::Of(TypeKind::kBoolean);
@@ -176,11 +184,6 @@ DataType ReadType(const VectorType& type) {
       return DataType::Decimal(type.width, type.scale);
     case DUCKDB_TYPE_LIST:
       return DataType::ListOf(ReadType(type.children[0]));
-    case DUCKDB_TYPE_ARRAY:
-      if (type.children[0].id == DUCKDB_TYPE_FLOAT && type.array_size <= kMaxEmbeddingDimension) {
-        return DataType::Embedding(static_cast<uint16_t>(type.array_size));
-      }
-      return DataType::ListOf(ReadType(type.children[0]));
     default:
       return DataType::Of(TypeKind::kText);
   }
@@ -209,9 +212,6 @@ VectorReader::VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_
     case DUCKDB_TYPE_LIST:
       children_.emplace_back(api, type.children[0], api.list_vector_get_child(vector), form);
       break;
-    case DUCKDB_TYPE_ARRAY:
-      children_.emplace_back(api, type.children[0], api.array_vector_get_child(vector), form);
-      break;
     case DUCKDB_TYPE_MAP: {
       // A map is a list of structs of key and value.
       duckdb_vector entries = api.list_vector_get_child(vector);
@@ -231,12 +231,19 @@ VectorReader::VectorReader(const DuckDbApi& api, const VectorType& type, duckdb_
   }
 }
 
-Result<Datum> VectorReader::ReadFloats(uint64_t begin, uint64_t size) const {
-  // The place of a NULL element holds whatever an earlier query left in that memory.
-  for (uint64_t i = 0; validity_ != nullptr && i < size; ++i) {
-    if (IsNull(begin + i)) return ExecutionError("An EMBEDDING cannot hold NULL");
+Result<Datum> VectorReader::ReadEmbedding(uint64_t row, uint64_t dimension) const {
+  if (IsNull(row)) return Datum::Null(TypeKind::kEmbedding);
+  if (type_->id == DUCKDB_TYPE_STRUCT) return children_[0].ReadEmbedding(row, dimension);
+  const auto [begin, size] = At<duckdb_list_entry>(row);
+  if (size != dimension) {
+    return ExecutionError(fmt::format("An EMBEDDING({}) cannot hold {} numbers", dimension, size));
   }
-  const std::span numbers(static_cast<const float*>(data_) + begin, size);
+  const VectorReader& elements = children_[0];
+  // The place of a NULL element holds whatever an earlier query left in that memory.
+  for (uint64_t i = 0; elements.validity_ != nullptr && i < size; ++i) {
+    if (elements.IsNull(begin + i)) return ExecutionError("An EMBEDDING cannot hold NULL");
+  }
+  const std::span numbers(static_cast<const float*>(elements.data_) + begin, size);
   // DuckDB's cast of a list lets them in.
   if (!std::ranges::all_of(numbers, [](float number) { return std::isfinite(number); }))
     return ExecutionError("The numbers of an EMBEDDING must be finite");
@@ -244,16 +251,8 @@ Result<Datum> VectorReader::ReadFloats(uint64_t begin, uint64_t size) const {
                       {reinterpret_cast<const char*>(numbers.data()), numbers.size_bytes()});
 }
 
-Result<Datum> VectorReader::ReadEmbeddingList(uint64_t row, uint64_t dimension) const {
-  if (IsNull(row)) return Datum::Null(TypeKind::kEmbedding);
-  if (type_->id != DUCKDB_TYPE_LIST || type_->children[0].id != DUCKDB_TYPE_FLOAT ||
-      At<duckdb_list_entry>(row).length != dimension) {
-    return ExecutionError(fmt::format("a value is no list of {} floats", dimension));
-  }
-  return children_[0].ReadFloats(At<duckdb_list_entry>(row).offset, dimension);
-}
-
 Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
+  if (type_->dimension != 0) return ReadEmbedding(row, type_->dimension);
   if (IsNull(row) || type_->id == DUCKDB_TYPE_SQLNULL) return Datum::Null(ReadType(*type_).kind);
   switch (type_->id) {
     case DUCKDB_TYPE_BOOLEAN:
@@ -373,10 +372,6 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
       AppendInterval(&text, At<duckdb_interval>(row));
       return Datum::Text(arena->Copy(text));
     }
-    case DUCKDB_TYPE_ARRAY:
-      if (ReadType(*type_).kind == TypeKind::kEmbedding)
-        return children_[0].ReadFloats(row * type_->array_size, type_->array_size);
-      [[fallthrough]];
     case DUCKDB_TYPE_LIST:
     case DUCKDB_TYPE_MAP:
     case DUCKDB_TYPE_STRUCT: {
@@ -411,9 +406,6 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
       const auto entry = At<duckdb_list_entry>(row);
       return children_[0].AppendElements(entry.offset, entry.length, depth + 1, arena, out);
     }
-    case DUCKDB_TYPE_ARRAY:
-      return children_[0].AppendElements(row * type_->array_size, type_->array_size, depth + 1,
-                                         arena, out);
     case DUCKDB_TYPE_MAP: {
       const auto entry = At<duckdb_list_entry>(row);
       out->push_back('{');
@@ -465,34 +457,16 @@ Status VectorReader::AppendJson(uint64_t row, int depth, Arena* arena, std::stri
   }
 }
 
-VectorWriter::VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector,
-                           EmbeddingForm form)
-    : api_(&api), type_(type), form_(form), vector_(vector), data_(api.vector_get_data(vector)) {
-  if (type.kind == TypeKind::kEmbedding && form == EmbeddingForm::kArray) {
-    data_ = api.vector_get_data(api.array_vector_get_child(vector));
-  }
-}
-
-static void SetNullRow(uint64_t* validity, uint64_t row) {
-  validity[row >> 6] &= ~(uint64_t{1} << (row & 63));
-}
+VectorWriter::VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector)
+    : api_(&api), type_(type), vector_(vector), data_(api.vector_get_data(vector)) {}
 
 void VectorWriter::WriteNull(uint64_t row) {
   if (validity_ == nullptr) {
     api_->vector_ensure_validity_writable(vector_);
     validity_ = api_->vector_get_validity(vector_);
   }
-  SetNullRow(validity_, row);
-  if (type_.kind != TypeKind::kEmbedding) return;
-  if (form_ == EmbeddingForm::kList) return AppendList(row, {});
-  // DuckDB's casts also read the elements of a NULL array, where an earlier query's bytes may lie.
-  const uint64_t first = row * type_.dimension;
-  std::fill_n(static_cast<float*>(data_) + first, type_.dimension, 0.0F);
-  // Its sorts read them too. They are NULL as in its own arrays, so that all NULL arrays are equal.
-  duckdb_vector elements = api_->array_vector_get_child(vector_);
-  api_->vector_ensure_validity_writable(elements);
-  uint64_t* const valid = api_->vector_get_validity(elements);
-  for (uint64_t i = first; i < first + type_.dimension; ++i) SetNullRow(valid, i);
+  validity_[row >> 6] &= ~(uint64_t{1} << (row & 63));
+  if (type_.kind == TypeKind::kEmbedding) AppendList(row, {});
 }
 
 void VectorWriter::AppendList(uint64_t row, std::string_view floats) {
@@ -561,9 +535,7 @@ void VectorWriter::Write(uint64_t row, const Datum& value) {
     case TypeKind::kEmbedding: {
       const std::string_view bytes = value.has_bytes() ? value.text() : std::string_view();
       if (bytes.size() != type_.dimension * sizeof(float)) return WriteNull(row);
-      if (form_ == EmbeddingForm::kList) return AppendList(row, bytes);
-      std::memcpy(static_cast<char*>(data_) + row * bytes.size(), bytes.data(), bytes.size());
-      return;
+      return AppendList(row, bytes);
     }
     default: {
       std::string text;  // a number or date where text is due

@@ -5,7 +5,10 @@
 //   TEXT, JSON, FILE                                 VARCHAR
 //   TIMESTAMP, DATETIME                              TIMESTAMP (microseconds, no zone)
 //   BYTES                                            BLOB
-//   EMBEDDING(n)                                     FLOAT[n]
+//   EMBEDDING(n)                                     FLOAT[], or STRUCT(kdb_embedding_n FLOAT[])
+//
+// A vector of FLOAT[n] would take the memory of 2048 rows however few it has (decision 083). A list
+// does not tell that it is an EMBEDDING, so our functions get it within the struct (AsArgument).
 //
 // What only DuckDB has comes back as the wire shows it: HUGEINT as BIGINT (or an error), small and
 // unsigned integers as numbers, UBIGINT as text, lists as JSON text (kList), intervals, structs,
@@ -28,24 +31,24 @@ inline bool IsNullRow(const uint64_t* validity, uint64_t row) {
 
 // For a type without parameters. Types that DuckDB lacks become text.
 duckdb_type PlainDuckDbType(TypeKind kind);
-// Queries need an EMBEDDING as an array, whose vector takes the memory of 2048 rows however few it
-// has: 12 MiB at 1536 dimensions. Files hold lists, which take the memory of their elements.
-enum class EmbeddingForm : uint8_t { kArray, kList };
 // The caller destroys it.
-duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type,
-                                   EmbeddingForm form = EmbeddingForm::kArray);
+duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type);
+
+inline constexpr std::string_view kEmbeddingField = "kdb_embedding_";
 
 // A DuckDB type, taken apart once per result.
 struct VectorType {
   duckdb_type id = DUCKDB_TYPE_INVALID;
   duckdb_type internal = DUCKDB_TYPE_INVALID;  // DECIMAL, ENUM: how it is stored
   uint8_t width = 0, scale = 0;                // DECIMAL
-  uint64_t array_size = 0;                     // ARRAY
-  std::vector<VectorType> children;  // LIST, ARRAY: one; MAP: key and value; STRUCT: its fields
+  uint16_t dimension = 0;  // not 0: a LIST of floats, or a STRUCT of one, that holds an EMBEDDING
+  std::vector<VectorType> children;  // LIST: one; MAP: key and value; STRUCT: its fields
   std::vector<std::string> names;    // STRUCT: of the fields; ENUM: its values
 };
 // kNotImplemented for types without any form on the wire.
-Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type);
+// `known`: our type of its values, if we know it.
+Result<VectorType> DescribeType(const DuckDbApi& api, duckdb_logical_type type,
+                                const DataType& known = {});
 
 // The type that values read from such a vector have, and its name on the wire when it differs.
 DataType ReadType(const VectorType& type);
@@ -68,11 +71,9 @@ class VectorReader {
   // Text points into the vector where it can, else into `arena`. kExecution when a HUGEINT is no
   // BIGINT.
   Result<Datum> Read(uint64_t row, Arena* arena) const;
-  // The same for a list of floats that holds an EMBEDDING.
-  Result<Datum> ReadEmbeddingList(uint64_t row, uint64_t dimension) const;
 
  private:
-  Result<Datum> ReadFloats(uint64_t begin, uint64_t size) const;
+  Result<Datum> ReadEmbedding(uint64_t row, uint64_t dimension) const;
   [[nodiscard]] bool IsNull(uint64_t row) const { return IsNullRow(validity_, row); }
   template <typename T>
   [[nodiscard]] T At(uint64_t row) const {
@@ -94,8 +95,7 @@ class VectorReader {
 // Writes values of `type` into a fresh flat vector. Values of another kind must not be given.
 class VectorWriter {
  public:
-  VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector,
-               EmbeddingForm form = EmbeddingForm::kArray);
+  VectorWriter(const DuckDbApi& api, const DataType& type, duckdb_vector vector);
   void Write(uint64_t row, const Datum& value);
 
  private:
@@ -104,7 +104,6 @@ class VectorWriter {
 
   const DuckDbApi* api_;
   DataType type_;
-  EmbeddingForm form_;
   uint64_t elements_ = 0;  // of all lists so far
   duckdb_vector vector_;
   void* data_;

@@ -93,12 +93,13 @@ Result<Fragment> WriteEvaluated(std::string_view name, const std::vector<const s
   std::vector<std::string> texts;
   std::vector<size_t> json, constants;
   for (size_t i = 0; i < args.size(); ++i) {
-    texts.push_back(args[i].sql);
+    texts.push_back(AsArgument(args[i]));
     if (args[i].Is(TypeKind::kNull)) {  // DuckDB would hand it over as a text
       const std::optional<Result<expr::ExprPtr>> probe = ProbeCall(name, asts, args);
       if (probe && probe->ok() && (**probe)->args().size() == args.size()) {
         const DataType& wanted = (**probe)->args()[i]->type();
-        texts.back() = fmt::format("CAST(NULL AS {})", DuckDbTypeName(wanted));
+        texts.back() = AsArgument(
+            Fragment::Of(fmt::format("CAST(NULL AS {})", DuckDbTypeName(wanted)), wanted));
       }
     }
     if (HoldsJson(args[i])) json.push_back(i);

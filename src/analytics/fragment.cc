@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "analytics/duckdb_functions.h"
+#include "analytics/duckdb_vector.h"
 #include "binder/expr_binder.h"
 #include "binder/written_number.h"
 #include "scan/sort.h"
@@ -60,14 +61,9 @@ Fragment AsInterval(Fragment value) {
   return interval;
 }
 
-std::string AsBranch(const Fragment& result) {
-  return result.Is(TypeKind::kEmbedding) ? fmt::format("CAST({} AS FLOAT[])", result.sql)
-                                         : result.sql;
-}
-
-std::string OfBranches(std::string choice, const std::optional<DataType>& type) {
-  if (!type || type->kind != TypeKind::kEmbedding) return choice;
-  return fmt::format("CAST({} AS {})", choice, DuckDbTypeName(*type));
+std::string AsArgument(const Fragment& value) {
+  if (!value.Is(TypeKind::kEmbedding)) return value.sql;
+  return fmt::format("struct_pack({}{} := {})", kEmbeddingField, value.type->dimension, value.sql);
 }
 
 bool AllIntervals(const std::vector<Fragment>& args) {

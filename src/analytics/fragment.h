@@ -74,10 +74,8 @@ Fragment WithType(std::string sql, const DataType& type);
 // A text becomes the interval that it spells; other values stay. DuckDB must not read such a text
 // itself: it drops some fields and refuses others.
 Fragment AsInterval(Fragment value);
-// DuckDB's CASE and COALESCE cannot give an array of fixed length, which an EMBEDDING is there. So
-// each of their results goes through AsBranch, and the whole choice through OfBranches.
-std::string AsBranch(const Fragment& result);
-std::string OfBranches(std::string choice, const std::optional<DataType>& type);
+// `value` as an argument of one of our functions, which learn its type from DuckDB.
+std::string AsArgument(const Fragment& value);
 
 // --- their types
 

@@ -19,13 +19,16 @@ namespace {
 // So many rows are named in the statement, which lets DuckDB skip row groups. More are picked by kListedFunction.
 constexpr size_t kMaxListedRows = 64;
 
-// Calls `visit` with the readers of each chunk's columns and its number of rows.
+// Calls `visit` with the readers of each chunk's columns and its number of rows. `known`: our
+// types of the first columns.
 template <typename Visit>
-Status ForEachChunk(const DuckDbApi& api, duckdb_result* result, const Visit& visit) {
+Status ForEachChunk(const DuckDbApi& api, duckdb_result* result, std::span<const DataType> known,
+                    const Visit& visit) {
   std::vector<VectorType> types;
   for (idx_t i = 0; i < api.column_count(result); ++i) {
     DuckDbType type(api.destroy_logical_type, api.column_logical_type(result, i));
-    KDB_ASSIGN_OR_RETURN(VectorType described, DescribeType(api, type.get()));
+    KDB_ASSIGN_OR_RETURN(VectorType described,
+                         DescribeType(api, type.get(), i < known.size() ? known[i] : DataType()));
     types.push_back(std::move(described));
   }
   for (idx_t left = api.row_count(result); left > 0;) {
@@ -67,8 +70,9 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
     columns += QuoteIdentifier(column.name) + ", ";
     ids += fmt::format("{}{}: {}", ids.empty() ? "" : ", ", QuoteText(column.name), column.id);
   }
-  // DuckDB writes eight columns at once, and takes a whole dictionary for each that has strings.
-  const uint64_t dictionary_bytes = std::clamp<uint64_t>(group_bytes / 4, 1, kMostDictionaryBytes);
+  // DuckDB takes a whole dictionary for each column of strings, however few it has.
+  const uint64_t dictionary_bytes = std::clamp<uint64_t>(
+      2 * group_bytes / std::max<size_t>(schema.stored().size(), 8), 1, kMostDictionaryBytes);
   // In DuckDB's dictionaries -0 and 0 are one.
   return fmt::format(
       "COPY (SELECT {}\"{}\", \"{}\" FROM kdb_scan(0)) TO {} (FORMAT parquet, COMPRESSION zstd, "
@@ -94,13 +98,6 @@ std::string ReadStatement(const std::string& path, const Schema& schema,
   return sql;
 }
 
-Result<Datum> ReadCell(const VectorReader& column, idx_t row, const DataType& type, Arena* arena) {
-  if (type.kind == TypeKind::kEmbedding) return column.ReadEmbeddingList(row, type.dimension);
-  KDB_ASSIGN_OR_RETURN(Datum cell, column.Read(row, arena));
-  cell.kind = type.kind;
-  return cell;
-}
-
 }  // namespace
 
 Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::string& path,
@@ -124,7 +121,7 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
   uint64_t written = 0;
   const auto count = [&](const DuckDbApi& api, duckdb_result* result) {
     return ForEachChunk(
-        api, result, [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
+        api, result, {}, [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
           Arena arena;
           for (idx_t i = 0; i < n; ++i) {
             KDB_ASSIGN_OR_RETURN(const Datum rows_of_file, columns[0].Read(i, &arena));
@@ -226,6 +223,8 @@ Status ParquetFiles::ReadTogether(const Request& request, const RowVisitor& visi
 Status ParquetFiles::ReadColumns(const Request& request, std::span<const uint16_t> ordinals,
                                  const RowVisitor& visit) {
   const std::span<const int64_t> seqs = request.seqs;
+  std::vector<DataType> types{DataType::Of(TypeKind::kBigInt)};  // of _seq and the cells
+  for (const uint16_t ordinal : ordinals) types.push_back(request.schema.column(ordinal).type);
   std::vector<Datum> cells(ordinals.size());
   Arena arena;
   const auto take_chunk = [&](const std::vector<VectorReader>& columns, idx_t n) -> Status {
@@ -235,8 +234,8 @@ Status ParquetFiles::ReadColumns(const Request& request, std::span<const uint16_
       const auto asked = std::ranges::lower_bound(seqs, seq.i);
       if (asked == seqs.end() || *asked != seq.i) continue;
       for (size_t k = 0; k < cells.size(); ++k) {
-        const DataType& type = request.schema.column(ordinals[k]).type;
-        KDB_ASSIGN_OR_RETURN(cells[k], ReadCell(columns[k + 1], i, type, &arena));
+        KDB_ASSIGN_OR_RETURN(cells[k], columns[k + 1].Read(i, &arena));
+        cells[k].kind = types[k + 1].kind;
       }
       KDB_RETURN_IF_ERROR(visit(static_cast<size_t>(asked - seqs.begin()), cells));
       arena.Reset();
@@ -251,7 +250,7 @@ Status ParquetFiles::ReadColumns(const Request& request, std::span<const uint16_
   context.stop = request.stop;
   return engine_->impl_->Run(ReadStatement(request.path, request.schema, ordinals, seqs), scans,
                              context, nullptr, [&](const DuckDbApi& api, duckdb_result* result) {
-                               return ForEachChunk(api, result, take_chunk);
+                               return ForEachChunk(api, result, types, take_chunk);
                              });
 }
 

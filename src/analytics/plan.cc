@@ -292,8 +292,9 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
   columns.reserve(width);
   for (idx_t i = 0; i < width; ++i) {
     DuckDbType type(api.destroy_logical_type, api.column_logical_type(result, i));
-    KDB_ASSIGN_OR_RETURN(VectorType described, DescribeType(api, type.get()));
     const StatementColumn& known = statement_.columns[i];
+    KDB_ASSIGN_OR_RETURN(VectorType described,
+                         DescribeType(api, type.get(), known.type.value_or(DataType())));
     query::ResultColumn column;
     column.name = known.name;
     column.type = WireType(known.type, ReadType(described));

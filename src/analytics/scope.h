@@ -23,13 +23,12 @@ enum class OrderRole : uint8_t { kNone, kKey, kSeqWithoutKey };
 // The size of the type of a nested value (rows and arrays). DuckDB expands such a type during
 // planning, which nothing can interrupt.
 struct ValueShape {
-  size_t parts = 1;         // in total
-  int levels = 0;           // of nesting
-  bool embeddings = false;  // it is an EMBEDDING, or may have one among its parts
+  size_t parts = 1;  // in total
+  int levels = 0;    // of nesting
 };
 
 inline ValueShape Larger(const ValueShape& a, const ValueShape& b) {
-  return {std::max(a.parts, b.parts), std::max(a.levels, b.levels), a.embeddings || b.embeddings};
+  return {std::max(a.parts, b.parts), std::max(a.levels, b.levels)};
 }
 
 struct ScopeColumn {

@@ -162,7 +162,7 @@ class SqlWriter {
   Result<Fragment> WriteCast(const sql::Expr& e, const Scope& scope);
   Result<Fragment> WriteSubquery(const sql::Expr& e, const Scope& scope);
   // The one column of `query` as a value, or as an array of all its values.
-  Result<Fragment> WriteSubqueryValue(const Query& query, bool as_array, bool correlated);
+  static Fragment WriteSubqueryValue(const Query& query, bool as_array);
   Result<std::vector<Args>> AlignRow(const sql::Expr& row, std::string_view op, const Query& query,
                                      const std::string& alias, const Scope& scope);
   // Brings the first operand and each of the others into the forms in which the row engine compares

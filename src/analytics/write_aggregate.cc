@@ -25,8 +25,7 @@ bool KeepsValues(std::string_view aggregate) {
 constexpr int kWindowWeight = 16;
 
 std::string OnlyIf(std::string_view condition, const Fragment& value) {
-  return OfBranches(fmt::format("(CASE WHEN {} THEN {} END)", condition, AsBranch(value)),
-                    value.type);
+  return fmt::format("(CASE WHEN {} THEN {} END)", condition, value.sql);
 }
 
 // An aggregate that names only columns of an outer query belongs to that query. DuckDB 1.4.4 moves
@@ -82,7 +81,7 @@ std::string Guarded(std::string_view filter, const Fragment& value, const sql::E
 void WriteJsonArguments(const sql::Expr& call, Args* args) {
   const DataType text = DataType::Of(TypeKind::kText);
   const auto as_json = [&](const Fragment& arg) {
-    return EvaluatedCall(WithMarks("to_json", {&call}, {arg}), {arg.sql}, text,
+    return EvaluatedCall(WithMarks("to_json", {&call}, {arg}), {AsArgument(arg)}, text,
                          std::vector<size_t>(HoldsJson(arg) ? 1 : 0, 0));
   };
   Fragment& value = args->back();

@@ -140,11 +140,6 @@ ValueShape SqlWriter::ShapeOf(const sql::Expr& e, const Fragment& written) const
     shape = Larger(written.shape, operands_.largest);
     if (e.kind == sql::ExprKind::kCall) ++shape.levels;  // ARRAY_AGG and the like
   }
-  const bool of_unknown_parts = !plain && !written.interval && !ElementType(written);
-  const bool gets_embeddings =
-      written.shape.embeddings || operands_.largest.embeddings ||
-      (e.kind == sql::ExprKind::kCast && e.type.kind == TypeKind::kEmbedding);
-  shape.embeddings = written.Is(TypeKind::kEmbedding) || (of_unknown_parts && gets_embeddings);
   return shape;
 }
 
@@ -549,10 +544,10 @@ Result<Fragment> SqlWriter::WriteCase(const sql::Expr& e, const Scope& scope) {
     sql += (IsVolatile(*e.operand) ? once.Add(operand, *e.operand) : operand) + " ";
   size_t next = 0;
   for (size_t i = 0; i + 1 < args.size(); i += 2) {
-    sql += fmt::format("WHEN {} THEN {} ", args[i].sql, AsBranch(results[next++]));
+    sql += fmt::format("WHEN {} THEN {} ", args[i].sql, results[next++].sql);
   }
-  if (next < results.size()) sql += "ELSE " + AsBranch(results[next]) + " ";
-  sql = OfBranches(once.Wrap(sql + "END)"), type);
+  if (next < results.size()) sql += "ELSE " + results[next].sql + " ";
+  sql = once.Wrap(sql + "END)");
   if (AllIntervals(results)) return Fragment::Interval(std::move(sql));
   if (std::all_of(results.begin(), results.end(),
                   [](const Fragment& f) { return f.Is(TypeKind::kNull); })) {

@@ -154,7 +154,6 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
     column.not_null = !c.nullable;
     column.masked = IsSecretColumn(c.name);
     column.scan = relation.scan;
-    column.shape.embeddings = c.type.kind == TypeKind::kEmbedding;
     column.system = stored && c.is_system();
     if (stored && c.primary_key) column.order = OrderRole::kKey;
     if (stored && !schema.primary_key() && c.name == kSeqColumn) {
@@ -404,8 +403,7 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     if (kind == sql::JoinKind::kFull) {
       Args both{Fragment::Of(l->sql, l->type), Fragment::Of(r->sql, r->type)};
       KDB_ASSIGN_OR_RETURN(merged.type, CastToCommonType({&column, &column}, &both));
-      merged.sql = OfBranches(fmt::format("coalesce({}, {})", AsBranch(both[0]), AsBranch(both[1])),
-                              merged.type);
+      merged.sql = fmt::format("coalesce({}, {})", both[0].sql, both[1].sql);
       if (merged.type && l->type != r->type) merged.sql = WithType(merged.sql, *merged.type).sql;
       merged.scan = -1;
     } else if (l->type && r->type && l->type->kind != r->type->kind &&

@@ -41,7 +41,8 @@ Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, con
     return query;
   std::vector<std::string> outputs;
   for (const ScopeColumn& column : query.columns) {
-    const bool plain = column.interval || column.shape.levels != 0 || column.shape.embeddings ||
+    const bool plain = column.interval || column.shape.levels != 0 ||
+                       (column.type && column.type->kind == TypeKind::kEmbedding) ||
                        column.type == DataType();
     outputs.push_back(plain ? column.sql : fmt::format("[{0}][1] AS {0}", column.sql));
   }
@@ -72,23 +73,8 @@ Result<std::vector<Args>> SqlWriter::AlignRow(const sql::Expr& row, std::string_
   return pairs;
 }
 
-// DuckDB 1.4.4 joins a correlated subquery to rows of which some may have no match. It then reads
-// uninitialised memory for arrays of a fixed size, which is its form of an EMBEDDING. So a single
-// one passes that join as a list, and one within another value is refused.
-Result<Fragment> SqlWriter::WriteSubqueryValue(const Query& query, bool as_array, bool correlated) {
+Fragment SqlWriter::WriteSubqueryValue(const Query& query, bool as_array) {
   const ScopeColumn& column = query.columns[0];
-  Fragment value = Fragment::Of(column.sql, column.type);
-  if (correlated && column.shape.embeddings) {
-    if (as_array || !value.Is(TypeKind::kEmbedding)) {
-      return NotImplemented(
-          "a correlated subquery cannot give an EMBEDDING within an array or a row: cast it to "
-          "REAL[]");
-    }
-    value.sql = OfBranches(fmt::format("(SELECT {} FROM ({}) AS {})", AsBranch(value), query.sql,
-                                       QuoteIdentifier(UniqueName("values"))),
-                           value.type);
-    return value;
-  }
   if (as_array)
     return Fragment::Of("ARRAY(" + query.sql + ")",
                         DataType::ListOf(column.type.value_or(DataType())));
@@ -126,10 +112,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
     case sql::SubLink::kArray: {
       if (query.columns.size() != 1) return InvalidSql("subquery must return only one column");
       tainted_ = tainted_ || query.columns[0].masked;
-      KDB_ASSIGN_OR_RETURN(
-          Fragment value, WriteSubqueryValue(query, e.sublink == sql::SubLink::kArray, correlated));
-      value.shape.embeddings = query.columns[0].shape.embeddings;
-      return value;
+      return WriteSubqueryValue(query, e.sublink == sql::SubLink::kArray);
     }
     case sql::SubLink::kAny:
     case sql::SubLink::kAll: {

@@ -21,12 +21,12 @@ namespace kalamdb::analytics {
 
 // clang-format off
 #define KDB_DUCKDB_FUNCTIONS(X) \
-  X(add_scalar_function_to_set) X(array_type_array_size) X(array_type_child_type) \
-  X(array_vector_get_child) X(bind_add_result_column) X(bind_blob) X(bind_boolean) \
+  X(add_scalar_function_to_set) \
+  X(bind_add_result_column) X(bind_blob) X(bind_boolean) \
   X(bind_double) X(bind_get_extra_info) X(bind_get_parameter) X(bind_int64) X(bind_null) X(bind_set_bind_data) \
   X(bind_set_cardinality) X(bind_set_error) X(bind_timestamp) X(bind_value) X(bind_varchar_length) \
   X(client_context_get_connection_id) X(close) X(column_count) X(column_logical_type) X(connect) \
-  X(connection_get_client_context) X(create_array_type) X(create_config) X(create_decimal_type) \
+  X(connection_get_client_context) X(create_config) X(create_decimal_type) \
   X(create_list_value) X(create_logical_type) X(create_null_value) X(create_scalar_function) \
   X(create_scalar_function_set) X(create_table_function) \
   X(data_chunk_get_column_count) X(data_chunk_get_size) X(data_chunk_get_vector) X(data_chunk_set_size) \

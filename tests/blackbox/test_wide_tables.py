@@ -54,6 +54,10 @@ class LeastBudget(unittest.TestCase):
         compact(self.root, "default.t")
         self.assertEqual(len(segments(self.server)), 2)
 
+    def test_many_columns_with_repeated_values(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, %s)" % ", ".join("c%d TEXT DEFAULT 'yes'" % i for i in range(40)))
+        self.check_files(lambda half: self.root.sql("INSERT INTO t (id) VALUES " + ", ".join("(%d)" % (20 * half + i) for i in range(20))))
+
     def test_deleted_rows_take_no_room_in_a_file(self):
         self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, v TEXT)")
         for i in range(1, 11):
@@ -71,6 +75,16 @@ class LeastBudget(unittest.TestCase):
                 vectors = [json.dumps([numbers.randrange(99) for _ in range(size)]) if i % step else None for size, step in ((1536, 3), (8192, 2))]
                 self.root.sql("INSERT INTO t VALUES ($1, $2, $3)", [i, *vectors])
         self.assertEqual(len(self.check_files(insert)), 80)
+
+    def test_joins_carry_long_vectors(self):
+        self.root.sql("CREATE USER TABLE default.t (id INT PRIMARY KEY, e EMBEDDING(3072))")
+        vectors = [[i] * 3072 for i in range(20)]
+        for i, vector in enumerate(vectors):
+            self.root.sql("INSERT INTO t VALUES ($1, $2)", [i, json.dumps(vector)])
+        for _ in ("in the store", "in a file"):
+            ((key, found),) = self.root.rows("SELECT t.id, t.e FROM t JOIN t u ON u.id = t.id ORDER BY l2_distance(t.e, $1) LIMIT 1", [json.dumps(vectors[7])])
+            self.assertEqual((key, len(found), set(found)), (7, 3072, {7}))
+            flush(self.root, "default.t")
 
     def test_copy_of_many_short_values(self):
         with self.server.pg("root") as db:

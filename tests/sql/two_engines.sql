@@ -173,8 +173,14 @@ SELECT (SELECT ARRAY[x, 2, 3]::embedding(3) WHERE x > 1)::text, (SELECT ARRAY[AR
 NULL|true
 [2,2,3]|false
 
-statement error cast it to REAL[]
-SELECT (SELECT ARRAY[ARRAY[x, 2, 3]::embedding(3)] WHERE x > 1) FROM (VALUES (1), (2)) v(x)
+query
+SELECT (SELECT ARRAY[ARRAY[x, 2, 3]::embedding(3)] WHERE x > 1) IS NULL FROM (VALUES (1), (2)) v(x) ORDER BY x
+----
+true
+false
 
-statement error cast it to REAL[]
-WITH nested AS (SELECT id, ROW(ARRAY[id]::embedding(1), 1) AS r FROM t) SELECT (SELECT r FROM nested WHERE id = x) FROM (VALUES (0), (2)) v(x)
+query
+WITH nested AS (SELECT id, ROW(ARRAY[id]::embedding(1), 1) AS r FROM t) SELECT to_json((SELECT r FROM nested WHERE id = x)) FROM (VALUES (0), (2)) v(x) ORDER BY x
+----
+NULL
+{"f1":[2.0],"f2":1}
