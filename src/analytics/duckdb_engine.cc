@@ -12,6 +12,7 @@
 #include "base/process_memory.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
+#include "libduckdb/planning_guard.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -84,6 +85,7 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
     if (library->memory() != nullptr) {
       library->memory()->SetLimit(options.memory_limit_bytes + options.beside_limit_bytes);
     }
+    PlanningGuard::RefuseFrom(options.memory_limit_bytes);
     watch.LimitMemory(library->memory(),
                       // Plans, and values between DuckDB and us, are in our heap.
                       options.memory_limit_bytes + options.beside_limit_bytes / 4 * 5,

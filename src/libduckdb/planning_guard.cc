@@ -33,7 +33,13 @@ struct LibraryRuntime {
   Unwinding unwinding;
 };
 constinit LibraryRuntime library_runtime;
+constinit std::atomic<size_t> too_many_bytes{SIZE_MAX};
 constinit thread_local PlanningGuard* innermost_guard = nullptr;
+
+bool MayRefuse() {
+  return library_runtime.throw_bad_alloc != nullptr && library_runtime.uncaught_exceptions() == 0 &&
+         library_runtime.unwinding.IsSafe();
+}
 
 // The entry of the library's global offset table through which it calls `name`; null: none.
 void** FindJumpSlot(const link_map& map, std::string_view name) {
@@ -76,6 +82,10 @@ bool PlanningGuard::Install(void* library) {
   return true;
 }
 
+void PlanningGuard::RefuseFrom(size_t bytes) {
+  too_many_bytes.store(bytes, std::memory_order_relaxed);
+}
+
 PlanningGuard::PlanningGuard(const std::atomic<bool>* interrupted, bool* fired)
     : interrupted_(interrupted), fired_(fired), outer_(std::exchange(innermost_guard, this)) {}
 
@@ -87,9 +97,7 @@ void PlanningGuard::Step(size_t bytes) {
     return;
   guard->allocations_ += std::min(1 + bytes / kBytesOfAllocation, kHeaviestAllocation);
   const bool refused_again = *guard->fired_ && bytes >= kLargeBytes;
-  if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) &&
-      library_runtime.throw_bad_alloc != nullptr && library_runtime.uncaught_exceptions() == 0 &&
-      library_runtime.unwinding.IsSafe()) {
+  if ((refused_again || guard->allocations_ > kAllocationsAfterInterrupt) && MayRefuse()) {
     // DuckDB may catch the exception and continue, so counting starts again.
     if (!refused_again) guard->allocations_ = 0;
     *guard->fired_ = true;
@@ -99,6 +107,8 @@ void PlanningGuard::Step(size_t bytes) {
 
 void* PlanningGuard::Allocate(size_t bytes) {
   Step(bytes);
+  if (bytes >= too_many_bytes.load(std::memory_order_relaxed) && MayRefuse())
+    library_runtime.throw_bad_alloc();
   return library_runtime.allocate(bytes);
 }
 

@@ -25,6 +25,8 @@
 #define KDB_EVICT                                                                         \
   "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
   "St14default_deleteIS3_ELb1EEE"
+#define KDB_PREPARE_MERGE "_ZN6duckdb15GlobalSortState17PrepareMergePhaseEv"
+#define KDB_QUERY_MEMORY "_ZNK6duckdb21StandardBufferManager17GetQueryMaxMemoryEv"
 
 namespace kalamdb::analytics::replaced {
 
@@ -53,6 +55,8 @@ uint64_t Reservation(const void* manager, const void* state) KDB_REPLACES(KDB_RE
 void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) KDB_REPLACES(KDB_NEW_VECTOR);
 Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
     KDB_REPLACES(KDB_EVICT);
+void PrepareMerge(void* sort) KDB_REPLACES(KDB_PREPARE_MERGE);
+uint64_t QueryMemory(const void* buffers) KDB_REPLACES(KDB_QUERY_MEMORY);
 
 namespace {
 
@@ -70,6 +74,8 @@ struct Originals {
   decltype(&PushFilters) push_filters = nullptr;
   decltype(&Evict) evict = nullptr;
   decltype(&NewVector) new_vector = nullptr;
+  decltype(&PrepareMerge) prepare_merge = nullptr;
+  decltype(&QueryMemory) query_memory = nullptr;
   decltype(&duckdb_vector_get_data) vector_data = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
   Unwinding unwinding;
@@ -79,6 +85,7 @@ constinit Originals originals;
 constinit std::atomic<int> operators{0};
 // An aggregate's state of all zeros owns nothing, so it can be destroyed any number of times.
 alignas(16) constinit char empty_state[256] = {};
+constinit thread_local bool prepares_merge = false;
 
 }  // namespace
 
@@ -135,6 +142,21 @@ void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) {
     std::fill_n(static_cast<void**>(originals.vector_data(vector)), rows, &empty_state[0]);
 }
 
+// A join by an inequality sorts each side. A side whose texts and lists take a quarter of the memory
+// changes their addresses to offsets, so that it can spill. The join then reads both sides in the
+// form of one. So no side may spill: the original is told that the memory has no end.
+void PrepareMerge(void* sort) {
+  struct Mark {
+    Mark() { prepares_merge = true; }
+    ~Mark() { prepares_merge = false; }
+  } const mark;
+  originals.prepare_merge(sort);
+}
+
+uint64_t QueryMemory(const void* buffers) {
+  return prepares_merge ? UINT64_MAX : originals.query_memory(buffers);
+}
+
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
@@ -149,6 +171,7 @@ bool FindReplacedFunctions(void* library) {
   return find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
          find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
+         find(&o.prepare_merge, KDB_PREPARE_MERGE) && find(&o.query_memory, KDB_QUERY_MEMORY) &&
          find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&

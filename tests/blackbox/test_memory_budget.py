@@ -180,6 +180,16 @@ class TestBudget(MemoryTest):
 
         self.say("peak of long texts with a budget", self.peak_of(server, send), BUDGET / 2)
 
+    def test_a_join_that_multiplies_a_long_vector_stays_within_the_budget(self):
+        server, root = self.start(WITH_BUDGET)
+        root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, e EMBEDDING(8192))")
+        for i in range(20):
+            root.sql("INSERT INTO t VALUES ($1, $2)", [i, json.dumps([i] * 8192)])
+        self.assertIn("memory limit", root.error("SELECT e FROM t, generate_series(1, 3000)").message)
+        # The peak is too short to be sampled.
+        peak, of_files = status(server, "VmHWM", "RssFile")
+        self.assertLess(peak - of_files, BUDGET)
+
     def test_short_statements_do_not_multiply(self):
         server, root = self.start(WITH_BUDGET)
         root.sql("CREATE TABLE m.wide (id INT PRIMARY KEY, %s); CREATE VIEW m.listed AS SELECT %s FROM m.wide"

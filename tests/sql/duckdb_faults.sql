@@ -200,3 +200,10 @@ SELECT id FROM a WHERE (id, y) IN (SELECT id, y FROM b WHERE b.x = a.x)
 query
 SELECT x FROM a GROUP BY x ORDER BY x LIMIT (SELECT '0')
 ----
+
+# One side of a join by an inequality has so much text that DuckDB would prepare to spill it.
+query
+SELECT count(*) FROM (SELECT repeat('a', 1500) || i AS v FROM generate_series(1, 20000) g(i)) a
+WHERE v < ANY (SELECT repeat('a', 1500) || i FROM generate_series(1, 20000) g(i))
+----
+19999
