@@ -45,8 +45,13 @@ Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast) {
   const bool from_bool = arg.Is(TypeKind::kBoolean);
   const bool from_null = arg.Is(TypeKind::kNull);
   if (to.kind == TypeKind::kEmbedding && !from_null && arg.type != to) {
-    // The cast to an array checks the number of elements.
-    out.sql = fmt::format("CAST({}({} AS FLOAT[{}]) AS FLOAT[])", word, arg.sql, to.dimension);
+    const std::string mismatch =
+        try_cast ? "NULL"
+                 : fmt::format("error('Embedding dimension mismatch: expected {}')", to.dimension);
+    out.sql = fmt::format(
+        "list_transform([{}({} AS FLOAT[])], lambda kdb_value: CASE WHEN len(kdb_value) <> {} THEN "
+        "{} ELSE kdb_value END)[1]",
+        word, arg.sql, to.dimension, mismatch);
     return out;
   }
   // What DuckDB does as we do; everything else is done by our own conversion.
@@ -170,7 +175,8 @@ void Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
     // Instants win over numbers, which are then microseconds or days.
     const bool instant = !IsNumeric(arg.type->kind) && !IsTextual(arg.type->kind);
     if (!target || (instant && IsNumeric(target->kind)) ||
-        (target->kind == TypeKind::kDate && IsDateTimeKind(arg.type->kind))) {
+        (target->kind == TypeKind::kDate && IsDateTimeKind(arg.type->kind)) ||
+        (target->kind == TypeKind::kList && arg.Is(TypeKind::kEmbedding))) {
       target = arg.type;
     } else if (IsNumeric(target->kind) && IsNumeric(arg.type->kind)) {
       target = expr::CommonNumeric(*target, *arg.type);
@@ -189,7 +195,9 @@ void Unify(const std::vector<const sql::Expr*>& asts, Args* args) {
     }
     const bool number_for_instant = IsInstant(kind) && arg.type && IsInteger(arg.type->kind);
     const bool text_for_value = arg.text_value && !IsTextual(kind) && kind != TypeKind::kList;
-    if (number_for_instant || text_for_value) arg = Cast(arg, *target, false);
+    const bool array_for_embedding = kind == TypeKind::kEmbedding && arg.Is(TypeKind::kList);
+    if (number_for_instant || text_for_value || array_for_embedding)
+      arg = Cast(arg, *target, false);
   }
 }
 

@@ -247,6 +247,8 @@ Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
       const ScopeColumn* const other = sides[1 - side];
       const bool nulls = sides[side]->type && sides[side]->type->kind == TypeKind::kNull;
       if (nulls && known(other) && !other->interval && !other->text_value) type = other->type;
+      const bool array = sides[side]->type && sides[side]->type->kind == TypeKind::kList;
+      if (array && known(other) && other->type->kind == TypeKind::kEmbedding) type = other->type;
     }
     if (known(sides[0]) && known(sides[1]) && sides[0]->type != sides[1]->type) {
       const bool texts[] = {sides[0]->text_value, sides[1]->text_value};

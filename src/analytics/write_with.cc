@@ -154,7 +154,10 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     // DuckDB casts the later values to the first term's type, and so would round or lose them.
     const std::string what = fmt::format("column \"{}\" in both terms of a recursive query",
                                          registered->columns[i].name);
-    if (!next) {
+    if (kept->kind == TypeKind::kEmbedding && next != kept) {
+      later[i] = Cast(Fragment::Of(later[i], next), *kept, false).sql;  // checks the dimension
+      checks = true;
+    } else if (!next) {
       later[i] = Unrounded(later[i], *kept, what);
       checks = checks || later[i] != second.columns[i].sql;
     } else if (kept->kind == TypeKind::kBytes && IsTextual(next->kind)) {

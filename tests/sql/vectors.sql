@@ -163,3 +163,27 @@ user root
 
 statement error must be finite
 SELECT l2_distance([1], ARRAY['NaN'::float8]::embedding(1)) FROM generate_series(1, 1)
+
+# An array beside an EMBEDDING becomes one, and must have its dimension.
+statement ok
+CREATE TABLE pairs (id INT PRIMARY KEY, e EMBEDDING(2)) WITH (TYPE = 'USER');
+INSERT INTO pairs VALUES (1, '[1, 2]'), (2, NULL)
+
+query sorted
+SELECT e::text, l2_distance(e, '[1, 2]') IS NULL FROM (SELECT e FROM pairs UNION ALL SELECT ARRAY[3, 4]) u
+----
+NULL|true
+[1,2]|false
+[3,4]|false
+
+query
+SELECT coalesce(e, ARRAY[5, 6])::text, TRY_CAST(ARRAY[id] AS EMBEDDING(2)) IS NULL FROM pairs ORDER BY id
+----
+[1,2]|true
+[5,6]|true
+
+statement error dimension mismatch
+SELECT count(e) FROM (SELECT e FROM pairs UNION ALL SELECT ARRAY[3]) u
+
+statement error dimension mismatch
+WITH RECURSIVE r(n, e) AS (SELECT id, e FROM pairs UNION ALL SELECT n + 1, ARRAY[n] FROM r WHERE n < 2) SELECT count(e) FROM r
