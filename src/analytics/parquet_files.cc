@@ -16,7 +16,8 @@
 namespace kalamdb::analytics {
 namespace {
 
-// So many rows are named in the statement, which lets DuckDB skip row groups. More are picked by kListedFunction.
+// So many rows are named in the statement, which lets DuckDB skip row groups. More are
+// picked by kListedFunction.
 constexpr size_t kMaxListedRows = 64;
 
 // Calls `visit` with the readers of each chunk's columns and its number of rows. `known`: our

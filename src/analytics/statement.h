@@ -23,7 +23,8 @@ struct ScanSource {
   bool cold = false;
   // Instead of a table: ascending values of _seq, for kListedFunction.
   std::shared_ptr<const std::vector<int64_t>> numbers;
-  // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has. Its error ends the run.
+  // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has.
+  // Its error ends the run.
   std::function<Status(size_t rows, size_t bytes)> check_chunk;
   [[nodiscard]] const Schema& schema() const {
     return lookup.table != nullptr ? *lookup.table->schema : *lookup.virtual_table->schema();

@@ -19,7 +19,7 @@ Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std:
   if (select.limit != nullptr) {
     KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.limit, kMostRows, scope));
     *sql += " LIMIT " + count;
-    // DuckDB takes only a constant in a correlated subquery and after a set operation.
+    // The mark may become a subquery, which DuckDB refuses in the other cases.
     if (!select.order_by.empty() && select.set_op == sql::SetOp::kNone && !MayBeCorrelated(scope))
       *sql += kEndOfOrderedLimit;
   }
@@ -48,6 +48,7 @@ Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_nul
   // No columns here: only what surrounds the query.
   KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(e, scope));
   if (bare->whole_number() >= 0) return std::move(count.sql);
+  // NULL means no limit, or no offset.
   return fmt::format("least(coalesce({}, {}), {})",
                      Cast(count, DataType::Of(TypeKind::kBigInt), false).sql, for_null, kMostRows);
 }

@@ -23,7 +23,7 @@ constexpr int64_t kSecond = 1'000'000;
 // older keys are available.
 constexpr int64_t kPauseSeconds = 5;
 constexpr int64_t kLongPauseSeconds = 30;
-// Timeout of each of the two requests for keys. The short one applies while older keys are available.
+// Timeout of each of the two requests for keys. The short one applies while there are older keys.
 constexpr int kAnswerSeconds = 10;
 constexpr int kShortAnswerSeconds = 2;
 // A key that its issuer has withdrawn may still be accepted for this long.

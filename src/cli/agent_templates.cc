@@ -231,7 +231,7 @@ process.on('SIGTERM', () => stop.abort());
 
 await db.login();
 console.log(`{{NAME}} ready (topic ${TOPIC}, group ${GROUP})`);
-// The current message is kept while the server is away: the group would get it again only much later.
+// The message is kept while the server is away: the group would get it again only much later.
 let message: Message | undefined;
 while (!stop.signal.aborted) {
   try {

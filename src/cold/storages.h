@@ -70,7 +70,8 @@ class Storages {
 
   // The file of a segment, for reading. kStorage: it is missing, or not what was written.
   Result<LocalFile> Fetch(const Segment& segment, const StopToken* stop);
-  // Fetch compares the checksum of a file only once for each FileStamp. After this call it does so once more.
+  // Fetch compares the checksum of a file only once for each FileStamp. After this call it does so
+  // once more.
   void CheckAgain(const Segment& segment);
   [[nodiscard]] static Status Damaged(const Segment& segment);
   // An absolute path where a new file of a storage can be written. What was there is deleted. Save

@@ -107,8 +107,10 @@ void PlanningGuard::Step(size_t bytes) {
 
 void* PlanningGuard::Allocate(size_t bytes) {
   Step(bytes);
-  if (bytes >= too_many_bytes.load(std::memory_order_relaxed) && MayRefuse())
+  if (bytes >= too_many_bytes.load(std::memory_order_relaxed) && MayRefuse()) {
+    if (innermost_guard != nullptr) *innermost_guard->fired_ = true;
     library_runtime.throw_bad_alloc();
+  }
   return library_runtime.allocate(bytes);
 }
 

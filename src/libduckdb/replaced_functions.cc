@@ -142,9 +142,9 @@ void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) {
     std::fill_n(static_cast<void**>(originals.vector_data(vector)), rows, &empty_state[0]);
 }
 
-// A join by an inequality sorts each side. A side whose texts and lists take a quarter of the memory
-// changes their addresses to offsets, so that it can spill. The join then reads both sides in the
-// form of one. So no side may spill: the original is told that the memory has no end.
+// A join by an inequality sorts each side. A side whose texts and lists take a quarter of the
+// memory changes their addresses to offsets, so that it can spill. The join then reads both sides
+// in the form of one. So no side may spill: the original is told that the memory has no end.
 void PrepareMerge(void* sort) {
   struct Mark {
     Mark() { prepares_merge = true; }

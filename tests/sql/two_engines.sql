@@ -166,7 +166,7 @@ SELECT count(*), (SELECT count(*) FROM t WHERE _seq >= 1) FROM t WHERE _seq > 92
 ----
 0|4
 
-# So is that of an EMBEDDING for which a correlated subquery has no row.
+# A correlated subquery without a row gives NULL for an EMBEDDING, also within other values.
 query
 SELECT (SELECT ARRAY[x, 2, 3]::embedding(3) WHERE x > 1)::text, (SELECT ARRAY[ARRAY[x, 2]::embedding(2)::real[]] WHERE x > 1) IS NULL FROM (VALUES (1), (2)) v(x) ORDER BY x
 ----
