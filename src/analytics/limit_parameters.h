@@ -2,9 +2,9 @@
 // a correlated subquery, and reads on behind the limit. Plans hold no values, so the SQL of a plan
 // has a mark for each, and every run puts a number in its place.
 //
-// For ORDER BY with a constant LIMIT, DuckDB sets aside room for 10 000 rows. With many columns that
-// exceeds the memory. So such a LIMIT ends with an empty mark, where a second run adds a subquery:
-// the LIMIT is no constant then, and DuckDB sorts all rows.
+// For ORDER BY with a constant LIMIT, DuckDB sets aside room for 10 000 rows. With many columns
+// that exceeds the memory. So such a LIMIT ends with an empty mark, where a second run adds a
+// subquery: the LIMIT is no constant then, and DuckDB sorts all rows.
 //
 //   a mark: NUL | index of the parameter, in digits | NUL      no other part of the SQL has a NUL
 #pragma once

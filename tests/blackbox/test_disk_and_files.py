@@ -155,6 +155,19 @@ class LostLogs(unittest.TestCase):
             self.assertEqual(server.stop(), 0)
             server.start()
 
+    def test_a_missing_table_file_is_not_offered_the_option_that_has_just_failed(self):
+        with Server() as server:
+            login_with_table(server).sql("INSERT INTO n.t (id, v) VALUES (1, 'answered')")
+            server.stop()
+            server.start()  # either step moves the log into table files
+            server.stop()
+            os.remove(max(glob.glob(server.directory + "/data/rocksdb/*.sst")))
+            server.options = ["--accept-lost-writes"]
+            with self.assertRaises(RuntimeError) as refused:
+                server.start()
+            self.assertIn("Restore a backup", str(refused.exception))
+            self.assertNotIn("start once with", str(refused.exception))
+
 
 if __name__ == "__main__":
     unittest.main()
