@@ -202,15 +202,24 @@ void Delivery::RequestReload(RowSubscription& s) {
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (!s.ready()) {
     s.pages.too_old = true;
-  } else {
-    frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
+    return;
   }
+  s.owes_reload = true;
+  // A client that does not read gets one message later, instead of one for each commit.
+  session_->QueueFull() ? FallBehind(s, s.delivered) : SendOwedReload(s);
+}
+
+void Delivery::SendOwedReload(RowSubscription& s) {
+  if (!s.owes_reload) return;
+  s.owes_reload = false;
+  frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
 }
 
 void Delivery::SendRow(RowSubscription& s, const PageRow& row) {
   const ChangeType type = row.is_delete          ? ChangeType::kDelete
                           : row.replaced.empty() ? ChangeType::kInsert
                                                  : ChangeType::kUpdate;
+  SendOwedReload(s);
   session_->SendChange(
       s, row.seq,
       deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
@@ -311,6 +320,7 @@ void Delivery::CatchUp(const RowSubscriptionPtr& s) {
     outbox()->NotifyWhenDrained();
     return;
   }
+  SendOwedReload(*s);
   if (s->owes_columns) WriteColumns(*s);
   // Without a free worker, reading up to the point where one is needed would be wasted.
   if (hub()->awaits_worker()) return;

@@ -64,6 +64,7 @@ class Delivery {
 
  private:
   void WriteColumns(RowSubscription& s);
+  void SendOwedReload(RowSubscription& s);
   // The page behind `last_seq`; none: from the beginning.
   void NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.

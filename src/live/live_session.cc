@@ -125,12 +125,16 @@ bool LiveSession::Admit(size_t bytes, std::string_view id) {
   return false;
 }
 
-bool LiveSession::EndsSubscription(Serialization serialization, std::string_view message) const {
+bool LiveSession::AdmitForFree(Serialization serialization, std::string_view message) {
   constexpr size_t kMostBytes = 2048;  // the longest id, with every byte escaped
-  if (closing() || message.size() > kMostBytes || message.find("unsubscribe") == message.npos)
-    return false;
+  if (closing() || message.size() > kMostBytes) return false;
+  const bool may_be_ack = consumers_ != nullptr && message.find("topic_ack") != message.npos;
+  if (!may_be_ack && message.find("unsubscribe") == message.npos) return false;
   const Result<ClientMessage> parsed = ParseClientMessage(serialization, message);
-  const auto* const request = parsed.ok() ? std::get_if<UnsubscribeRequest>(&*parsed) : nullptr;
+  if (!parsed.ok()) return false;
+  if (const auto* const ack = std::get_if<TopicAckRequest>(&*parsed))
+    return consumers_ != nullptr && consumers_->TakeExpectedAck(ack->id);
+  const auto* const request = std::get_if<UnsubscribeRequest>(&*parsed);
   return request != nullptr && (subscriptions_.Find(request->id) != nullptr ||
                                 (consumers_ != nullptr && consumers_->Has(request->id)));
 }
@@ -154,7 +158,7 @@ void LiveSession::RefuseLargeMessage() {
 
 void LiveSession::OnText(std::string_view text) {
   std::lock_guard lock(hub_->mutex);
-  if (!EndsSubscription(Serialization::kJson, text) && !Admit(text.size())) return;
+  if (!AdmitForFree(Serialization::kJson, text) && !Admit(text.size())) return;
   auto message = ParseClientMessage(Serialization::kJson, text);
   if (!message.ok()) {
     return End(ws::kInternalError, fmt::format("Invalid message: {}", message.status().message()));
@@ -175,7 +179,7 @@ void LiveSession::Unsubscribe(std::string id) {
 void LiveSession::OnBinary(std::string_view bytes) {
   std::lock_guard lock(hub_->mutex);
   const bool packs = frames_.serialization() == Serialization::kMsgpack;
-  if (!(packs && EndsSubscription(Serialization::kMsgpack, bytes)) && !Admit(bytes.size())) return;
+  if (!(packs && AdmitForFree(Serialization::kMsgpack, bytes)) && !Admit(bytes.size())) return;
   const auto refuse = [&](std::string why) {
     frames_.Error("protocol", {"UNSUPPORTED_DATA", std::move(why)});
   };

@@ -121,8 +121,9 @@ class LiveSession final : public Session {
   // Charges a message to the rate limit. False: the session is
   // closing, or has refused the message under `id`.
   bool Admit(size_t bytes, std::string_view id = "rate_limit");
-  // Such a message needs no admission: if it were skipped, the client would leak that subscription.
-  [[nodiscard]] bool EndsSubscription(Serialization serialization, std::string_view message) const;
+  // Admits what the rate limit must not refuse: the client would leak a subscription that it ends,
+  // and get the topic messages again that it acknowledges. False: it is another message.
+  bool AdmitForFree(Serialization serialization, std::string_view message);
   void RefuseLargeMessage();
   // Handles the message, or queues it while the session waits.
   void Take(ClientMessage message);

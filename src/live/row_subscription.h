@@ -46,6 +46,7 @@ struct RowSubscription : Subscription {
   bool missed : 1 = false;        // a change was dropped since the snapshot or catching up began
   bool reading : 1 = false;       // a page is being read, or waits for that
   bool owes_columns : 1 = false;  // they have changed, and are sent when it catches up
+  bool owes_reload : 1 = false;   // it is told to reload before its next row, or when it catches up
   bool costly : 1 = false;        // its pages are for a worker from the beginning
   uint32_t place = 0;             // the feed's: among the subscribers of its shape
   SubscriptionQueryPtr query;

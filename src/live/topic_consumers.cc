@@ -76,6 +76,13 @@ void TopicConsumers::Begin(const std::string& id, topics::Fetch fetch) {
   FetchNext(consumer);
 }
 
+bool TopicConsumers::TakeExpectedAck(const std::string& id) {
+  const auto found = consumers_.find(id);
+  if (found == consumers_.end() || found->second->expected_acks == 0) return false;
+  --found->second->expected_acks;
+  return true;
+}
+
 bool TopicConsumers::End(const std::string& id) {
   const auto found = consumers_.find(id);
   if (found == consumers_.end()) return false;
@@ -100,8 +107,10 @@ void TopicConsumers::FetchNext(const ConsumerPtr& consumer) {
     if (batch.ok() && !consumer->fetch.partition && batch->partitions > 1)
       one_of_several = {batch->partition, batch->first_offset(), batch->next_offset};
     loop->Post([this, consumer, broker, one_of_several,
+                count = batch.ok() ? batch->messages.size() : 0,
                 message = BatchMessage(consumer->id, consumer->fetch.topic, batch)]() mutable {
       const bool has_messages = message.ok() && !message->empty();
+      consumer->expected_acks = std::max(consumer->expected_acks, count);
       consumer->reads_several |= one_of_several.has_value();
       if (has_messages && one_of_several) NoteSent(consumer.get(), *one_of_several);
       // `this` lives for as long as the consumer has not ended.

@@ -29,6 +29,8 @@ class TopicConsumers {
   void Begin(const std::string& id, topics::Fetch fetch);
   void Acknowledge(const std::string& id, topics::Acknowledgement ack, bool names_partition);
   [[nodiscard]] bool Has(const std::string& id) const { return consumers_.contains(id); }
+  // Counts an acknowledgement. False: there have been as many as the consumer has got messages.
+  bool TakeExpectedAck(const std::string& id);
   bool End(const std::string& id);
   // The connection's queue is empty again.
   void OnDrained();
@@ -44,6 +46,7 @@ class TopicConsumers {
     topics::Fetch fetch;
     // If it reads several partitions: its last unacknowledged batch of each.
     std::vector<SentBatch> sent;
+    size_t expected_acks = 0;
     bool reads_several = false;
     std::atomic<bool> ended{false};
     bool started = false;       // the client was told so

@@ -92,9 +92,14 @@ Result<Selection> TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
 Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& request) {
   bool may_take = request.limit > 0;
   if (fetch.one_at_a_time) {
-    ForEachCursor(fetch.group, [&](const Cursor& cursor) {
-      may_take = may_take && !cursor.claims.HeldBy(fetch.consumer, request.now);
-    });
+    for (uint32_t partition = 0; may_take && partition < info.partitions; ++partition) {
+      Cursor* const cursor = Find(fetch.group, partition);
+      if (cursor == nullptr) continue;
+      // Nobody holds what retention has deleted, and its acknowledgement would wake no fetch.
+      KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+      cursor->claims.SkipTo(span.begin);
+      may_take = !cursor->claims.HeldBy(fetch.consumer, request.now);
+    }
   }
   if (fetch.partition) return SelectIn(*fetch.partition, fetch, request, may_take);
   if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) {

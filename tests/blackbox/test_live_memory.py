@@ -4,6 +4,7 @@ import os
 import threading
 import unittest
 
+from kalamdb import PASSWORD
 from test_memory import MemoryTest, anonymous
 from test_memory_budget import BUDGET, WITH_BUDGET
 from wsloop import Loop, Socket, raise_file_limit
@@ -152,6 +153,25 @@ class TestLiveMemory(MemoryTest):
         self.loop.until(lambda: client.columns.count(wide + added + 3) == subscriptions, 60, "the newest schema")
         self.assertLess(len(client.columns), added * subscriptions)
         self.assertEqual({error["code"] for error in client.errors}, {"RESUME_TOO_OLD"})
+
+    def test_a_client_with_a_full_queue_is_not_told_to_reload_for_each_commit(self):
+        commits, subscriptions = 1500, 10
+        self.root.sql("CREATE SHARED TABLE m.members (id INT PRIMARY KEY, room INT); INSERT INTO m.members VALUES (1, 0);"
+                      "CREATE SHARED TABLE m.posts (id INT PRIMARY KEY, room INT); CREATE POLICY p ON m.posts USING (room IN (SELECT room FROM m.members));"
+                      "CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        client = Client(self.loop, self.server, self.server.login("ann").token, "SELECT * FROM m.posts")
+        self.loop.until(lambda: client.acknowledged, 60, "the acknowledgement")
+        for i in range(1, subscriptions):
+            # JSON has six bytes for each of these characters, so all messages would have 20 MB.
+            client.socket.send({"type": "subscribe", "subscription": {"id": str(i) + "\x01" * 250, "sql": client.sql, "options": {}}})
+        self.loop.until(lambda: int(self.root.value("SELECT count(*) FROM system.live")) == subscriptions, 60, "all of them")
+        client.socket.pause()
+        for _ in range(commits):
+            self.root.sql("UPDATE m.members SET room = room + 1 WHERE id = 1")
+        self.root.sql("INSERT INTO m.posts VALUES (1, %d)" % commits)
+        client.socket.go_on()
+        self.loop.until(lambda: len(client.changes) == subscriptions, 60, "the new row")
+        self.assertLess(len(client.errors), commits * subscriptions / 2)
 
     def test_a_small_message_of_a_large_row_does_not_wait(self):
         # A catch-up would not report this delete.

@@ -545,6 +545,39 @@ class Pushing(TopicCase):
         self.bot.sql("BEGIN; ACK %s GROUP g FROM OFFSET 2 UPTO OFFSET 3; COMMIT" % self.topic)
         self.assertEqual(self.offsets(inbox), [4, 5])
 
+    def test_the_rate_limit_refuses_no_acknowledgement_of_a_message(self):
+        with Server(extra="[rate_limit]\nmax_messages_per_sec = 5\n") as server:
+            root = server.login()
+            root.sql("CREATE SHARED TABLE t (id INT PRIMARY KEY); CREATE TOPIC default.p; ALTER TOPIC default.p ADD SOURCE default.t ON INSERT;"
+                     "INSERT INTO t SELECT i FROM generate_series(1, 60) i")
+            live = Live(server, root.token)
+            self.addCleanup(live.close)
+            live.send({"type": "consume", "subscription_id": "c", "topic_id": "default.p", "group_id": "g", "start": "Earliest", "limit": 2})
+            for first in range(0, 60, 2):
+                self.assertEqual(self.offsets(live.queue_of("c")), [first, first + 1])
+                for offset in (first, first + 1):
+                    live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": offset})
+            for _ in range(50):
+                live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": 59})
+            self.assertEqual(live.queue_of("rate_limit").get(timeout=30)["code"], "RATE_LIMIT_EXCEEDED")
+
+    def test_a_consumer_goes_on_when_retention_has_deleted_its_batch(self):
+        with Server(extra=GENEROUS + "[topics]\nretention_check_seconds = 1\n") as server:
+            root = server.login()
+            root.sql("CREATE SHARED TABLE t (id INT PRIMARY KEY, v TEXT); CREATE TOPIC default.p WITH (retention_max_bytes = 2000);"
+                     "ALTER TOPIC default.p ADD SOURCE default.t ON INSERT; INSERT INTO t VALUES (0, '')")
+            live = Live(server, root.token)
+            self.addCleanup(live.close)
+            live.send({"type": "consume", "subscription_id": "c", "topic_id": "default.p", "group_id": "g", "start": "Earliest"})
+            self.assertEqual(self.offsets(live.queue_of("c")), [0])
+            root.sql("INSERT INTO t SELECT i, repeat('y', 100) FROM generate_series(1, 30) i")
+            wait_for(lambda: int(root.value("SELECT first_offset FROM system.topic_partitions")) > 0)
+            Consumer(root, "default.p", "other").poll(start="Earliest")  # the broker learns of the deletion
+            root.sql("INSERT INTO t VALUES (31, '')")
+            root.sql("CONSUME FROM default.p FROM EARLIEST LIMIT 1")  # and has woken the consumer by now
+            live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": 0})
+            self.assertGreater(self.offsets(live.queue_of("c"))[0], 0)
+
     def test_a_batch_that_was_never_sent_is_no_delivery(self):
         self.make()
         self.insert(1)
