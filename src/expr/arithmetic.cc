@@ -287,8 +287,9 @@ Result<ExprPtr> MakeArithmetic(std::string_view name, std::vector<ExprPtr> args)
   for (int side = 0; side < 2; ++side) {
     const Expr& other = *args[1 - side];
     if ((IsUntyped(*args[side]) || IsBareNull(*args[side])) && IsNumeric(other.type().kind)) {
-      const DataType type = op == ArithmeticOp::kMul ? TypeOfFactor(*args[side], other.type())
-                                                     : TypeOfText(*args[side], other.type());
+      DataType type = op == ArithmeticOp::kMul ? TypeOfFactor(*args[side], other.type())
+                                               : TypeOfText(*args[side], other.type());
+      if (op == ArithmeticOp::kPow && IsInteger(type.kind)) type = DataType::Of(TypeKind::kDouble);
       KDB_ASSIGN_OR_RETURN(args[side], MakeCast(args[side], type));
     }
   }

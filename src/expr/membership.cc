@@ -99,15 +99,16 @@ Status CheckComparable(std::string_view name, const ExprPtr& a, const ExprPtr& b
   return NoOperator(name, both);
 }
 
-// A needle without a type of its own takes that of the first operand that has one.
+// A needle without a type of its own takes that of the first operand that has one. Among operands
+// of different kinds, such as a date and a timestamp, it later gets the type of each in turn.
 Status TypeNeedle(std::vector<ExprPtr>* args) {
-  if (!IsUntyped(*(*args)[0]) && !IsBareNull(*(*args)[0])) return Status::Ok();
-  for (size_t i = 1; i < args->size(); ++i) {
-    const Expr& item = *(*args)[i];
-    if (IsUntyped(item) || IsBareNull(item)) continue;
-    KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], TypeOfText(*(*args)[0], item.type())));
-    return Status::Ok();
-  }
+  const auto is_typed = [](const ExprPtr& e) { return !IsUntyped(*e) && !IsBareNull(*e); };
+  const auto first = std::ranges::find_if(*args, is_typed);
+  if (first == args->begin() || first == args->end()) return Status::Ok();
+  const DataType& type = (*first)->type();
+  const auto differs = [&](const ExprPtr& e) { return is_typed(e) && e->type().kind != type.kind; };
+  if (std::ranges::any_of(*args, differs)) return Status::Ok();
+  KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], TypeOfText(*(*args)[0], type)));
   return Status::Ok();
 }
 
@@ -214,11 +215,7 @@ Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
 }
 
 Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
-  // Between a date and a timestamp, a text gets the type of each in turn.
-  const auto is_typed = [](const ExprPtr& e) { return !IsUntyped(*e) && !IsBareNull(*e); };
-  if (!is_typed(args[1]) || !is_typed(args[2]) || args[1]->type().kind == args[2]->type().kind) {
-    KDB_RETURN_IF_ERROR(TypeNeedle(&args));
-  }
+  KDB_RETURN_IF_ERROR(TypeNeedle(&args));
   ExprPtr needle = args[0];
   KDB_RETURN_IF_ERROR(UnifyForComparison(">=", false, &needle, &args[1]));
   ExprPtr again = args[0];

@@ -234,13 +234,11 @@ class Translator {
       *out += "\\\\";
       return 2;
     }
-    const size_t digits = c == 'u' ? 4 : c == 'U' ? 8 : c == 'x' ? 2 : 0;
-    if (digits > 0) {
-      const std::string_view hex = s.substr(2, digits);
-      if (hex.size() < digits || hex.find_first_not_of("0123456789abcdefABCDEF") != hex.npos) {
-        return BadRegex("invalid escape \\ sequence");
-      }
-      out->append("\\x{").append(hex).append("}");
+    if (c == 'u' || c == 'U' || c == 'x') {
+      const size_t found = std::min(s.find_first_not_of("0123456789abcdefABCDEF", 2), s.size()) - 2;
+      const size_t digits = c == 'u' ? 4 : c == 'U' ? 8 : found;
+      if (found == 0 || found < digits) return BadRegex("invalid escape \\ sequence");
+      out->append("\\x{").append(s.substr(2, digits)).append("}");
       return 2 + digits;
     }
     if (IsLetter(c) || IsDigit(c)) return 0;
@@ -280,7 +278,8 @@ class Translator {
     return BadRegex(fmt::format("escape \\{} is not supported", c));
   }
 
-  Status Bracket() {
+  // `escape`: that of SIMILAR TO, which works beside the backslash.
+  Status Bracket(std::string_view escape = {}) {
     std::string_view p = p_.substr(1);
     out_ += '[';
     auto take = [&](size_t bytes) {
@@ -293,7 +292,10 @@ class Translator {
     for (bool first = true; first || (!p.empty() && p[0] != ']'); first = false) {
       if (p.empty()) break;
       const size_t written = out_.size();
-      if (p[0] == '[' && p.size() > 1 && (p[1] == ':' || p[1] == '.' || p[1] == '=')) {
+      if (!escape.empty() && escape != "\\" && p.starts_with(escape) && p.size() > escape.size()) {
+        take(escape.size());
+        AppendLiteral(&out_, take(CharBytes(p)));
+      } else if (p[0] == '[' && p.size() > 1 && (p[1] == ':' || p[1] == '.' || p[1] == '=')) {
         const char end[] = {p[1], ']'};
         const size_t close = p.find(std::string_view(end, 2), 2);
         if (close == std::string_view::npos) return BadRegex("brackets [] not balanced");
@@ -350,6 +352,7 @@ class Translator {
         Take("(?:", 1, false);
         return Status::Ok();
       case '[':
+        return Bracket(escape);
       case ')':
       case '|':
       case '*':

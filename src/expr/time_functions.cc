@@ -105,8 +105,7 @@ Datum Midnight(const ScalarCall& call, int64_t year, int month, int day) {
 }
 // The first year of the decade, century or millennium; the latter two begin with year 1.
 int64_t CenturyStart(int64_t year, int64_t length) {
-  return year > 0 ? (year - 1) / length * length + 1
-                  : -((length - (year - 1)) / length) * length + 1;
+  return year > 0 ? (year - 1) / length * length + 1 : -((length - year) / length) * length + 1;
 }
 
 Datum DateTrunc(const ScalarCall& call, Args a) {

@@ -65,7 +65,7 @@ class TimeReader {
     if (const PatternToken* const token = TokenAt(pattern_)) {
       pattern_.remove_prefix(token->text.size());
       SkipBlanks();
-      KDB_RETURN_IF_ERROR(ReadField(*token));
+      KDB_RETURN_IF_ERROR(ReadAgreeingField(*token));
       if (Take(&pattern_, "TH")) SkipChars(&text_, 2);
       spare_blanks_ = 0;
       SkipBlanks();
@@ -118,6 +118,21 @@ class TimeReader {
                 bool* second) {
     *second = Take(&text_, other);
     return *second || Take(&text_, one) ? Status() : Invalid(field);
+  }
+
+  // A pattern may name a field twice, as the mistaken HH24:MM does. 0 says nothing.
+  Status ReadAgreeingField(const PatternToken& token) {
+    using Time = WrittenTime;
+    const Time before = time_;
+    KDB_RETURN_IF_ERROR(ReadField(token));
+    for (const auto field :
+         {&Time::year, &Time::month, &Time::day, &Time::hour, &Time::minute, &Time::second}) {
+      if (before.*field == 0 || before.*field == time_.*field) continue;
+      return ExecutionError(
+          fmt::format("conflicting values for \"{}\" field in formatting string", token.text),
+          Reason::kTimeFormat);
+    }
+    return {};
   }
 
   Status ReadField(const PatternToken& token) {
@@ -205,7 +220,7 @@ class TimeReader {
   }
 
   std::string_view text_, pattern_;  // what is left of them
-  WrittenTime time_;
+  WrittenTime time_ = {.year = 0, .month = 0, .day = 0};
   size_t digits_ = 0;         // of the last number
   int64_t spare_blanks_ = 0;  // skipped since the last field, and not matched by the pattern yet
   bool free_width_ = false, twelve_hours_ = false, afternoon_ = false, before_christ_ = false;

@@ -183,7 +183,7 @@ std::optional<Argument> ParseConstant(TokenCursor* cursor) {
   if (cursor->Accept("NULL")) return Argument{};
   if (cursor->Accept("TRUE")) return Argument{"true"};
   if (cursor->Accept("FALSE")) return Argument{"false"};
-  if (cursor->Peek().kind == TokenKind::kString) return Argument{ValueOf(cursor)};
+  if (std::optional<std::string> text = cursor->String()) return Argument{std::move(*text)};
   const size_t sign = cursor->IsSymbol('-') ? 1 : 0;
   if (cursor->Peek(sign).kind != TokenKind::kNumber) return std::nullopt;
   // A parameter of type TEXT shows the spelling: 007 is 7.
@@ -266,7 +266,8 @@ Parsed ParsePrepare(TokenCursor* cursor) {
   if (cursor->AcceptSymbol('(')) {
     do {
       KDB_ASSIGN_OR_RETURN(const sql::ParsedType type, sql::ParseColumnType(cursor));
-      prepare.types.push_back(WireTypeOf(type.type).oid);
+      prepare.types.push_back(
+          WireTypeOf(type.element ? DataType::ListOf(*type.element) : type.type).oid);
     } while (cursor->AcceptSymbol(','));
     KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
   }

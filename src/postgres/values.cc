@@ -322,7 +322,8 @@ size_t OffsetAt(std::string_view text) {
   RemoveEra(&text);
   if (text.size() > kLongest || text.find_first_not_of("0123456789+-:. Tt") != text.npos)
     return text.npos;
-  return text.find_first_of("+-", text.find_first_of(" :"));
+  const size_t sign = text.find_first_of("+-", text.find_first_of(" :"));
+  return sign != text.npos && IsUtcOffset(text.substr(sign)) ? sign : text.npos;
 }
 
 Result<Value> ValueOfText(std::string_view text, const DataType& type) {

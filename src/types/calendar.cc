@@ -99,7 +99,7 @@ bool TakeTime(Scanner* in, int64_t* micros) {
   return true;
 }
 
-// Nothing, Z, UTC, or ±hh, ±hhmm, ±hh:mm; what is to be subtracted to get UTC.
+// Nothing, Z, UTC, or ±hh, ±hhmm, ±hh:mm[:ss]; what is to be subtracted to get UTC.
 bool TakeOffset(Scanner* in, int64_t* micros) {
   *micros = 0;
   in->TakeChar(' ');
@@ -108,16 +108,19 @@ bool TakeOffset(Scanner* in, int64_t* micros) {
   if (!west && !in->TakeChar('+')) return false;
   int64_t hour = 0;
   int64_t minute = 0;
+  int64_t second = 0;
   if (in->TakeNumber(1, 2, &hour)) {
     if (in->TakeChar(':') && !in->TakeNumber(2, 2, &minute)) return false;
+    if (in->TakeChar(':') && !in->TakeNumber(2, 2, &second)) return false;
   } else if (in->TakeNumber(4, 4, &minute)) {
     hour = minute / 100;
     minute %= 100;
   } else {
     return false;
   }
-  if (hour > 15 || minute > 59) return false;  // PostgreSQL's bound too
-  *micros = (hour * kMicrosPerHour + minute * kMicrosPerMinute) * (west ? -1 : 1);
+  if (hour > 15 || minute > 59 || second > 59) return false;  // PostgreSQL's bound too
+  *micros = (hour * kMicrosPerHour + minute * kMicrosPerMinute + second * kMicrosPerSecond) *
+            (west ? -1 : 1);
   return true;
 }
 
@@ -201,6 +204,12 @@ bool ParseDateDays(std::string_view text, int32_t* out) {
   if (!ParseLocalTime(text, &t)) return false;
   *out = static_cast<int32_t>(t.days);
   return *out == t.days;
+}
+
+bool IsUtcOffset(std::string_view text) {
+  Scanner in(Trim(text));
+  int64_t micros = 0;
+  return TakeOffset(&in, &micros) && in.done();
 }
 
 bool ParseTimeMicros(std::string_view text, int64_t* out) {

@@ -50,6 +50,15 @@ class TestSessions(PgTest):
             self.db.execute("EXECUTE put(%d, '2020-01-01 10:00+02')" % key)
             self.assertEqual(self.value("SELECT at FROM t WHERE id = %d" % key).hour, 10)
 
+    def test_execute_takes_arrays_and_escapes(self):
+        self.db.execute("PREPARE both_arrays (int[], int[]) AS SELECT $1 || $2; PREPARE same (text) AS SELECT $1")
+        self.assertEqual([self.value("EXECUTE both_arrays('{1,2}', '{1}')"), self.value(r"EXECUTE same(U&'\0041')")], [[1, 2, 1], "A"])
+
+    def test_copy_drops_only_an_offset_behind_a_time(self):
+        for key, (tail, taken) in enumerate((("+02", True), ("+00:53:28", True), ("-17:00", False), (" - 2020-01-02 13:00:00", False)), 5):
+            told = self.wire.ask(message("Q", "COPY t FROM STDIN"), message("d", ("%d\t2020-01-01 12:00:00%s\n" % (key, tail)).encode()), message("c"))
+            self.assertEqual(told == "G C Z", taken, tail)
+
     def test_limit_and_offset_of_a_correlated_subquery_may_be_parameters(self):
         sql = "SELECT a.id, l.id FROM z.t a, LATERAL (SELECT id FROM y.t b WHERE b.id >= a.id ORDER BY id LIMIT %s OFFSET %s) l WHERE a.id >= %s ORDER BY 1, 2"
         for values, rows in (((1, 0, 1), [(1, 1), (2, 2)]), ((2 ** 63 - 1, 1, 1), [(1, 2)]), (("1", "0", 2), [(2, 2)]), ((None, None, 1), [(1, 1), (1, 2), (2, 2)])):

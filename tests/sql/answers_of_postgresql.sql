@@ -761,3 +761,29 @@ WITH RECURSIVE v AS (SELECT * FROM v) SELECT * FROM v
 
 statement error must stand before
 WITH RECURSIVE a AS (SELECT * FROM v WHERE EXISTS (WITH v AS (SELECT 1) SELECT 1 FROM v)), v AS (SELECT 1) SELECT COUNT(*) FROM a
+
+# \x takes all hexadecimal digits behind it.
+query
+SELECT regexp_replace('Hello 世界', '[\x4e00-\x9fff]', '', 'g') || '!', '€' ~ '\x20ac', 'a' ~ '^\x61$'
+----
+Hello !|true|true
+
+query
+SELECT 'b' SIMILAR TO '[a#-z]' ESCAPE '#', '-' SIMILAR TO '[a#-z]' ESCAPE '#', '!' SIMILAR TO '[!_]' ESCAPE '!'
+----
+false|true|false
+
+# A text meets each item of a list in the type of that item.
+query
+SELECT '2020-01-01 12:00' IN (DATE '2020-01-02', TIMESTAMP '2020-01-01 12:00'), 2 ^ '0.5' > 1.41
+----
+true|true
+
+statement error conflicting values
+SELECT to_timestamp('2020-01-01 10:07:00', 'YYYY-MM-DD HH24:MM:SS')
+
+query
+SELECT date_trunc('century', TIMESTAMP '0100-06-01 BC') = TIMESTAMP '0100-01-01 BC', date_trunc('century', TIMESTAMP '0101-06-01 BC') = TIMESTAMP '0200-01-01 BC',
+       date_trunc('century', TIMESTAMP '0001-06-01 BC') = TIMESTAMP '0100-01-01 BC', TIMESTAMPTZ '1890-01-01 00:53:28+00:53:28' = TIMESTAMPTZ '1890-01-01 00:00Z'
+----
+true|true|true|true
