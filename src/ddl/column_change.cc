@@ -177,10 +177,8 @@ class Change {
       return {};
     }
     Column& column = out_.columns[*ordinal];
-    if (IsIdentity(column) &&
-        (s_.op == Op::kSetDefault || s_.op == Op::kDropDefault || s_.op == Op::kDropNotNull)) {
-      return Refuse(fmt::format("Column '{}' is an identity column: DROP IDENTITY first", name));
-    }
+    if (s_.op == Op::kSetDefault || s_.op == Op::kDropDefault)
+      KDB_RETURN_IF_ERROR(CheckNoIdentity(column));
     switch (s_.op) {
       case Op::kDropColumn:
         return Drop(*ordinal);
@@ -214,6 +212,12 @@ class Change {
 
   [[nodiscard]] bool IsIdentity(const Column& column) const {
     return table_.IdentityOf(column.id) != Identity::kNone;
+  }
+
+  Status CheckNoIdentity(const Column& column) {
+    if (!IsIdentity(column)) return {};
+    return Refuse(
+        fmt::format("Column '{}' is an identity column: DROP IDENTITY first", column.name));
   }
 
   // The caller handles the sequence.
@@ -361,6 +365,7 @@ class Change {
   }
 
   Status SetNullable(size_t ordinal, Column* column, bool nullable) {
+    if (nullable) KDB_RETURN_IF_ERROR(CheckNoIdentity(*column));
     if (nullable && table_.IsInPrimaryKey(*column)) {
       return Refuse(
           fmt::format("Column '{}' is a PRIMARY KEY and cannot be nullable", column->name));

@@ -497,6 +497,11 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
+  if (const catalog::IndexInfo& index = *table->FindIndex(s.name);
+      s.only_constraints && (!index.unique || index.standalone)) {
+    if (s.if_exists) return Report{fmt::format("{} is an index, no constraint (skipped)", s.name)};
+    return NotFound(fmt::format("{0} is an index, no constraint: use DROP INDEX {0}", s.name));
+  }
   if (s.table.empty() && table->FindIndex(s.name)->primary) {
     return InvalidOperation(
         fmt::format("Index {} is the PRIMARY KEY: ALTER TABLE {} DROP CONSTRAINT {}", s.name,

@@ -185,6 +185,7 @@ class AlterTableParser {
     DropIndex& drop = drop_index_.emplace();
     drop.schema = alter_.name.schema;
     drop.table = alter_.name.table;
+    drop.only_constraints = true;
     Result<bool> if_exists = cursor_.AcceptIfExists();
     if (!if_exists.ok()) return if_exists.status();
     drop.if_exists = *if_exists;
@@ -377,6 +378,7 @@ class AlterTableParser {
     const bool vector = cursor_.Accept("VECTOR");
     cursor_.Skip();  // INDEX
     KDB_RETURN_IF_ERROR(ParseDropConstraint());
+    drop_index_->only_constraints = false;
     drop_index_->naming = vector ? DropIndex::Naming::kColumn : DropIndex::Naming::kNameOrColumn;
     return {};
   }

@@ -145,6 +145,7 @@ struct DropIndex {
   bool if_exists = false;
   // ALTER TABLE names a vector index by its column: DROP INDEX may do so, DROP VECTOR INDEX does.
   enum class Naming : uint8_t { kName, kNameOrColumn, kColumn } naming = Naming::kName;
+  bool only_constraints = false;  // DROP CONSTRAINT leaves alone what CREATE INDEX has made
 };
 struct CreateView {
   TableName name;
