@@ -2,8 +2,7 @@
 
 #include <sys/stat.h>
 
-#include <cerrno>
-
+#include "base/durable_file.h"
 #include "base/local_files.h"
 
 namespace kalamdb::cold {
@@ -25,8 +24,7 @@ Status CheckUploadHash(const Upload& upload, const Digest& found) {
 
 Result<uint64_t> FileStamp(const std::string& path) {
   struct stat file {};
-  if (stat(path.c_str(), &file) != 0)
-    return FileError("look at", path, {errno, std::generic_category()});
+  if (stat(path.c_str(), &file) != 0) return ErrnoError("look at", path);
   const int64_t parts[] = {static_cast<int64_t>(file.st_ino), file.st_size, file.st_mtim.tv_sec,
                            file.st_mtim.tv_nsec};
   return uint64_t{

@@ -88,7 +88,6 @@ Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> seg
                                                         const std::string& scope,
                                                         const storage::Snapshot& snapshot) const {
   std::vector<Group> groups;
-  uint64_t group_bytes = 0;  // of the last group
   int64_t after = 0;
   for (Segment& segment : segments) {
     uint64_t superseded = 0;
@@ -100,14 +99,13 @@ Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> seg
     const uint64_t left = segment.rows - std::min(segment.rows, superseded);
     const uint64_t bytes = left == 0 ? 0 : segment.bytes * left / segment.rows;
     if (groups.empty() || groups.back().rows + left > kRowsPerSegment ||
-        group_bytes + bytes > deps_.files->MostBytesOfFile()) {
-      group_bytes = 0;
+        groups.back().bytes + bytes > deps_.files->MostBytesOfFile()) {
       groups.emplace_back().marks_after = after;
     }
     after = segment.until;
     Group& group = groups.back();
     group.rows += left;
-    group_bytes += bytes;
+    group.bytes += bytes;
     group.superseded += superseded;
     group.segments.push_back(std::move(segment));
   }

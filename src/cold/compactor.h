@@ -37,6 +37,7 @@ class Compactor {
   struct Group {
     std::vector<Segment> segments;
     uint64_t rows = 0, superseded = 0;
+    uint64_t bytes = 0;       // of the rows that are not superseded, as an estimate
     int64_t marks_after = 0;  // where the group before it ends
   };
 

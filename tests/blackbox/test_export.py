@@ -125,6 +125,15 @@ class Export(unittest.TestCase):
         archive = self.archive(self.root, self.root.dicts("SHOW EXPORT")[0]["download_url"])
         self.assertIn(b"precious", archive.read("app/notes/notes.parquet"))
 
+    def test_a_table_in_which_the_account_has_no_rows_is_not_written(self):
+        with Server(extra="[datafusion]\nmemory_limit = 3000000\n") as server:
+            root = server.login()
+            root.sql("CREATE USER TABLE notes (id INT PRIMARY KEY); INSERT INTO notes VALUES (1); CREATE USER TABLE wide (id INT PRIMARY KEY, %s)"
+                     % ", ".join("c%d TEXT" % i for i in range(500)))
+            self.assertEqual(ended(root, job_of(root.sql("EXPORT USER DATA")))["status"], "completed")
+            root.sql("INSERT INTO wide (id) VALUES (1)")
+            self.assertEqual(ended(root, job_of(root.sql("EXPORT USER DATA")))["status"], "failed")
+
     def test_who_has_no_rows_gets_no_archive(self):
         ben = self.person("ben")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")
