@@ -22,7 +22,10 @@ constexpr size_t kMemoryKept = 32 << 20;
 // A database keeps the records of blocks that it has freed, some 30 KiB for each run and up to
 // 35 MiB in all, until it is closed.
 constexpr uint64_t kRunsOfDatabase = 256;
-constexpr std::chrono::milliseconds kLongestWaitForOthers(100);
+// A run that is to be repeated waits so many times as long as it has run, within these bounds.
+constexpr int kWaitForOthers = 4;
+constexpr std::chrono::nanoseconds kShortestWaitForOthers = std::chrono::milliseconds(100),
+                                   kLongestWaitForOthers = std::chrono::seconds(8);
 
 }  // namespace
 
@@ -133,10 +136,19 @@ void DuckDbEngine::Impl::Release(std::shared_ptr<DuckDbDatabase> released, bool 
   if (is_old || ReadAnonymousBytes() > held + kMemoryKept) ReturnFreeHeap();
 }
 
-bool DuckDbEngine::Impl::AwaitOthers(uint64_t ended_before) {
+bool DuckDbEngine::Impl::AwaitOthers(uint64_t ended_before, std::chrono::nanoseconds took,
+                                     const StopToken* stop) {
   std::unique_lock lock(mutex);
   if (active == 0 && runs_ended - ended_before <= 1) return false;
-  none_active.wait_for(lock, kLongestWaitForOthers, [this] { return active == 0; });
+  const auto end = std::chrono::steady_clock::now() +
+                   std::clamp(kWaitForOthers * took, kShortestWaitForOthers, kLongestWaitForOthers);
+  const auto is_free = [this] { return active == 0 && repeated_after != runs_ended; };
+  // The token wakes nobody, so the wait comes in parts.
+  while (!none_active.wait_for(lock, kShortestWaitForOthers, is_free)) {
+    const bool stopped = stop != nullptr && !stop->Check().ok();
+    if (stopped || std::chrono::steady_clock::now() >= end) return true;
+  }
+  repeated_after = runs_ended;
   return true;
 }
 

@@ -1,4 +1,5 @@
 // EXPLAIN of an analytical plan: how our tables are read, then what DuckDB makes of the rest.
+#include "analytics/pages.h"
 #include "analytics/plan.h"
 #include "analytics/semi_joins.h"
 #include "query/explanation.h"
@@ -22,10 +23,14 @@ class PlanTexts final : public query::ResultSink {
 Status AnalyticalPlan::Explain(query::Explanation* out) const {
   out->Step("Analytical engine");
   AnalyticalStatement question = statement_;
+  KDB_RETURN_IF_ERROR(
+      ApplyPages(question.pages, engine_->sources, out->context(), &question.scans).status());
   KDB_ASSIGN_OR_RETURN(question.scans,
                        ApplySemiJoins(std::move(question.scans), question.semi_joins,
                                       engine_->sources, out->context()));
-  question.semi_joins.clear();  // the run below must not apply them again
+  // The run below must not apply them again.
+  question.pages.clear();
+  question.semi_joins.clear();
   for (size_t i = 0; i < question.scans.size(); ++i) {
     const ScanSource& scan = question.scans[i];
     KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec, statement_.scans[i].spec.predicate));

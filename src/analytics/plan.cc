@@ -7,6 +7,7 @@
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/limit_parameters.h"
+#include "analytics/pages.h"
 #include "analytics/semi_joins.h"
 #include "expr/placeholder.h"
 #include "libduckdb/duckdb_callback.h"
@@ -18,9 +19,10 @@ namespace kalamdb::analytics {
 namespace {
 
 // DuckDB's allocator refuses whoever asks next, which need not be the query that took the memory.
-// So a short query that lacks memory beside others runs again.
+// So a query that lacks memory beside others runs again.
 constexpr int kMostRuns = 3;
-constexpr std::chrono::seconds kLongestRepeatedRun(1);
+// A query that lacks the memory for DuckDB's way to keep the first rows fails at once.
+constexpr std::chrono::seconds kLongestRunBeforeSort(1);
 
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
@@ -99,6 +101,7 @@ size_t AnalyticalPlan::memory_bytes() const {
   size_t bytes = sizeof(*this) + statement_.sql.capacity() +
                  statement_.scans.capacity() * sizeof(ScanSource) +
                  statement_.semi_joins.capacity() * sizeof(SemiJoin) +
+                 statement_.pages.capacity() * sizeof(Page) +
                  statement_.values.capacity() * sizeof(BoundValue);
   for (const ScanSource& scan : statement_.scans) {
     if (scan.lookup.table != nullptr) bytes += scan.lookup.table->memory_bytes();
@@ -125,34 +128,42 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "analytical query");
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
-  KDB_ASSIGN_OR_RETURN(
-      const std::vector<ScanSource> scans,
-      ApplySemiJoins(statement_.scans, statement_.semi_joins, engine_->sources, context));
-  const auto expand = [&](OrderedLimit ordered) -> Result<ExpandedStatement> {
-    KDB_ASSIGN_OR_RETURN(const std::string sql,
-                         FillLimitParameters(statement_.sql, context.params, ordered));
-    return ExpandColdScans(sql, scans, engine_->sources, context,
-                           engine_->options.memory_limit_bytes);
-  };
-  KDB_ASSIGN_OR_RETURN(ExpandedStatement expanded, expand(OrderedLimit::kKeepsFirstRows));
-  bool may_sort_all = statement_.sql.find(kEndOfOrderedLimit) != std::string::npos;
-  bool began = false;
+  std::vector<Page> pages = statement_.pages;
+  OrderedLimit ordered = OrderedLimit::kKeepsFirstRows;
+  Progress progress;
   const auto bind = [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
     return BindValues(api, prepared, context);
   };
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
-    return Emit(api, result, sink, &began, truncated);
+    return Emit(api, result, sink, &progress, truncated);
   };
   for (int runs = 1;; ++runs) {
+    std::vector<ScanSource> scans = statement_.scans;
+    progress = {};
+    KDB_ASSIGN_OR_RETURN(progress.least_rows, ApplyPages(pages, engine_->sources, context, &scans));
+    KDB_ASSIGN_OR_RETURN(
+        scans, ApplySemiJoins(std::move(scans), statement_.semi_joins, engine_->sources, context));
+    KDB_ASSIGN_OR_RETURN(const std::string sql,
+                         FillLimitParameters(statement_.sql, context.params, ordered));
+    KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
+                         ExpandColdScans(sql, std::move(scans), engine_->sources, context,
+                                         engine_->options.memory_limit_bytes));
     const uint64_t ended_before = engine_->runs_ended;
     const auto start = std::chrono::steady_clock::now();
     Status status = engine_->Run(expanded.sql, expanded.scans, context, bind, take);
-    const bool may_repeat = status.reason() == Reason::kQueryMemory && !began &&
-                            std::chrono::steady_clock::now() - start <= kLongestRepeatedRun;
-    if (!may_repeat) return status;
-    if (runs < kMostRuns && engine_->AwaitOthers(ended_before)) continue;
-    if (!std::exchange(may_sort_all, false)) return status;
-    KDB_ASSIGN_OR_RETURN(expanded, expand(OrderedLimit::kSortsAll));
+    if (status.ok() && progress.too_short) {
+      std::erase_if(pages, [](const Page& page) { return page.may_shrink; });
+      continue;
+    }
+    if (status.reason() != Reason::kQueryMemory || progress.began) return status;
+    const auto took = std::chrono::steady_clock::now() - start;
+    const StopToken* const stop = query::StopOf(engine_->sources, context);
+    if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
+    if (took > kLongestRunBeforeSort || ordered == OrderedLimit::kSortsAll ||
+        statement_.sql.find(kEndOfOrderedLimit) == std::string::npos) {
+      return status;
+    }
+    ordered = OrderedLimit::kSortsAll;
   }
 }
 
@@ -280,7 +291,7 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
 }
 
 Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
-                            bool* began, bool* truncated) const {
+                            Progress* progress, bool* truncated) const {
   const idx_t width = api.column_count(result);
   // DuckDB makes a column of each field. The type of the argument is not always known before.
   if (width > statement_.columns.size())
@@ -313,14 +324,19 @@ Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::
     DuckDbHandle<duckdb_data_chunk> chunk(api.destroy_data_chunk, api.fetch_chunk(*result));
     // The caller reports the error of a result. Until the sink has begun, another engine may try.
     const bool failed = chunk.get() == nullptr && api.result_error(result) != nullptr;
-    if (!failed && !std::exchange(*began, true)) KDB_RETURN_IF_ERROR(sink.Begin(columns));
+    const idx_t size = chunk.get() == nullptr ? 0 : api.data_chunk_get_size(chunk.get());
+    if (!failed && !progress->began) {
+      progress->too_short = size < progress->least_rows;
+      if (progress->too_short) return Status::Ok();
+      progress->began = true;
+      KDB_RETURN_IF_ERROR(sink.Begin(columns));
+    }
     if (chunk.get() == nullptr) return Status::Ok();
     std::vector<VectorReader> readers;
     readers.reserve(width);
     for (idx_t i = 0; i < width; ++i) {
       readers.emplace_back(api, types[i], api.data_chunk_get_vector(chunk.get(), i), element_form_);
     }
-    const idx_t size = api.data_chunk_get_size(chunk.get());
     for (idx_t row = 0; row < size; ++row) {
       if (row_limit_ != 0 && rows == row_limit_) {
         if (truncated != nullptr) *truncated = true;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <condition_variable>
 #include <functional>
 #include <memory>
@@ -37,9 +38,10 @@ struct DuckDbEngine::Impl {
   Status Run(const std::string& sql, const std::vector<ScanSource>& scans,
              const query::RunContext& context, const Bind& bind, const Take& take);
 
-  // Whether other runs were under way beside one that has just ended. If so, it waits briefly for
-  // them to end. `ended_before` is what runs_ended was before that run.
-  bool AwaitOthers(uint64_t ended_before);
+  // Whether other runs were under way beside one that has just ended. If so, it waits for them to
+  // end, for a time that grows with `took`, the duration of that run. Of several that wait, one goes
+  // on at a time. `ended_before` is what runs_ended was before that run. `stop` may be null.
+  bool AwaitOthers(uint64_t ended_before, std::chrono::nanoseconds took, const StopToken* stop);
 
   // DuckDB counts as busy while this lives, however the run ends.
   class Use {
@@ -76,7 +78,8 @@ struct DuckDbEngine::Impl {
   int64_t idle_since_micros = 0;
   uint64_t databases_opened = 0;
   uint64_t runs_of_database = 0;
-  bool load_tried = false;  // of the library, which may be missing
+  uint64_t repeated_after = 0;  // runs_ended, when AwaitOthers last let a run go on alone
+  bool load_tried = false;      // of the library, which may be missing
 };
 
 class AnalyticalPlan final : public query::SelectPlan {
@@ -100,9 +103,13 @@ class AnalyticalPlan final : public query::SelectPlan {
  private:
   Status BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
                     const query::RunContext& context) const;
-  // Sets `*began` before it gives anything to the sink.
-  Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink, bool* began,
-              bool* truncated) const;
+  struct Progress {
+    uint64_t least_rows = 0;  // see ApplyPages
+    bool too_short = false;   // the result had fewer, so the sink has got nothing
+    bool began = false;       // the sink has got something
+  };
+  Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
+              Progress* progress, bool* truncated) const;
 
   DuckDbEngine::Impl* engine_;
   AnalyticalStatement statement_;

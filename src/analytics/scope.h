@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -89,11 +90,14 @@ struct LevelState {
   bool in_select_list = false;           // set-returning functions are allowed
   bool aggregates = false;               // one was seen outside a window
   bool own_aggregates = false;           // one of these does not belong to an outer query
+  bool has_windows = false;              // a call with OVER was seen
+  bool has_series = false;               // a set-returning function was seen in the select list
   bool groups = false;                   // it has GROUP BY
   bool used_from_inside = false;         // a subquery has named one of its columns or tables
   bool declared_columns = false;         // * leaves out what the server adds to each row
   bool reads_sorted_subquery = false;    // and nothing else
   size_t column_uses = 0;                // of its columns, also by its subqueries
+  std::set<int> where_scans;             // that decide the parts of WHERE; -1: DuckDB does
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;

@@ -110,7 +110,12 @@ class SqlWriter {
                               const std::vector<ScopeColumn>& outputs) const;
   Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
                       const std::vector<ScopeColumn>& columns, std::string* sql);
-  Status WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
+  struct RowCounts {
+    std::string limit, offset = "0";
+  };
+  Result<RowCounts> WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
+  // Notes the Page of a SELECT that is written, if it has one.
+  void NotePage(const sql::Select& select, const Scope& scope, Rows rows, RowCounts counts);
   Result<std::string> WriteRowCount(const sql::Expr& e, int64_t for_null, const Scope& scope);
 
   // --- FROM
@@ -129,11 +134,14 @@ class SqlWriter {
                                const TableCount& tables);
   Status AddRelations(const FromItem& item, Scope* scope);
   // Moves what one scan can decide by itself out of `condition`, writes the rest; empty when
-  // nothing is left. `candidates`: relations whose rows may be dropped early.
+  // nothing is left. `candidates`: relations whose rows may be dropped early. `scans`, if given,
+  // gets what PushDown has returned for each part.
   Result<std::string> WriteCondition(const sql::Expr& condition, const Scope& scope,
-                                     const std::vector<Relation*>& candidates);
-  bool PushDown(const sql::Expr& conjunct, const Scope& scope,
-                const std::vector<Relation*>& candidates);
+                                     const std::vector<Relation*>& candidates,
+                                     std::set<int>* scans = nullptr);
+  // Returns the scan that now tests `conjunct`, or -1.
+  int PushDown(const sql::Expr& conjunct, const Scope& scope,
+               const std::vector<Relation*>& candidates);
   // Notes the semi-joins that `a = b` and `a IN (SELECT b ...)` allow.
   void NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written, const Scope& scope,
                      const std::vector<Relation*>& candidates);

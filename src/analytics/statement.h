@@ -41,6 +41,18 @@ struct SemiJoin {
   bool operator==(const SemiJoin&) const = default;
 };
 
+// A query with ORDER BY and LIMIT whose first sort key is `column`, and whose WHERE the scan of that
+// column decides alone. Its result needs only the first rows of that scan.
+struct Page {
+  ScanColumn column;
+  bool descending;
+  std::string limit, offset;  // as they stand in the SQL (limit_parameters.h)
+  // Joins or groups may make fewer rows of the scan's. Only the outermost query may be like this:
+  // the run then sees whether the result is full.
+  bool may_shrink;
+  bool needs_new_snapshot;  // an older one may have NULLs, which the stored order has elsewhere
+};
+
 // What $k of the SQL stands for.
 struct BoundValue {
   enum class Kind : uint8_t { kParam, kUser, kRole, kNow, kLiteral } kind = Kind::kParam;
@@ -61,6 +73,7 @@ struct AnalyticalStatement {
   std::string sql;
   std::vector<ScanSource> scans;
   std::vector<SemiJoin> semi_joins;
+  std::vector<Page> pages;
   std::vector<BoundValue> values;
   std::vector<StatementColumn> columns;
   bool has_limit = false;  // a LIMIT or OFFSET anywhere

@@ -28,6 +28,7 @@ Result<Fragment> SqlWriter::WriteCall(const sql::Expr& e, const Scope& scope) {
   if (series && (scope.level == nullptr || !scope.level->in_select_list)) {
     return InvalidSql(fmt::format("set-returning function '{}' is not allowed here", e.name));
   }
+  if (series) scope.level->has_series = true;
   KDB_ASSIGN_OR_RETURN(Args args, WriteArgs(e.args, scope));
   return WriteScalarCall(e, *function, std::move(args), scope);
 }

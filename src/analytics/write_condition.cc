@@ -149,7 +149,8 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
 // because the table is read separately. Conditions between two tables stay unguarded: DuckDB joins
 // by them.
 Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const Scope& scope,
-                                              const std::vector<Relation*>& candidates) {
+                                              const std::vector<Relation*>& candidates,
+                                              std::set<int>* scans) {
   struct Conjunct {
     std::string sql, relation;  // the one that it names; empty: several or none
   };
@@ -162,7 +163,9 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   };
   std::vector<Conjunct> safe, failing;
   for (const sql::Expr* conjunct : conjuncts) {
-    if (PushDown(*conjunct, scope, candidates)) continue;
+    const int scan = PushDown(*conjunct, scope, candidates);
+    if (scans != nullptr) scans->insert(scan);
+    if (scan >= 0 && !statement_.scans[static_cast<size_t>(scan)].cold) continue;
     std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(*conjunct));
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
     filters_ = std::move(outer);
@@ -202,15 +205,15 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   return sql;
 }
 
-bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
-                         const std::vector<Relation*>& candidates) {
+int SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
+                        const std::vector<Relation*>& candidates) {
   int scan = -1;
-  if (!SingleScan(conjunct, scope, &scan) || scan < 0) return false;
+  if (!SingleScan(conjunct, scope, &scan) || scan < 0) return -1;
   const Relation* target = nullptr;
   for (const Relation* relation : candidates) {
     if (relation->scan == scan) target = relation;
   }
-  if (target == nullptr || target->renamed) return false;
+  if (target == nullptr || target->renamed) return -1;
   ScanSource& source = statement_.scans[static_cast<size_t>(scan)];
   bool mentions_deleted = false;
   query::BindScope bind = query::BindScope::Of(options_);
@@ -221,14 +224,14 @@ bool SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   bind.mentions_deleted = &mentions_deleted;
   // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
   Result<expr::ExprPtr> bound = query::BindExpr(conjunct, bind);
-  if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return false;
+  if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return -1;
   // With segments DuckDB tests the condition too, and random() would choose twice.
-  if (source.cold && (*bound)->changes_per_row()) return false;
+  if (source.cold && (*bound)->changes_per_row()) return -1;
   Result<expr::ExprPtr> both = expr::Both(source.spec.predicate, bound.Take());
-  if (!both.ok()) return false;
+  if (!both.ok()) return -1;
   source.spec.predicate = both.Take();
   source.spec.include_deleted |= mentions_deleted;
-  return !source.cold;
+  return scan;
 }
 
 void SqlWriter::NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written,

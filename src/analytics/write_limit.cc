@@ -5,6 +5,7 @@
 #include "analytics/limit_parameters.h"
 #include "analytics/planning_size.h"
 #include "analytics/sql_writer.h"
+#include "catalog/table_rules.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -13,21 +14,96 @@ bool MayBeCorrelated(const Scope& around) {
   return !around.relations.empty() || (around.parent != nullptr && MayBeCorrelated(*around.parent));
 }
 
+// The column of one of the query's own tables that its ORDER BY begins with.
+TableColumn FirstSortColumn(const sql::Select& select, const Scope& scope) {
+  const sql::Expr& key = *select.order_by[0].expr;
+  const std::vector<ScopeColumn>& outputs = *scope.level->outputs;
+  const size_t position =
+      key.whole_number() ? static_cast<size_t>(*key.whole_number()) : OutputPosition(key, outputs);
+  std::string sql;
+  if (position != 0) {
+    sql = outputs[position - 1].sql;
+  } else if (key.kind == sql::ExprKind::kColumn) {
+    if (const auto resolved = ResolveColumn(scope, key.path); resolved.ok())
+      sql = resolved->column.sql;
+  }
+  for (const Relation* relation : scope.relations) {
+    const auto& columns = relation->columns;
+    const auto found = std::ranges::find(columns, sql, &ScopeColumn::sql);
+    if (relation->scan >= 0 && found != columns.end())
+      return {relation, static_cast<size_t>(found - columns.begin())};
+  }
+  return {};
+}
+
 }  // namespace
 
-Status SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql) {
+Result<SqlWriter::RowCounts> SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope,
+                                                   std::string* sql) {
+  RowCounts counts;
   if (select.limit != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.limit, kMostRows, scope));
-    *sql += " LIMIT " + count;
+    KDB_ASSIGN_OR_RETURN(counts.limit, WriteRowCount(*select.limit, kMostRows, scope));
+    *sql += " LIMIT " + counts.limit;
     // The mark may become a subquery, which DuckDB refuses in the other cases.
     if (!select.order_by.empty() && select.set_op == sql::SetOp::kNone && !MayBeCorrelated(scope))
       *sql += kEndOfOrderedLimit;
   }
   if (select.offset != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const std::string count, WriteRowCount(*select.offset, 0, scope));
-    *sql += " OFFSET " + count;
+    KDB_ASSIGN_OR_RETURN(counts.offset, WriteRowCount(*select.offset, 0, scope));
+    *sql += " OFFSET " + counts.offset;
   }
-  return Status::Ok();
+  return counts;
+}
+
+void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows rows,
+                         RowCounts counts) {
+  constexpr size_t kMaxPages = 8;
+  const LevelState& level = *scope.level;
+  // With these, a later row can change an earlier one.
+  const auto has_sets = [](const sql::GroupItem& group) {
+    return group.kind != sql::GroupItem::Kind::kExpr;
+  };
+  if (select.limit == nullptr || select.order_by.empty() || level.has_windows ||
+      !select.distinct_on.empty() || std::ranges::any_of(select.group_by, has_sets) ||
+      select.having != nullptr || (level.aggregates && !level.groups) ||
+      statement_.pages.size() == kMaxPages) {
+    return;
+  }
+  const auto [relation, ordinal] = FirstSortColumn(select, scope);
+  if (relation == nullptr || relation->nullable) return;
+  const auto scan = static_cast<size_t>(relation->scan);
+  const ScanSource& source = statement_.scans[scan];
+  const catalog::TableInfo* const table = source.lookup.table.get();
+  if (table == nullptr || table->kind == TableKind::kStream || !table->schema->primary_key() ||
+      level.where_scans.size() > level.where_scans.count(relation->scan) ||
+      (source.spec.predicate != nullptr && source.spec.predicate->changes_per_row())) {
+    return;
+  }
+  const Column& column = table->schema->column(ordinal);
+  const OrderKey key = OrderKey::Of(select.order_by[0]);
+  const bool needs_not_null = key.nulls_first != key.descending;
+  if (needs_not_null && column.nullable) return;
+
+  bool may_shrink = level.groups || select.distinct || level.has_series;
+  // FROM a LEFT JOIN b LEFT JOIN c gives at least one row for each of a.
+  const sql::TableRef* first = select.from[0].get();
+  while (first->kind == sql::TableRef::Kind::kJoin && first->join == sql::JoinKind::kLeft)
+    first = first->left.get();
+  may_shrink |= select.from.size() > 1 || first->kind != sql::TableRef::Kind::kTable;
+  // The first rows would seldom be enough for a join with some rows of another table.
+  const auto filters = [&, own = relation](const Relation* other) {
+    return other != own && !other->nullable && other->scan >= 0 &&
+           statement_.scans[static_cast<size_t>(other->scan)].spec.predicate != nullptr;
+  };
+  if (may_shrink && (rows != Rows::kResult || std::ranges::any_of(scope.relations, filters)))
+    return;
+  statement_.pages.push_back(
+      {.column = {scan, ordinal},
+       .descending = key.descending,
+       .limit = std::move(counts.limit),
+       .offset = std::move(counts.offset),
+       .may_shrink = may_shrink,
+       .needs_new_snapshot = needs_not_null && !catalog::WasNeverNullable(*table, column)});
 }
 
 Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_null,

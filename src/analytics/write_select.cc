@@ -190,7 +190,7 @@ Result<SqlWriter::Query> SqlWriter::WriteBody(const sql::Select& select, const S
     KDB_ASSIGN_OR_RETURN(query, WriteValues(select, outer, rows));
   }
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, nullptr, query.columns, &query.sql));
-  KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
+  KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql).status());
   return query;
 }
 
@@ -375,7 +375,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   std::string where;
   if (select.where != nullptr) {
     level.in_where = true;
-    KDB_ASSIGN_OR_RETURN(where, WriteCondition(*select.where, scope, candidates));
+    KDB_ASSIGN_OR_RETURN(where,
+                         WriteCondition(*select.where, scope, candidates, &level.where_scans));
     level.in_where = false;
   }
 
@@ -444,7 +445,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   if (rows == Rows::kResult && !ordered_ && !grouped && select.distinct_on.empty()) {
     AppendDefaultOrder(query.columns, &query.sql);
   }
-  KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql));
+  KDB_ASSIGN_OR_RETURN(RowCounts counts, WriteLimit(select, outer, &query.sql));
+  NotePage(select, scope, rows, std::move(counts));
   RankScan(select, scope);
   correlated_ = correlated_ || level.used_from_inside;
   return query;

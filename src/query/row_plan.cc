@@ -194,9 +194,7 @@ Result<bool> RowPlan::RunWalks(const RunContext& context, const RowLimit& limit,
       const Datum value = row.Column(walks_[0].ordinal);
       if (++rows == limit.wanted()) last = Value(value);
       if (rows <= limit.wanted()) return visit(&row);
-      const bool same = value.null || last.null() ? value.null == last.null()
-                                                  : CompareDatums(value, last.datum()) == 0;
-      return same ? visit(&row) : Result<bool>(false);
+      return AreTies(value, last.datum()) ? visit(&row) : Result<bool>(false);
     };
     return TryWalk(sources_, walks_[0].scan, context, limit.wanted(), next);
   };

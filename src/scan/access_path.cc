@@ -214,6 +214,7 @@ class PathChooser {
     if (e.node() != Node::kCall || e.args().empty()) return;
     if (e.name() == "in" || e.name() == "or") {
       if (e.args().size() < 2) return;
+      if (e.name() == "or") AddKeyset(e);
       List keys{pk_};
       if (pk_ && keys_.empty() && AddToList(e, &keys)) keys_ = std::move(keys.values);
       return;
@@ -229,6 +230,25 @@ class PathChooser {
     if (lower == nullptr || upper == nullptr) return;
     Of(*subject).Add(">=", lower);
     Of(*subject).Add("<=", upper);
+  }
+
+  // `x < a OR (x = b AND ...)` is how applications ask for the page behind a row. It bounds x. They
+  // may send a and b as two parameters, so only a run knows that these are equal.
+  void AddKeyset(const Expr& e) {
+    if (e.args().size() != 2) return;
+    const bool swapped = IsCallOf(*e.args()[0], "and");
+    const std::optional<Comparison> range = AsComparison(*e.args()[swapped ? 1 : 0]);
+    const Expr& ties = *e.args()[swapped ? 0 : 1];
+    if (!range || range->op == "=" || !IsCallOf(ties, "and")) return;
+    const std::optional<Comparison> tie = AsComparison(*ties.args()[0]);
+    if (!tie || tie->op != "=" || tie->column != range->column) return;
+    const DataType& type = TypeOf(range->column);
+    const ExprPtr a = AsKey(type, range->value), b = AsKey(type, tie->value);
+    if (a == nullptr || b == nullptr || a->type() != b->type()) return;
+    const bool below = range->op[0] == '<';
+    const Result<ExprPtr> wider = expr::MakeCall(below ? "greatest" : "least", {a, b});
+    if (const ExprPtr bound = wider.ok() ? AsKey(type, *wider) : nullptr)
+      Of(range->column).Add(below ? "<=" : ">=", bound);
   }
 
   void AddPattern(const Expr& e, size_t subject) {

@@ -59,7 +59,7 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool d
 }
 
 Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunContext& context,
-                     size_t wanted, const RowVisitor& visit) {
+                     std::optional<size_t> wanted, const RowVisitor& visit) {
   constexpr size_t kSpareRows = 256, kRowsForEach = 4;
   const AccessPath& path = walk.path;
   // A transaction's own rows have no _seq yet.
@@ -69,7 +69,7 @@ Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunCont
   if (path.kind == PathKind::kIndex && !IsComplete(walk.table->indexes[path.index], context.view))
     return false;
   ScanCursor cursor(sources, walk, context);
-  cursor.LimitRows(kSpareRows + kRowsForEach * wanted);
+  if (wanted) cursor.LimitRows(kSpareRows + kRowsForEach * *wanted);
   while (true) {
     Result<bool> more = cursor.Next();
     if (more.ok() && *more) more = visit(cursor.key(), cursor.row());
@@ -78,6 +78,10 @@ Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunCont
     if (!more.ok()) return more.status();
     if (!*more) return true;
   }
+}
+
+bool AreTies(const Datum& a, const Datum& b) {
+  return a.null || b.null ? a.null == b.null : CompareDatums(a, b) == 0;
 }
 
 }  // namespace kalamdb::query

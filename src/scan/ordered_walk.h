@@ -14,8 +14,11 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool d
 
 // Like Scan, for a `visit` that stops after about `wanted` rows. False: the walk has given up,
 // because too many rows did not match, a row is cold, a value has failed, or this run cannot use it.
-// It may have visited some rows.
+// It may have visited some rows. Without `wanted`, any number of rows may not match.
 Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunContext& context,
-                     size_t wanted, const RowVisitor& visit);
+                     std::optional<size_t> wanted, const RowVisitor& visit);
+
+// Whether two values of a column have the same place in its order.
+bool AreTies(const Datum& a, const Datum& b);
 
 }  // namespace kalamdb::query
