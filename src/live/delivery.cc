@@ -168,6 +168,7 @@ void Delivery::FinishPage(const RowSubscriptionPtr& s, Result<Page> page, PagePu
 }
 
 void Delivery::SendPage(RowSubscription& s, const Page& page) {
+  SendOwed(s);
   BatchControl control;
   control.batch_num = s.batch_num;
   control.has_more = !s.ready();
@@ -206,20 +207,21 @@ void Delivery::RequestReload(RowSubscription& s) {
   }
   s.owes_reload = true;
   // A client that does not read gets one message later, instead of one for each commit.
-  session_->QueueFull() ? FallBehind(s, s.delivered) : SendOwedReload(s);
+  session_->QueueFull() ? FallBehind(s, s.delivered) : SendOwed(s);
 }
 
-void Delivery::SendOwedReload(RowSubscription& s) {
-  if (!s.owes_reload) return;
-  s.owes_reload = false;
-  frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
+void Delivery::SendOwed(RowSubscription& s) {
+  if (s.owes_reload)
+    frames()->AskToReload(s.id, "You may see other rows of the table than before; reload");
+  if (s.owes_columns) frames()->Columns(s.id, s.query->ShownColumns());
+  s.owes_reload = s.owes_columns = false;
 }
 
 void Delivery::SendRow(RowSubscription& s, const PageRow& row) {
   const ChangeType type = row.is_delete          ? ChangeType::kDelete
                           : row.replaced.empty() ? ChangeType::kInsert
                                                  : ChangeType::kUpdate;
-  SendOwedReload(s);
+  SendOwed(s);
   session_->SendChange(
       s, row.seq,
       deps().send_memory->Share(ChangeBody(s.serialization, type, row.encoded, row.replaced)));
@@ -244,23 +246,12 @@ void Delivery::FinishRepeat(const RowSubscriptionPtr& s, const Page& page) {
   }
 }
 
-void Delivery::SendColumnsSoon(RowSubscription& s, int64_t offered) {
-  const bool can_wait = s.state == RowSubscription::State::kLive || s.waits_to_catch_up();
-  if (!can_wait || !session_->QueueFull()) return SendColumns(s);
+void Delivery::SendColumns(RowSubscription& s, int64_t offered) {
   // One message for two changes would make a dropped and an added column look like a renamed one.
-  if (s.owes_columns) RequestReload(s);
+  const bool skips_one = s.owes_columns;
   s.owes_columns = true;
-  FallBehind(s, offered);
-}
-
-void Delivery::SendColumns(RowSubscription& s) {
-  if (s.owes_columns) RequestReload(s);  // see above
-  WriteColumns(s);
-}
-
-void Delivery::WriteColumns(RowSubscription& s) {
-  s.owes_columns = false;
-  frames()->Columns(s.id, s.query->ShownColumns());
+  if (skips_one) RequestReload(s);
+  session_->QueueFull() ? FallBehind(s, offered) : SendOwed(s);
 }
 
 void Delivery::GoLive(RowSubscription& s) {
@@ -320,8 +311,7 @@ void Delivery::CatchUp(const RowSubscriptionPtr& s) {
     outbox()->NotifyWhenDrained();
     return;
   }
-  SendOwedReload(*s);
-  if (s->owes_columns) WriteColumns(*s);
+  SendOwed(*s);
   // Without a free worker, reading up to the point where one is needed would be wasted.
   if (hub()->awaits_worker()) return;
   if (s->emptied != nullptr) {

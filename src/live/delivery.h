@@ -46,11 +46,9 @@ class Delivery {
   // to `offered` were processed.
   void Empty(RowSubscription& s, SubscriptionQueryPtr before, storage::SnapshotPtr rows,
              int64_t offered);
-  // Tells the client the new columns after the table was altered.
-  void SendColumns(RowSubscription& s);
-  // The same, but while the client's queue is full, the subscription lags and gets only its newest
-  // columns afterwards. `offered`: as in FallBehind.
-  void SendColumnsSoon(RowSubscription& s, int64_t offered);
+  // Tells the client the new columns after the table was altered. While the client's queue is full,
+  // the subscription lags and gets only its newest columns afterwards. `offered`: as in FallBehind.
+  void SendColumns(RowSubscription& s, int64_t offered);
   // Tells the client to reload: no row has changed, but policies or altered columns may now show it
   // other rows.
   void RequestReload(RowSubscription& s);
@@ -63,8 +61,8 @@ class Delivery {
   void PageBehindEmptied(const RowSubscriptionPtr& s, PagePurpose purpose);
 
  private:
-  void WriteColumns(RowSubscription& s);
-  void SendOwedReload(RowSubscription& s);
+  // Sends what a full queue has held back. No row may go before it.
+  void SendOwed(RowSubscription& s);
   // The page behind `last_seq`; none: from the beginning.
   void NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.

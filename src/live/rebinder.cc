@@ -162,7 +162,8 @@ void Rebinder::Follow(RowSubscription* s) {
   }
   const int64_t offered = feeds_.Of(*s).offered();
   feeds_.Replace(s, std::move(query));
-  if (before->ShownColumns() != s->query->ShownColumns()) s->session->delivery().SendColumns(*s);
+  if (before->ShownColumns() != s->query->ShownColumns())
+    s->session->delivery().SendColumns(*s, offered);
   s->session->delivery().Empty(*s, before, change_->rows, offered);
   if (ChangesMeaning(*before, *s->query) || CannotReportEmptied(*s))
     s->session->delivery().RequestReload(*s);
@@ -180,7 +181,7 @@ void Rebinder::Rebind(RowSubscription* s) {
   feeds_.Replace(s, std::move(query));
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
-  if (told) s->session->delivery().SendColumnsSoon(*s, offered);
+  if (told) s->session->delivery().SendColumns(*s, offered);
   if (sees_others || CannotReportEmptied(*s)) s->session->delivery().RequestReload(*s);
 }
 

@@ -45,8 +45,8 @@ struct RowSubscription : Subscription {
   State state = State::kSnapshot;
   bool missed : 1 = false;        // a change was dropped since the snapshot or catching up began
   bool reading : 1 = false;       // a page is being read, or waits for that
-  bool owes_columns : 1 = false;  // they have changed, and are sent when it catches up
-  bool owes_reload : 1 = false;   // it is told to reload before its next row, or when it catches up
+  bool owes_columns : 1 = false;  // they have changed, and the client has not been told
+  bool owes_reload : 1 = false;   // the same for a request to reload
   bool costly : 1 = false;        // its pages are for a worker from the beginning
   uint32_t place = 0;             // the feed's: among the subscribers of its shape
   SubscriptionQueryPtr query;

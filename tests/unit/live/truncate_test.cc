@@ -249,8 +249,11 @@ TEST_F(TruncateTest, WhoCatchesUpWaitsNeitherForOtherCommitsNorWithAFullQueue) {
   Change("DELETE FROM m WHERE id = 2");
   Drained();
   outbox_.queued = config_.websocket.max_queued_bytes + 1;
-  EXPECT_EQ(Changes().size(), 1u);  // the request to reload
-  EXPECT_EQ(Arrives(), Texts{"update 1"});
+  EXPECT_EQ(Changes(), Texts{});
+  const Texts arrived = Arrives();
+  ASSERT_EQ(arrived.size(), 2u);
+  EXPECT_NE(arrived[0].find("RESUME_TOO_OLD"), std::string::npos) << arrived[0];
+  EXPECT_EQ(arrived[1], "update 1");
 }
 
 TEST_F(TruncateTest, WhosePolicyLooksTwiceIntoATableIsToldOnceAndFollowsIt) {
