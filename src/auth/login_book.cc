@@ -24,16 +24,15 @@ auto FindFamily(std::vector<TokenFamily>* families, std::string_view id) {
 }
 
 // Makes room for one more family. A forgotten family counts as never traded, so ended logins are
-// evicted last.
+// evicted last, and of them the one whose token expires first.
 void MakeRoom(std::vector<TokenFamily>* families, int64_t now_seconds) {
   std::erase_if(*families, [&](const TokenFamily& family) {
     return family.expires_seconds + kForgetAfterSeconds < now_seconds;
   });
   if (families->size() < kMaxFamilies) return;
-  families->erase(std::min_element(
-      families->begin(), families->end(), [](const TokenFamily& a, const TokenFamily& b) {
-        return std::tie(a.ended, a.turned_millis) < std::tie(b.ended, b.turned_millis);
-      }));
+  families->erase(std::ranges::min_element(*families, {}, [](const TokenFamily& family) {
+    return std::pair(family.ended, family.ended ? family.expires_seconds : family.turned_millis);
+  }));
 }
 
 }  // namespace

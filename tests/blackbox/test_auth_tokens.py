@@ -93,6 +93,17 @@ class TestTokens(unittest.TestCase):
         self.server.request("POST", "/v1/api/auth/logout", headers={"Cookie": "kalamdb_refresh=" + refresh, "Authorization": "Bearer " + beside})
         self.assertIsNone(self.refresh(beside))
 
+    def test_the_newest_logout_is_not_the_first_to_be_forgotten(self):
+        def log_out(token):
+            self.server.request("POST", "/v1/api/auth/logout", headers={"Authorization": "Bearer " + token})
+        self.account("restless")
+        for _ in range(32):
+            log_out(self.refresh(self.login("restless")[1]))
+        _, newest = self.login("restless")
+        log_out(newest)
+        self.refresh(self.login("restless")[1])
+        self.assertIsNone(self.refresh(newest))
+
     def test_logout_everywhere_ends_all_tokens_and_sockets(self):
         self.account("careful")
         for logout in (lambda token: self.server.request("POST", "/v1/api/auth/logout/everywhere", headers={"Authorization": "Bearer " + token}),
