@@ -90,6 +90,8 @@ Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_w
   KDB_ASSIGN_OR_RETURN(const Counter before, Withdraw(sequence));
   const Int128 next = Int128{before.value} + (before.given ? sequence.increment : 0);
   if (next < sequence.min || next > sequence.max) {
+    // ALTER SEQUENCE may move the bound again, and the stored mark can lie beyond it.
+    if (before.uses > 0) Keep(sequence.counter, before);
     const bool above = next > sequence.max;
     return ExecutionError(fmt::format("nextval: reached {} value of sequence \"{}\" ({})",
                                       above ? "maximum" : "minimum", sequence.name,
@@ -104,7 +106,11 @@ Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_w
   catalog::MetaChange change;
   PutCounter(sequence.counter, counter.mark, true, &change);
   KDB_RETURN_IF_ERROR(executor_->Execute(std::move(change)));
+  Keep(sequence.counter, counter);
+  return counter.value;
+}
 
+void Counters::Keep(int64_t id, const Counter& counter) {
   const std::lock_guard lock(mutex_);
   if (counters_.size() == kMaxCountersInMemory) {
     const auto used_less = [](const auto& a, const auto& b) {
@@ -112,8 +118,7 @@ Result<int64_t> Counters::Next(const catalog::SequenceInfo& sequence, bool may_w
     };
     counters_.erase(std::min_element(counters_.begin(), counters_.end(), used_less));
   }
-  counters_.emplace(sequence.counter, counter);
-  return counter.value;
+  counters_.emplace(id, counter);
 }
 
 Status Counters::Set(const catalog::SequenceInfo& sequence, int64_t value, bool given) {

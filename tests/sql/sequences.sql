@@ -169,3 +169,26 @@ DROP TABLE lender, borrower, watcher
 
 statement ok
 CREATE SEQUENCE lender_id_seq
+
+# A sequence that has reached its bound goes on when the bound moves.
+statement ok
+CREATE SEQUENCE bounded
+
+query
+SELECT nextval('bounded'), nextval('bounded')
+----
+1|2
+
+statement ok
+ALTER SEQUENCE bounded MAXVALUE 2
+
+statement error reached maximum
+SELECT nextval('bounded')
+
+statement ok
+ALTER SEQUENCE bounded MAXVALUE 20
+
+query
+SELECT nextval('bounded')
+----
+3
