@@ -116,6 +116,10 @@ Result<Fragment> WriteArithmetic(std::string_view op, const sql::Expr& e, Args a
     args[i] =
         Cast(args[i], expr::TypeOfFactor(*Probe(*asts[i], args[i], i), *args[1 - i].type), false);
   }
+  for (size_t i = 0; op == "^" && i < 2; ++i) {
+    if (args[i].text_value && args[1 - i].type && IsInteger(args[1 - i].type->kind))
+      args[i] = Cast(args[i], DataType::Of(TypeKind::kDouble), false);
+  }
   // Decimals and texts beside numbers; dates and times keep their own rules (date + 1, timestamp -
   // timestamp).
   if ((args[0].type && KnownNumber(args[0])) || (args[1].type && KnownNumber(args[1]))) {

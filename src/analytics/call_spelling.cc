@@ -129,6 +129,7 @@ Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& f
     }
   }
   if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));
+  if (e.name == "div") SpellDecimals(asts, &args);
   if (e.name == "mod" && args.size() == 2) return WriteArithmetic("%", e, std::move(args));
   if (const std::string rounded = query::RoundedSpelling(e); !rounded.empty()) {
     args[0] = SpelledFragment(rounded);

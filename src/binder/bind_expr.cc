@@ -23,8 +23,8 @@ namespace {
 // Operators and functions whose operands are brought to one type.
 bool Unifies(std::string_view name) {
   return expr::ResultRuleOf(name).unifies() ||
-         IsOneOf(name, {"=", "<>", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "in", "between",
-                        "is distinct from", "is not distinct from"});
+         IsOneOf(name, {"=", "<>", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "mod", "div",
+                        "in", "between", "is distinct from", "is not distinct from"});
 }
 
 Result<ExprPtr> DecimalConstant(const std::string& spelling) {

@@ -84,7 +84,7 @@ class Inference {
       excluded.name = "excluded";
       tables_.push_back(std::move(excluded));
       Visit(insert.on_conflict->set, target);
-      Visit(insert.on_conflict->where);
+      Visit(insert.on_conflict->where, DataType::Of(TypeKind::kBoolean));
     }
     for (const sql::SelectItem& item : insert.returning) Visit(item.expr);
   }

@@ -99,16 +99,22 @@ Status CheckComparable(std::string_view name, const ExprPtr& a, const ExprPtr& b
   return NoOperator(name, both);
 }
 
-// A needle without a type of its own takes that of the first operand that has one. Among operands
-// of different kinds, such as a date and a timestamp, it later gets the type of each in turn.
+bool IsTyped(const ExprPtr& e) { return !IsUntyped(*e) && !IsBareNull(*e); }
+
+// A needle without a type of its own takes the common type of the operands that have one, or that
+// of the first.
 Status TypeNeedle(std::vector<ExprPtr>* args) {
-  const auto is_typed = [](const ExprPtr& e) { return !IsUntyped(*e) && !IsBareNull(*e); };
-  const auto first = std::ranges::find_if(*args, is_typed);
-  if (first == args->begin() || first == args->end()) return Status::Ok();
-  const DataType& type = (*first)->type();
-  const auto differs = [&](const ExprPtr& e) { return is_typed(e) && e->type().kind != type.kind; };
-  if (std::ranges::any_of(*args, differs)) return Status::Ok();
-  KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], TypeOfText(*(*args)[0], type)));
+  if (IsTyped((*args)[0])) return Status::Ok();
+  std::optional<DataType> type;
+  for (const ExprPtr& item : *args) {
+    if (!IsTyped(item)) continue;
+    if (!type) type = item->type();
+    if (type->kind == item->type().kind) continue;
+    const auto both = MakeCall("coalesce", {MakeColumn(0, *type), MakeColumn(1, item->type())});
+    if (both.ok()) type = (*both)->type();
+  }
+  if (!type) return Status::Ok();
+  KDB_ASSIGN_OR_RETURN((*args)[0], MakeCast((*args)[0], TypeOfText(*(*args)[0], *type)));
   return Status::Ok();
 }
 
@@ -215,7 +221,10 @@ Result<ExprPtr> MakeIn(std::vector<ExprPtr> args) {
 }
 
 Result<ExprPtr> MakeBetween(std::vector<ExprPtr> args) {
-  KDB_RETURN_IF_ERROR(TypeNeedle(&args));
+  // Between a date and a timestamp, a text gets the type of each in turn.
+  if (!IsTyped(args[1]) || !IsTyped(args[2]) || args[1]->type().kind == args[2]->type().kind) {
+    KDB_RETURN_IF_ERROR(TypeNeedle(&args));
+  }
   ExprPtr needle = args[0];
   KDB_RETURN_IF_ERROR(UnifyForComparison(">=", false, &needle, &args[1]));
   ExprPtr again = args[0];

@@ -292,10 +292,12 @@ class Translator {
     for (bool first = true; first || (!p.empty() && p[0] != ']'); first = false) {
       if (p.empty()) break;
       const size_t written = out_.size();
-      if (!escape.empty() && escape != "\\" && p.starts_with(escape) && p.size() > escape.size()) {
+      const bool escaped = !escape.empty() && p.starts_with(escape) && p.size() > escape.size();
+      if (escaped && (escape.size() > 1 || !IsLetter(p[1]))) {
         take(escape.size());
         AppendLiteral(&out_, take(CharBytes(p)));
-      } else if (p[0] == '[' && p.size() > 1 && (p[1] == ':' || p[1] == '.' || p[1] == '=')) {
+      } else if (!escaped && p[0] == '[' && p.size() > 1 &&
+                 (p[1] == ':' || p[1] == '.' || p[1] == '=')) {
         const char end[] = {p[1], ']'};
         const size_t close = p.find(std::string_view(end, 2), 2);
         if (close == std::string_view::npos) return BadRegex("brackets [] not balanced");
@@ -310,7 +312,7 @@ class Translator {
         } else {
           return BadRegex("invalid collating element");
         }
-      } else if (p[0] == '\\') {
+      } else if (escaped || p[0] == '\\') {
         KDB_ASSIGN_OR_RETURN(const size_t bytes, CharacterEscape(p, &out_));
         const std::string_view of_class = bytes == 0 ? ClassOf(p[1]) : std::string_view();
         if (bytes == 0 && of_class.empty()) return BadRegex("invalid escape \\ sequence");

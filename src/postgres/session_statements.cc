@@ -266,8 +266,7 @@ Parsed ParsePrepare(TokenCursor* cursor) {
   if (cursor->AcceptSymbol('(')) {
     do {
       KDB_ASSIGN_OR_RETURN(const sql::ParsedType type, sql::ParseColumnType(cursor));
-      prepare.types.push_back(
-          WireTypeOf(type.element ? DataType::ListOf(*type.element) : type.type).oid);
+      prepare.types.push_back(WireTypeOf(type.type).oid);
     } while (cursor->AcceptSymbol(','));
     KDB_RETURN_IF_ERROR(cursor->ExpectSymbol(')'));
   }

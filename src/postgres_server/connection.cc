@@ -298,6 +298,7 @@ void PostgresConnection::OnFinished() {
 }
 
 void PostgresConnection::OnStreamBegin(const Response&) {
+  in_result_ = true;
   if (channels_ != nullptr) channels_->OnResultBegin();
 }
 
@@ -306,6 +307,7 @@ void PostgresConnection::OnStreamChunks(std::vector<std::string> chunks, bool en
   if (broken) return Close();
   const Hold alive(this);
   for (std::string& chunk : chunks) queue_.AppendOwned(std::move(chunk));
+  if (end) in_result_ = false;
   if (end && channels_ != nullptr) channels_->OnResultEnd();
   channel_->SetUnsent(queue_.bytes());
   if (!Flush() || !end) return;
@@ -391,9 +393,11 @@ void PostgresConnection::OnShutdown() {
 
 void PostgresConnection::Refuse(std::string_view state, std::string_view message,
                                 std::string_view hint) {
+  phase_ = Phase::kEnding;
+  // The client would take the error for a part of a row. It sees only that the result breaks off.
+  if (in_result_) return DropChannel();
   postgres::AppendError(&loop_->answers(),
                         {.severity = "FATAL", .state = state, .message = message, .hint = hint});
-  phase_ = Phase::kEnding;
 }
 
 void PostgresConnection::Listen(const std::string& channel) {

@@ -125,6 +125,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
 
   PostgresSessions* const sessions_;  // of the server, which outlives its connections
   Phase phase_ = Phase::kGreeting;
+  bool in_result_ = false;        // a streamed result has begun, and its end is not queued
   bool revoked_ = false;          // its account has changed: it ends when it is idle
   uint32_t access_ = 0;           // auth::User::oldest_access at the login
   uint32_t process_ = 0;          // in sessions_; 0: not there

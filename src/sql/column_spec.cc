@@ -291,7 +291,7 @@ Result<ParsedType> ParseColumnType(TokenCursor* cursor) {
   ParsedType parsed{*type, IsSerialTypeName(name)};
   Result<bool> array = AcceptArray(cursor);
   if (!array.ok()) return array.status();
-  if (*array) parsed.element = std::exchange(parsed.type, DataType::Of(TypeKind::kText));
+  if (*array) parsed.type = DataType::Of(TypeKind::kText);
   if ((name == "char" || name == "character") && !args->empty() && !*array) {
     parsed.fixed_length = ParseWhole<uint32_t>(args->front()).value_or(0);
   }

@@ -9,11 +9,10 @@ namespace kalamdb::sql {
 
 struct ParsedType {
   DataType type;
-  bool serial = false;                   // SERIAL family: the column generates its values
-  TableName name = {};                   // as ColumnSpec::type_name
-  uint32_t max_length = 0;               // of VARCHAR(n) in PostgreSQL's dialect
-  uint32_t fixed_length = 0;             // of CHAR(n): a column ignores it, and a cast cuts to it
-  std::optional<DataType> element = {};  // of an array, whose `type` is TEXT
+  bool serial = false;        // SERIAL family: the column generates its values
+  TableName name = {};        // as ColumnSpec::type_name
+  uint32_t max_length = 0;    // of VARCHAR(n) in PostgreSQL's dialect
+  uint32_t fixed_length = 0;  // of CHAR(n): a column ignores it, and a cast cuts to it
 };
 Result<ParsedType> ParseColumnType(TokenCursor* cursor);
 

@@ -787,3 +787,19 @@ SELECT date_trunc('century', TIMESTAMP '0100-06-01 BC') = TIMESTAMP '0100-01-01 
        date_trunc('century', TIMESTAMP '0001-06-01 BC') = TIMESTAMP '0100-01-01 BC', TIMESTAMPTZ '1890-01-01 00:53:28+00:53:28' = TIMESTAMPTZ '1890-01-01 00:00Z'
 ----
 true|true|true|true
+
+query
+SELECT '1.5' IN (1.5, 1), '3000000000' IN (1, 3000000000), '01' IN (2, 3::bigint, '1'), '5' SIMILAR TO '[#d]' ESCAPE '#'
+----
+true|true|true|true
+
+# Beside a DECIMAL, a fraction means what is written.
+query
+SELECT mod(m * 3, 0.1) = 0, div(m * 3, 0.1) = 3 FROM v WHERE id = 1
+----
+true|true
+
+query
+SELECT mod(a.m * 3, 0.1) = 0, div(a.m * 3, 0.1) = 3, (a.id + 1) ^ '0.5' > 1.41 FROM v a JOIN v b USING (id) WHERE id = 1
+----
+true|true|true

@@ -176,7 +176,7 @@ TEST(Regex, RefusesWhatPostgreSqlDoesNotKnow) {
   for (const char* pattern :
        {"(",     "a)",    "a**",  "a++",    "*a",  "(*ACCEPT)", "(+a)", "a|*",           "(?R)",
         "(?>a)", "(?#a)", "\\Qa", "\\p{L}", "\\2", "(a)\\2",    "[a",   "[[:nothing:]]", "a{3,2}",
-        "a{1",   "\\x4",  "\\",   "(?x)a"}) {
+        "a{1",   "\\xg",  "\\",   "(?x)a"}) {
     const Status refused = Refused("~", Text("a"), Text(pattern));
     EXPECT_TRUE(refused.message().starts_with("invalid regular expression: ")) << pattern;
   }
