@@ -1,7 +1,6 @@
 // EXPLAIN of an analytical plan: how our tables are read, then what DuckDB makes of the rest.
 #include "analytics/pages.h"
 #include "analytics/plan.h"
-#include "analytics/semi_joins.h"
 #include "query/explanation.h"
 
 namespace kalamdb::analytics {
@@ -23,11 +22,9 @@ class PlanTexts final : public query::ResultSink {
 Status AnalyticalPlan::Explain(query::Explanation* out) const {
   out->Step("Analytical engine");
   AnalyticalStatement question = statement_;
-  KDB_RETURN_IF_ERROR(
-      ApplyPages(question.pages, engine_->sources, out->context(), &question.scans).status());
-  KDB_ASSIGN_OR_RETURN(question.scans,
-                       ApplySemiJoins(std::move(question.scans), question.semi_joins,
-                                      engine_->sources, out->context()));
+  KDB_ASSIGN_OR_RETURN(ShortScans shortened, ShortenScans(statement_, statement_.pages,
+                                                          engine_->sources, out->context()));
+  question.scans = std::move(shortened.scans);
   // The run below must not apply them again.
   question.pages.clear();
   question.semi_joins.clear();

@@ -5,6 +5,7 @@
 
 #include "analytics/cold_scan.h"
 #include "analytics/limit_parameters.h"
+#include "analytics/semi_joins.h"
 #include "base/whole_number.h"
 #include "scan/ordered_walk.h"
 #include "scan/row_rules.h"
@@ -54,7 +55,8 @@ Result<std::optional<FirstRows>> FindFirstRows(const Page& page, const query::Sc
   const bool hides_rows = query::PoliciesApply(*scan.table, context);
   if (hides_rows && !reads_no_more) return none;
   KDB_ASSIGN_OR_RETURN(const bool files_are_faster, MayReadSegments(scan, sources, context));
-  walk->hot_only = !reads_no_more;
+  const bool may_give_up = !reads_no_more || files_are_faster;
+  walk->hot_only = may_give_up;
 
   const Schema& schema = *scan.table->schema;
   const size_t key = *schema.primary_key();
@@ -72,15 +74,13 @@ Result<std::optional<FirstRows>> FindFirstRows(const Page& page, const query::Sc
     if (first.keys.size() == wanted) last = Value(value);
     return true;
   };
-  const bool may_give_up = !reads_no_more || files_are_faster;
   KDB_ASSIGN_OR_RETURN(const bool done,
                        query::TryWalk(sources, *walk, context,
                                       may_give_up ? std::optional(wanted) : std::nullopt, add));
   return done && !too_many ? std::optional(std::move(first)) : none;
 }
 
-}  // namespace
-
+// Returns ShortScans::least_rows.
 Result<uint64_t> ApplyPages(const std::vector<Page>& pages, const query::Sources& sources,
                             const query::RunContext& context, std::vector<ScanSource>* scans) {
   uint64_t least_rows = 0;
@@ -97,6 +97,29 @@ Result<uint64_t> ApplyPages(const std::vector<Page>& pages, const query::Sources
     if (page.may_shrink && !first->all) least_rows = *limit;
   }
   return least_rows;
+}
+
+}  // namespace
+
+Result<ShortScans> ShortenScans(const AnalyticalStatement& statement,
+                                const std::vector<Page>& pages, const query::Sources& sources,
+                                const query::RunContext& context) {
+  // A join with a few rows may spare a page its long walk.
+  std::vector<SemiJoin> before, after;
+  for (const SemiJoin& join : statement.semi_joins) {
+    const auto is_target = [&](const Page& page) { return page.column.scan == join.to.scan; };
+    (std::ranges::any_of(pages, is_target) ? before : after).push_back(join);
+  }
+  ShortScans out;
+  KDB_ASSIGN_OR_RETURN(out.scans, ApplySemiJoins(statement.scans, before, sources, context));
+  KDB_ASSIGN_OR_RETURN(out.least_rows, ApplyPages(pages, sources, context, &out.scans));
+  // A chain of joins may reach a scan that no walk has shortened.
+  for (const SemiJoin& join : before) {
+    const size_t to = join.to.scan;
+    if (out.scans[to].spec.predicate == statement.scans[to].spec.predicate) after.push_back(join);
+  }
+  KDB_ASSIGN_OR_RETURN(out.scans, ApplySemiJoins(std::move(out.scans), after, sources, context));
+  return out;
 }
 
 }  // namespace kalamdb::analytics

@@ -9,10 +9,16 @@
 
 namespace kalamdb::analytics {
 
-// Gives the scans of `pages` the keys of their first rows, where an ordered walk finds them.
-// Returns how many rows the result must have: one with fewer may lack rows, and the run has to be
-// repeated without the page that `may_shrink`. The view of `context` has a snapshot.
-Result<uint64_t> ApplyPages(const std::vector<Page>& pages, const query::Sources& sources,
-                            const query::RunContext& context, std::vector<ScanSource>* scans);
+struct ShortScans {
+  std::vector<ScanSource> scans;
+  // A result with fewer rows may lack some. The run is then repeated without the page that
+  // `may_shrink`.
+  uint64_t least_rows = 0;
+};
+// The scans of one run, after the statement's semi-joins and `pages`. The scan of a page has the
+// keys of its first rows, if an ordered walk finds them. The view of `context` has a snapshot.
+Result<ShortScans> ShortenScans(const AnalyticalStatement& statement,
+                                const std::vector<Page>& pages, const query::Sources& sources,
+                                const query::RunContext& context);
 
 }  // namespace kalamdb::analytics

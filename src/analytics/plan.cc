@@ -8,7 +8,6 @@
 #include "analytics/duckdb_vector.h"
 #include "analytics/limit_parameters.h"
 #include "analytics/pages.h"
-#include "analytics/semi_joins.h"
 #include "expr/placeholder.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
@@ -138,15 +137,13 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
     return Emit(api, result, sink, &progress, truncated);
   };
   for (int runs = 1;; ++runs) {
-    std::vector<ScanSource> scans = statement_.scans;
-    progress = {};
-    KDB_ASSIGN_OR_RETURN(progress.least_rows, ApplyPages(pages, engine_->sources, context, &scans));
-    KDB_ASSIGN_OR_RETURN(
-        scans, ApplySemiJoins(std::move(scans), statement_.semi_joins, engine_->sources, context));
+    KDB_ASSIGN_OR_RETURN(ShortScans shortened,
+                         ShortenScans(statement_, pages, engine_->sources, context));
+    progress = {.least_rows = shortened.least_rows};
     KDB_ASSIGN_OR_RETURN(const std::string sql,
                          FillLimitParameters(statement_.sql, context.params, ordered));
     KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
-                         ExpandColdScans(sql, std::move(scans), engine_->sources, context,
+                         ExpandColdScans(sql, std::move(shortened.scans), engine_->sources, context,
                                          engine_->options.memory_limit_bytes));
     const uint64_t ended_before = engine_->runs_ended;
     const auto start = std::chrono::steady_clock::now();

@@ -104,7 +104,7 @@ class AnalyticalPlan final : public query::SelectPlan {
   Status BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
                     const query::RunContext& context) const;
   struct Progress {
-    uint64_t least_rows = 0;  // see ApplyPages
+    uint64_t least_rows = 0;  // see ShortScans
     bool too_short = false;   // the result had fewer, so the sink has got nothing
     bool began = false;       // the sink has got something
   };

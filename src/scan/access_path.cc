@@ -96,6 +96,13 @@ class PathChooser {
     if (!one_row && FindWords(&path)) return path;
     if (ordered) {
       Complete(&path);
+      const bool open = path.lower == nullptr && path.upper == nullptr && !path.has_list;
+      AccessPath narrower;
+      if (!one_row && open && AddKeysets() && FindIndex(Find(*pk_), &narrower) &&
+          narrower.equalities() >= path.equalities()) {
+        Complete(&narrower);
+        return narrower;
+      }
       return path;
     }
     const Bounds* const seq = Find(schema_.seq_ordinal());
@@ -149,6 +156,7 @@ class PathChooser {
 
   std::vector<AccessPath> IndexPathsOf(const ExprPtr& predicate) {
     if (predicate != nullptr) Read(predicate);
+    AddKeysets();
     std::vector<AccessPath> paths;
     for (size_t i = 0; i < table_.indexes.size(); ++i) {
       if (!table_.indexes[i].orders_rows() || !HasAll(table_.indexes[i])) continue;
@@ -214,7 +222,6 @@ class PathChooser {
     if (e.node() != Node::kCall || e.args().empty()) return;
     if (e.name() == "in" || e.name() == "or") {
       if (e.args().size() < 2) return;
-      if (e.name() == "or") AddKeyset(e);
       List keys{pk_};
       if (pk_ && keys_.empty() && AddToList(e, &keys)) keys_ = std::move(keys.values);
       return;
@@ -232,23 +239,36 @@ class PathChooser {
     Of(*subject).Add("<=", upper);
   }
 
-  // `x < a OR (x = b AND ...)` is how applications ask for the page behind a row. It bounds x. They
-  // may send a and b as two parameters, so only a run knows that these are equal.
-  void AddKeyset(const Expr& e) {
-    if (e.args().size() != 2) return;
+  // `x < a OR (x = b AND ...)` is how applications ask for the page behind a row, and what a
+  // comparison of rows becomes. It bounds x, but usually leaves most rows: it may narrow an index
+  // that is read anyway, and is no reason to read one. False: there is no such condition.
+  bool AddKeysets() {
+    bool found = false;
+    for (const ExprPtr& conjunct : conjuncts_) found |= AddKeyset(*conjunct);
+    return found;
+  }
+  bool AddKeyset(const Expr& e) {
+    if (!IsCallOf(e, "or") || e.args().size() != 2) return false;
     const bool swapped = IsCallOf(*e.args()[0], "and");
     const std::optional<Comparison> range = AsComparison(*e.args()[swapped ? 1 : 0]);
     const Expr& ties = *e.args()[swapped ? 0 : 1];
-    if (!range || range->op == "=" || !IsCallOf(ties, "and")) return;
+    if (!range || range->op == "=" || !IsCallOf(ties, "and")) return false;
     const std::optional<Comparison> tie = AsComparison(*ties.args()[0]);
-    if (!tie || tie->op != "=" || tie->column != range->column) return;
+    if (!tie || tie->op != "=" || tie->column != range->column) return false;
+    // A call could fail, although OR would never reach it.
+    const auto is_call = [](const Expr& part) { return part.node() == Node::kCall; };
     const DataType& type = TypeOf(range->column);
     const ExprPtr a = AsKey(type, range->value), b = AsKey(type, tie->value);
-    if (a == nullptr || b == nullptr || a->type() != b->type()) return;
+    if (a == nullptr || b == nullptr || a->type() != b->type() || expr::HasNode(*a, is_call) ||
+        expr::HasNode(*b, is_call)) {
+      return false;
+    }
+    // They may be two parameters, so only a run knows that they are equal.
     const bool below = range->op[0] == '<';
     const Result<ExprPtr> wider = expr::MakeCall(below ? "greatest" : "least", {a, b});
-    if (const ExprPtr bound = wider.ok() ? AsKey(type, *wider) : nullptr)
-      Of(range->column).Add(below ? "<=" : ">=", bound);
+    const ExprPtr bound = wider.ok() ? AsKey(type, *wider) : nullptr;
+    if (bound != nullptr) Of(range->column).Add(below ? "<=" : ">=", bound);
+    return bound != nullptr;
   }
 
   void AddPattern(const Expr& e, size_t subject) {

@@ -51,9 +51,12 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool d
     walk.by_seq = true;
     return walk;
   }
-  if (!reads_all && (!by_index || path.equalities() == 0)) return std::nullopt;
+  const bool probes = path.kind == PathKind::kOwner && path.has_probes;
+  if (!reads_all && !probes && (!by_index || path.equalities() == 0)) return std::nullopt;
   std::optional<AccessPath> ordered = IndexOrderedBy(scan, ordinal, path.equalities());
-  if (!ordered) return std::nullopt;
+  // Probes probably find fewer rows, unless they are those of the page behind a row.
+  if (!ordered || (probes && ordered->lower == nullptr && ordered->upper == nullptr))
+    return std::nullopt;
   walk.path = std::move(*ordered);
   return walk;
 }

@@ -47,13 +47,13 @@ ExprPtr Bridge::RowComparison(std::string_view op, const PgNode* left, const PgN
     Unsupported(fmt::format("'{}' of rows with more than {} members", op, kMostOrderedMembers));
     return nullptr;
   }
-  // a <= c AND (a < c OR b <= d), so that an index on a can serve the first part.
+  // a < c OR (a = c AND b <= d)
   ExprPtr e = compare(op, a.size() - 1);
   for (size_t i = a.size() - 1; i-- > 0 && !failed();) {
+    ExprPtr equal = compare("=", i);
+    ExprPtr rest = MakeOperator("and", location, std::move(equal), std::move(e));
     ExprPtr before = compare(op.substr(0, 1), i);
-    ExprPtr rest = MakeOperator("or", location, std::move(before), std::move(e));
-    ExprPtr bound = compare(op[0] == '<' ? "<=" : ">=", i);
-    e = MakeOperator("and", location, std::move(bound), std::move(rest));
+    e = MakeOperator("or", location, std::move(before), std::move(rest));
   }
   return e;
 }

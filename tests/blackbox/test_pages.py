@@ -45,10 +45,17 @@ class Pages(unittest.TestCase):
             self.assertIn("division by zero", self.root.error(sql % (LOOKED, " + 0")).message)
 
     def test_the_page_behind_a_row_is_a_range(self):
-        for behind in ("(at, id) < ($1, $3)", "(at < $1 OR (at = $2 AND id < $3))", "((at = $2 AND id < $3) OR at < $1)"):
-            sql = "SELECT id FROM m WHERE room = 0 AND %s > 0 AND $2 > 0 AND %s ORDER BY at DESC, id DESC LIMIT 3" % (LOOKED, behind)
-            self.assertEqual(self.root.rows(sql.replace("LIMIT 3", ""), [100, 100, 704])[:3], [[702], [700], [698]])
-        self.assertEqual(self.root.rows(sql, [100, 200, 1404]), [[1402], [1400], [698]])
+        for room in ("room = 0", "id % 2 = 0"):
+            for behind in ("(at, id) < ($1, $3)", "(at < $1 OR (at = $2 AND id < $3))", "((at = $2 AND id < $3) OR at < $1)"):
+                sql = "SELECT id FROM m WHERE %s > 0 AND %s AND $2 > 0 AND %s ORDER BY at DESC, id DESC LIMIT 3" % (LOOKED, room, behind)
+                self.assertEqual(self.root.rows(sql, [100, 100, 704]), [[702], [700], [698]], sql)
+            self.assertEqual(self.root.rows(sql, [100, 110, 774]), [[772], [770], [698]])
+        self.assertIn("If many rows match: whole table", self.root.rows("EXPLAIN SELECT count(*) FROM m WHERE (at, id) > (1, 1)")[0][1])
+
+    def test_a_join_with_few_rows_goes_before_the_walk(self):
+        sql = "SELECT m.id FROM m JOIN p ON p.id = m.id WHERE %s > m.id - 9 ORDER BY m.id DESC LIMIT 2" % LOOKED
+        self.assertIn("60 key look-ups", self.root.rows("EXPLAIN " + sql)[0][1])
+        self.assertEqual(self.root.rows(sql), [[9], [8]])
 
     def test_an_error_does_not_tell_how_many_rows_are_hidden(self):
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE POLICY p ON m USING (id < 3003 OR id > 5995)" % PASSWORD)

@@ -572,7 +572,7 @@ class Pushing(TopicCase):
             self.assertEqual(self.offsets(live.queue_of("c")), [0])
             root.sql("INSERT INTO t SELECT i, repeat('y', 100) FROM generate_series(1, 30) i")
             wait_for(lambda: int(root.value("SELECT first_offset FROM system.topic_partitions")) > 0)
-            Consumer(root, "default.p", "other").poll(start="Earliest")  # the broker learns of the deletion
+            Consumer(root, "default.p", "other", start="Earliest", peek=True, limit=1).poll()  # the broker learns of the deletion
             root.sql("INSERT INTO t VALUES (31, '')")
             root.sql("CONSUME FROM default.p FROM EARLIEST LIMIT 1")  # and has woken the consumer by now
             live.send({"type": "topic_ack", "subscription_id": "c", "upto_offset": 0})
