@@ -29,10 +29,12 @@ std::optional<uint64_t> RowCountOf(std::string_view sql, const query::RunContext
 }
 
 // Whether the walk reads no row that the scan would skip.
-bool ReadsNoMore(const query::AccessPath& walk, const query::AccessPath& scan) {
-  if (walk.kind != scan.kind) return false;
-  return scan.kind != Path::kIndex || walk.index == scan.index ||
-         (scan.lower == nullptr && scan.upper == nullptr && !scan.has_list);
+bool ReadsNoMore(const query::ScanSpec& walk, const query::ScanSpec& scan) {
+  const query::AccessPath& path = scan.path;
+  if (walk.by_seq || walk.path.kind != path.kind) return false;
+  if (path.kind != Path::kIndex || walk.path.index == path.index) return true;
+  return path.lower == nullptr && path.upper == nullptr && !path.has_list &&
+         query::FixesSameColumns(*scan.table, path, walk.path);
 }
 
 struct FirstRows {
@@ -49,7 +51,7 @@ Result<std::optional<FirstRows>> FindFirstRows(const Page& page, const query::Sc
   const size_t ordinal = page.column.ordinal;
   std::optional<query::ScanSpec> walk = query::OrderedWalk(scan, ordinal, page.descending);
   if (!walk) return none;
-  const bool reads_no_more = !walk->by_seq && ReadsNoMore(walk->path, scan.path);
+  const bool reads_no_more = ReadsNoMore(*walk, scan);
   // Whether a walk gives up can show in an error of a later row. So under policies it must not
   // depend on the number of hidden rows.
   const bool hides_rows = query::PoliciesApply(*scan.table, context);

@@ -11,8 +11,8 @@ namespace kalamdb::analytics {
 
 struct ShortScans {
   std::vector<ScanSource> scans;
-  // A result with fewer rows may lack some. The run is then repeated without the page that
-  // `may_shrink`.
+  // A result with fewer rows may lack some. The run is then repeated without the Page that has
+  // `may_shrink` set.
   uint64_t least_rows = 0;
 };
 // The scans of one run, after the statement's semi-joins and `pages`. The scan of a page has the

@@ -47,8 +47,8 @@ struct Page {
   ScanColumn column;
   bool descending;
   std::string limit, offset;  // as they stand in the SQL (limit_parameters.h)
-  // Joins or groups may make fewer rows of the scan's. Only the outermost query may be like this:
-  // the run then sees whether the result is full.
+  // Joins or groups may drop or merge rows of the scan. Only the outermost query may be like this,
+  // because the run has to see whether the result is full.
   bool may_shrink;
   bool needs_new_snapshot;  // an older one may have NULLs, which the stored order has elsewhere
 };

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <tuple>
 
 namespace kalamdb::auth {
 
@@ -24,14 +23,14 @@ auto FindFamily(std::vector<TokenFamily>* families, std::string_view id) {
 }
 
 // Makes room for one more family. A forgotten family counts as never traded, so ended logins are
-// evicted last, and of them the one whose token expires first.
+// evicted last, and of them the one that has ended first.
 void MakeRoom(std::vector<TokenFamily>* families, int64_t now_seconds) {
   std::erase_if(*families, [&](const TokenFamily& family) {
     return family.expires_seconds + kForgetAfterSeconds < now_seconds;
   });
   if (families->size() < kMaxFamilies) return;
   families->erase(std::ranges::min_element(*families, {}, [](const TokenFamily& family) {
-    return std::pair(family.ended, family.ended ? family.expires_seconds : family.turned_millis);
+    return std::pair(family.ended, family.turned_millis);
   }));
 }
 
@@ -145,9 +144,11 @@ void LoginBook::EndFamily(const User& user, TokenFamily token) {
     const std::lock_guard lock(mutex_);
     Entry entry = Current(user);
     entry.revokes = true;
+    token.turned_millis = clock_->WallMillis();
     const auto family = FindFamily(&entry.families, token.id);
     if (family != entry.families.end()) {
       if (std::exchange(family->ended, true)) return;  // a repeated logout writes nothing
+      family->turned_millis = token.turned_millis;
     } else {
       MakeRoom(&entry.families, clock_->WallMillis() / 1000);
       token.ended = true;

@@ -28,7 +28,7 @@ enum class AuthType : uint8_t { kPassword = 1, kOauth = 2, kInternal = 3 };
 struct TokenFamily {
   std::string id;
   uint32_t turn = 0;          // of the newest token, counted from the login's
-  int64_t turned_millis = 0;  // when that one was given out
+  int64_t turned_millis = 0;  // when that one was given out, or when the login has ended
   int64_t expires_seconds = 0;
   bool ended = false;
 };

@@ -199,15 +199,19 @@ void Delivery::SendPage(RowSubscription& s, const Page& page) {
   }
 }
 
-void Delivery::RequestReload(RowSubscription& s) {
+void Delivery::RequestReload(RowSubscription& s, int64_t offered) {
   // Before the snapshot is ready, a client would take this error for the end of the subscription.
   if (!s.ready()) {
     s.pages.too_old = true;
     return;
   }
   s.owes_reload = true;
-  // A client that does not read gets one message later, instead of one for each commit.
-  session_->QueueFull() ? FallBehind(s, s.delivered) : SendOwed(s);
+  SendOwedOrLag(s, offered);
+}
+
+// A client that does not read gets one message later, instead of one for each commit.
+void Delivery::SendOwedOrLag(RowSubscription& s, int64_t offered) {
+  session_->QueueFull() ? FallBehind(s, offered) : SendOwed(s);
 }
 
 void Delivery::SendOwed(RowSubscription& s) {
@@ -250,8 +254,8 @@ void Delivery::SendColumns(RowSubscription& s, int64_t offered) {
   // One message for two changes would make a dropped and an added column look like a renamed one.
   const bool skips_one = s.owes_columns;
   s.owes_columns = true;
-  if (skips_one) RequestReload(s);
-  session_->QueueFull() ? FallBehind(s, offered) : SendOwed(s);
+  if (skips_one) RequestReload(s, offered);
+  SendOwedOrLag(s, offered);
 }
 
 void Delivery::GoLive(RowSubscription& s) {

@@ -50,8 +50,8 @@ class Delivery {
   // the subscription lags and gets only its newest columns afterwards. `offered`: as in FallBehind.
   void SendColumns(RowSubscription& s, int64_t offered);
   // Tells the client to reload: no row has changed, but policies or altered columns may now show it
-  // other rows.
-  void RequestReload(RowSubscription& s);
+  // other rows. A full queue has the same effect here.
+  void RequestReload(RowSubscription& s, int64_t offered);
   [[nodiscard]] PageScheduler& pages() { return pages_; }
 
   // --- What becomes of the pages that the PageScheduler was asked for.
@@ -63,6 +63,7 @@ class Delivery {
  private:
   // Sends what a full queue has held back. No row may go before it.
   void SendOwed(RowSubscription& s);
+  void SendOwedOrLag(RowSubscription& s, int64_t offered);
   // The page behind `last_seq`; none: from the beginning.
   void NextPage(const RowSubscriptionPtr& s, std::optional<int64_t> last_seq);
   // The rows up to the boundary that the client may hold in an older version, from `after` on.

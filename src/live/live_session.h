@@ -121,8 +121,8 @@ class LiveSession final : public Session {
   // Charges a message to the rate limit. False: the session is
   // closing, or has refused the message under `id`.
   bool Admit(size_t bytes, std::string_view id = "rate_limit");
-  // Admits what the rate limit must not refuse: the client would leak a subscription that it ends,
-  // and get the topic messages again that it acknowledges. False: it is another message.
+  // Admits an unsubscribe or an expected topic_ack without a charge. A refusal would leak the
+  // subscription, or repeat the topic's messages. False: it is another message.
   bool AdmitForFree(Serialization serialization, std::string_view message);
   void RefuseLargeMessage();
   // Handles the message, or queues it while the session waits.

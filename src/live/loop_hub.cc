@@ -233,7 +233,8 @@ void LoopHub::Remove(LiveSession* session) {
 }
 
 void LoopHub::RequestReload(const std::vector<RowSubscription*>& subscriptions) {
-  for (RowSubscription* s : subscriptions) s->session->delivery().RequestReload(*s);
+  for (RowSubscription* s : subscriptions)
+    s->session->delivery().RequestReload(*s, feeds_.Of(*s).offered());
 }
 
 void LoopHub::CountUnflushed(const std::string& body) {

@@ -143,8 +143,9 @@ void Rebinder::FollowWithPolicies(RowSubscription* s) {
     if (other.table->id == change_->id) other.table = table();
   }
   query->guard = std::move(guard);
+  const int64_t offered = feeds_.Of(*s).offered();
   feeds_.Replace(s, std::move(query));
-  s->session->delivery().RequestReload(*s);
+  s->session->delivery().RequestReload(*s, offered);
 }
 
 void Rebinder::Follow(RowSubscription* s) {
@@ -166,7 +167,7 @@ void Rebinder::Follow(RowSubscription* s) {
     s->session->delivery().SendColumns(*s, offered);
   s->session->delivery().Empty(*s, before, change_->rows, offered);
   if (ChangesMeaning(*before, *s->query) || CannotReportEmptied(*s))
-    s->session->delivery().RequestReload(*s);
+    s->session->delivery().RequestReload(*s, offered);
 }
 
 void Rebinder::Rebind(RowSubscription* s) {
@@ -182,7 +183,7 @@ void Rebinder::Rebind(RowSubscription* s) {
   // Held changes are encoded with the former columns.
   if (told && !s->held.empty()) s->session->delivery().FallBehind(*s, s->boundary);
   if (told) s->session->delivery().SendColumns(*s, offered);
-  if (sees_others || CannotReportEmptied(*s)) s->session->delivery().RequestReload(*s);
+  if (sees_others || CannotReportEmptied(*s)) s->session->delivery().RequestReload(*s, offered);
 }
 
 bool Rebinder::MayContinue(RowSubscription* s) {

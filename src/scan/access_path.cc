@@ -99,7 +99,7 @@ class PathChooser {
       const bool open = path.lower == nullptr && path.upper == nullptr && !path.has_list;
       AccessPath narrower;
       if (!one_row && open && AddKeysets() && FindIndex(Find(*pk_), &narrower) &&
-          narrower.equalities() >= path.equalities()) {
+          FixesSameColumns(table_, path, narrower)) {
         Complete(&narrower);
         return narrower;
       }
@@ -526,6 +526,20 @@ AccessPath Probe::PathOf(size_t search) const {
 
 AccessPath ChooseKeyRange(const catalog::TableInfo& table, const ExprPtr& predicate) {
   return PathChooser(table, false).KeyRangeOf(predicate);
+}
+
+bool FixesSameColumns(const catalog::TableInfo& table, const AccessPath& path,
+                      const AccessPath& other) {
+  if (path.index == other.index) return true;
+  const auto fixed = [&](const AccessPath& of) {
+    return std::span(table.indexes[of.index].columns).first(of.keys.size());
+  };
+  // 0 stands for any expression.
+  const auto is_shared = [&](uint32_t id) {
+    return id != 0 && std::ranges::count(fixed(other), id) != 0;
+  };
+  return table.indexes[path.index].condition.text.empty() &&
+         std::ranges::all_of(fixed(path), is_shared);
 }
 
 std::vector<AccessPath> ChooseIndexPaths(const catalog::TableInfo& table,

@@ -54,7 +54,7 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool d
   const bool probes = path.kind == PathKind::kOwner && path.has_probes;
   if (!reads_all && !probes && (!by_index || path.equalities() == 0)) return std::nullopt;
   std::optional<AccessPath> ordered = IndexOrderedBy(scan, ordinal, path.equalities());
-  // Probes probably find fewer rows, unless they are those of the page behind a row.
+  // Probes are probably faster than a walk without bounds.
   if (!ordered || (probes && ordered->lower == nullptr && ordered->upper == nullptr))
     return std::nullopt;
   walk.path = std::move(*ordered);

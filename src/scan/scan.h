@@ -121,6 +121,11 @@ struct ScanSpec {
 // then the primary key. The list ends at the first expression.
 std::vector<size_t> IndexOrder(const catalog::TableInfo& table, const AccessPath& path);
 
+// Whether `other` fixes each column that `path` fixes, so that its index leads to no further rows.
+// Both are kIndex paths for one predicate.
+bool FixesSameColumns(const catalog::TableInfo& table, const AccessPath& path,
+                      const AccessPath& other);
+
 // `visit` gets each matching row; false stops. The order is that of the scan's path.
 // `key`: the primary key part of the storage key (STREAM: its 8 bytes of _seq).
 // Errors: those of evaluation, and those of context.work, which is charged for each row read.

@@ -48,10 +48,10 @@ class Counters {
   std::optional<int64_t> TakeReserved(const catalog::SequenceInfo& sequence);
   // Takes the counter out of memory. Nothing: it is not there.
   std::optional<Counter> Extract(int64_t id);
-  // Puts it into memory, in the place of the least used one if that is full.
-  void Keep(int64_t id, const Counter& counter);
   // The same, or reads it from the store. If a commit fails then, the store decides.
   Result<Counter> Withdraw(const catalog::SequenceInfo& sequence);
+  // Puts the counter into memory. If that is full, the least used one leaves.
+  void Keep(int64_t id, const Counter& counter);
 
   const storage::HotStore* const store_;
   CommandExecutor* const executor_;
