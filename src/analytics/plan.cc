@@ -20,7 +20,7 @@ namespace {
 // DuckDB's allocator refuses whoever asks next, which need not be the query that took the memory.
 // So a query that lacks memory beside others runs again.
 constexpr int kMostRuns = 3;
-// A query that lacks the memory for DuckDB's way to keep the first rows fails at once.
+// Only a run that fails so soon may have lacked the room that DuckDB sets aside for a LIMIT.
 constexpr std::chrono::seconds kLongestRunBeforeSort(1);
 
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.

@@ -39,8 +39,8 @@ struct DuckDbEngine::Impl {
              const query::RunContext& context, const Bind& bind, const Take& take);
 
   // Whether other runs were under way beside one that has just ended. If so, it waits for them to
-  // end, for a time that grows with `took`, the duration of that run. Of several that wait, one goes
-  // on at a time. `ended_before` is what runs_ended was before that run. `stop` may be null.
+  // end, for a time that grows with `took`, the duration of that run. Waiting runs go on one at a
+  // time. `ended_before` is what runs_ended was before that run. `stop` may be null.
   bool AwaitOthers(uint64_t ended_before, std::chrono::nanoseconds took, const StopToken* stop);
 
   // DuckDB counts as busy while this lives, however the run ends.

@@ -41,8 +41,8 @@ struct SemiJoin {
   bool operator==(const SemiJoin&) const = default;
 };
 
-// A query with ORDER BY and LIMIT whose first sort key is `column`, and whose WHERE the scan of that
-// column decides alone. Its result needs only the first rows of that scan.
+// A query with ORDER BY and LIMIT whose first sort key is `column`. The scan of that column tests
+// all of its WHERE, so the result needs only the first rows of that scan.
 struct Page {
   ScanColumn column;
   bool descending;
