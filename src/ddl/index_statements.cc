@@ -497,23 +497,22 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
     return NotFound(fmt::format("Index '{}' not found in namespace '{}'", s.name, ns));
   }
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
-  if (const catalog::IndexInfo& index = *table->FindIndex(s.name);
-      s.only_constraints && (!index.unique || index.standalone)) {
+  const catalog::IndexInfo& index = *table->FindIndex(s.name);
+  if (s.only_constraints && (!index.unique || index.standalone)) {
     if (s.if_exists) return Report{fmt::format("{} is an index, no constraint (skipped)", s.name)};
     return NotFound(fmt::format("{0} is an index, no constraint: use DROP INDEX {0}", s.name));
   }
-  if (s.table.empty() && table->FindIndex(s.name)->primary) {
+  if (s.table.empty() && index.primary) {
     return InvalidOperation(
         fmt::format("Index {} is the PRIMARY KEY: ALTER TABLE {} DROP CONSTRAINT {}", s.name,
                     table->qualified(), s.name));
   }
-  if (table->IsReferenceIndex(*table->FindIndex(s.name))) {
+  if (table->IsReferenceIndex(index)) {
     return InvalidOperation(fmt::format(
         "A FOREIGN KEY needs index {}: drop that first, and add it again afterwards", s.name));
   }
   std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       PrepareDropIndex(deps, table, *table->FindIndex(s.name), &rebuild));
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, index, &rebuild));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
                                     fmt::format("Table: {}", table->qualified())));
   return Report{fmt::format("Index {}.{} dropped successfully", ns, s.name)};

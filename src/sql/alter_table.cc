@@ -180,12 +180,12 @@ class AlterTableParser {
     return Status::Ok();
   }
 
-  // DROP CONSTRAINT [IF EXISTS] name
-  Status ParseDropConstraint() {
+  // [IF EXISTS] name, behind DROP CONSTRAINT or DROP INDEX
+  Status ParseDropByName(bool only_constraints) {
     DropIndex& drop = drop_index_.emplace();
     drop.schema = alter_.name.schema;
     drop.table = alter_.name.table;
-    drop.only_constraints = true;
+    drop.only_constraints = only_constraints;
     Result<bool> if_exists = cursor_.AcceptIfExists();
     if (!if_exists.ok()) return if_exists.status();
     drop.if_exists = *if_exists;
@@ -198,7 +198,7 @@ class AlterTableParser {
 
   Status ParseDrop() {
     if (IsIndex(false)) return ParseDropIndex();
-    if (cursor_.Accept("CONSTRAINT")) return ParseDropConstraint();
+    if (cursor_.Accept("CONSTRAINT")) return ParseDropByName(/*only_constraints=*/true);
     if (cursor_.Is("PRIMARY") && cursor_.Is("KEY", 1)) return UnsupportedOperation();
     cursor_.Accept("COLUMN");
     alter_.op = Op::kDropColumn;
@@ -377,8 +377,7 @@ class AlterTableParser {
   Status ParseDropIndex() {
     const bool vector = cursor_.Accept("VECTOR");
     cursor_.Skip();  // INDEX
-    KDB_RETURN_IF_ERROR(ParseDropConstraint());
-    drop_index_->only_constraints = false;
+    KDB_RETURN_IF_ERROR(ParseDropByName(/*only_constraints=*/false));
     drop_index_->naming = vector ? DropIndex::Naming::kColumn : DropIndex::Naming::kNameOrColumn;
     return {};
   }
