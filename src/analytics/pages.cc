@@ -47,9 +47,8 @@ Result<std::optional<FirstRows>> FindFirstRows(const Page& page, const query::Sc
                                                size_t wanted, const query::Sources& sources,
                                                const query::RunContext& context) {
   const std::optional<FirstRows> none;
-  if (page.needs_new_snapshot && context.view.of_transaction()) return none;
   const size_t ordinal = page.column.ordinal;
-  std::optional<query::ScanSpec> walk = query::OrderedWalk(scan, ordinal, page.descending);
+  std::optional<query::ScanSpec> walk = query::OrderedWalk(scan, ordinal, page.key);
   if (!walk) return none;
   const bool reads_no_more = ReadsNoMore(*walk, scan);
   // Whether a walk gives up can show in an error of a later row. So under policies it must not

@@ -10,6 +10,7 @@
 
 #include "binder/binder.h"
 #include "scan/scan.h"
+#include "scan/sort.h"
 
 namespace kalamdb::analytics {
 
@@ -45,12 +46,11 @@ struct SemiJoin {
 // all of its WHERE, so the result needs only the first rows of that scan.
 struct Page {
   ScanColumn column;
-  bool descending;
+  query::SortKey key;
   std::string limit, offset;  // as they stand in the SQL (limit_parameters.h)
   // Joins or groups may drop or merge rows of the scan. Only the outermost query may be like this,
   // because the run has to see whether the result is full.
   bool may_shrink;
-  bool needs_new_snapshot;  // an older one may have NULLs, which the stored order has elsewhere
 };
 
 // What $k of the SQL stands for.

@@ -5,7 +5,6 @@
 #include "analytics/limit_parameters.h"
 #include "analytics/planning_size.h"
 #include "analytics/sql_writer.h"
-#include "catalog/table_rules.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -79,10 +78,6 @@ void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows row
       (source.spec.predicate != nullptr && source.spec.predicate->changes_per_row())) {
     return;
   }
-  const Column& column = table->schema->column(ordinal);
-  const OrderKey key = OrderKey::Of(select.order_by[0]);
-  const bool needs_not_null = key.nulls_first != key.descending;
-  if (needs_not_null && column.nullable) return;
 
   bool may_shrink = level.groups || select.distinct || level.has_series;
   // FROM a LEFT JOIN b LEFT JOIN c gives at least one row for each of a.
@@ -97,13 +92,11 @@ void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows row
   };
   if (may_shrink && (rows != Rows::kResult || std::ranges::any_of(scope.relations, filters)))
     return;
-  statement_.pages.push_back(
-      {.column = {scan, ordinal},
-       .descending = key.descending,
-       .limit = std::move(counts.limit),
-       .offset = std::move(counts.offset),
-       .may_shrink = may_shrink,
-       .needs_new_snapshot = needs_not_null && !catalog::WasNeverNullable(*table, column)});
+  statement_.pages.push_back({.column = {scan, ordinal},
+                              .key = query::SortKey::Of(select.order_by[0]),
+                              .limit = std::move(counts.limit),
+                              .offset = std::move(counts.offset),
+                              .may_shrink = may_shrink});
 }
 
 Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_null,

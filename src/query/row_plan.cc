@@ -171,7 +171,6 @@ bool RowPlan::TriesWalks(const RowLimit& limit) const {
 
 Result<bool> RowPlan::RunWalks(const RunContext& context, const RowLimit& limit, ResultSink& sink,
                                bool* truncated) const {
-  if (walks_[0].needs_new_snapshot && context.view.of_transaction()) return false;
   // Each aggregate also gets the rows of the other walks, which changes no minimum or maximum.
   const auto read_extremes = [&](const auto& visit) -> Result<bool> {
     for (const Walk& walk : walks_) {

@@ -57,8 +57,6 @@ class RowPlan final : public SelectPlan {
   struct Walk {
     ScanSpec scan;
     size_t ordinal;  // of the column that orders it
-    // It would put NULLs at the wrong end, and the column is NOT NULL only since an ALTER TABLE.
-    bool needs_new_snapshot = false;
   };
 
   // Whether the run reads so many rows, some of them in segments, that the analytical engine is the

@@ -1,6 +1,5 @@
 // Planning a SELECT for the row engine: what it can do is bound here, everything else is declined
 // with kNeedsAnalytics.
-#include "catalog/table_rules.h"
 #include "query/row_plan.h"
 #include "query/table_select.h"
 #include "scan/ordered_walk.h"
@@ -236,7 +235,8 @@ class RowPlanner {
           aggregate.arg->node() != expr::Node::kColumn || walks.size() == kMostWalks) {
         return;
       }
-      std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, aggregate.arg->index(), max);
+      std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, aggregate.arg->index(),
+                                                 {.descending = max, .nulls_first = max});
       if (!walk) return;
       walk->path.skips_null = true;
       walks.push_back({std::move(*walk), aggregate.arg->index()});
@@ -247,15 +247,9 @@ class RowPlanner {
   void ChooseWalkForPage() {
     if (select_.limit == nullptr || plan_->sort_exprs_.empty() || plan_->sorts_by_default_) return;
     const OutputExpr& first = plan_->sort_exprs_[0];
-    const SortKey key = plan_->sort_keys_[0];
     if (!first.plain || plan_->OrderOfTies().empty()) return;
-    const Column& column = scope_.schema->column(first.ordinal);
-    const bool needs_not_null = key.nulls_first != key.descending;
-    if (needs_not_null && column.nullable) return;
-    std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, first.ordinal, key.descending);
-    if (!walk) return;
-    const bool altered = needs_not_null && !catalog::WasNeverNullable(*walk->table, column);
-    plan_->walks_.push_back({std::move(*walk), first.ordinal, altered});
+    std::optional<ScanSpec> walk = OrderedWalk(plan_->scan_, first.ordinal, plan_->sort_keys_[0]);
+    if (walk) plan_->walks_.push_back({std::move(*walk), first.ordinal});
   }
 
   // By primary key when it is in the output. Most paths give rows so by themselves. The matches of

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "catalog/table_rules.h"
 #include "scan/index_range.h"
 #include "scan/scan_cursor.h"
 
@@ -36,14 +37,19 @@ std::optional<AccessPath> IndexOrderedBy(const ScanSpec& scan, size_t ordinal, s
 
 }  // namespace
 
-std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool descending) {
+std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, SortKey key) {
   const catalog::TableInfo& table = *scan.table;
   const AccessPath& path = scan.path;
   const bool by_index = path.kind == PathKind::kIndex;
   if (scan.FetchesByKey() || scan.include_deleted || (by_index && NamesOneEntry(table, path)))
     return std::nullopt;
+  // In a stored order NULL is the highest value.
+  const Column& column = table.schema->column(ordinal);
+  const bool needs_not_null = key.nulls_first != key.descending;
+  if (needs_not_null && column.nullable) return std::nullopt;
   ScanSpec walk = scan;
-  walk.reverse = descending;
+  walk.needs_new_snapshot = needs_not_null && !catalog::WasNeverNullable(table, column);
+  walk.reverse = key.descending;
   walk.hot_only = true;
   if (IsOrderedBy(table, path, ordinal)) return walk;
   const bool reads_all = path.kind == PathKind::kOwner && !path.has_probes && !path.awaits_prefix;
@@ -68,7 +74,7 @@ Result<bool> TryWalk(const Sources& sources, const ScanSpec& walk, const RunCont
   // A transaction's own rows have no _seq yet.
   const bool of_seq =
       walk.by_seq || path.kind == PathKind::kSeqRange || walk.table->kind == TableKind::kStream;
-  if (of_seq && context.view.of_transaction()) return false;
+  if ((of_seq || walk.needs_new_snapshot) && context.view.of_transaction()) return false;
   if (path.kind == PathKind::kIndex && !IsComplete(walk.table->indexes[path.index], context.view))
     return false;
   ScanCursor cursor(sources, walk, context);

@@ -5,12 +5,13 @@
 #include <optional>
 
 #include "scan/scan.h"
+#include "scan/sort.h"
 
 namespace kalamdb::query {
 
-// A scan of the same rows, by the column `ordinal`; NULL is the highest value. None: no stored
-// order gives that, or `scan` probably reads fewer rows.
-std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, bool descending);
+// A scan of the same rows, by the column `ordinal`. None: no stored order gives that, or `scan`
+// probably reads fewer rows.
+std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, SortKey key);
 
 // Like Scan, for a `visit` that stops after about `wanted` rows. False: the walk has given up,
 // because too many rows did not match, a row is cold, a value has failed, or this run cannot use it.

@@ -103,6 +103,8 @@ struct ScanSpec {
   bool reverse = false;    // not for kPoint and kWords
   bool wants_one = false;  // the caller stops at the first row, which the walk may find at once
   bool hot_only = false;   // a walk has no probes, and fails with kLimit at its first cold row
+  // Of an ordered walk: an older snapshot may have NULLs, which it would give in the wrong place.
+  bool needs_new_snapshot = false;
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).
   std::shared_ptr<const Ranking> ranking;
