@@ -290,7 +290,8 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   std::vector<ScanSource>* const scans = &statement->scans;
   const std::optional<std::string> as_it_is;
   const catalog::TablePtr table = (*scans)[n].lookup.table;
-  if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
+  if (table == nullptr || table->kind == TableKind::kStream || (*scans)[n].reads_segments_itself)
+    return as_it_is;
   KDB_ASSIGN_OR_RETURN(const bool may_read, MayReadSegments((*scans)[n].spec, sources, context));
   if (!may_read) return as_it_is;
   KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
@@ -326,6 +327,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   if (!rest) return as_it_is;
   if (excluded) scans->emplace_back().numbers = superseded;
   query::ScanSpec& spec = (*scans)[n].spec;
+  statement->filters_files |= spec.predicate != nullptr;
   spec.by_seq = true;
   spec.path = {};
   spec.path.kind = query::AccessPath::Kind::kSeqRange;

@@ -17,6 +17,7 @@ struct ExpandedStatement {
   std::string sql;
   std::vector<ScanSource> scans;
   std::vector<cold::LocalFile> files;  // that it reads
+  bool filters_files = false;          // the scan of some of them has a predicate
 };
 
 // Whether some rows of the table are in segments, whoever owns them.

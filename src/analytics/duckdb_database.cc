@@ -107,6 +107,9 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
   KDB_RETURN_IF_ERROR(RegisterScan(this, connection.get()));
   KDB_RETURN_IF_ERROR(RegisterFunctions(this, connection.get()));
   KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL TimeZone = 'UTC'"));
+  // Below so many rows on one side DuckDB would join by BETWEEN with a merge, which takes two or
+  // three times as long as comparing all pairs.
+  KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL nested_loop_join_threshold = 1000"));
   // DuckDB 1.4.4 loses conditions of correlated subqueries in it: NOT EXISTS with inequalities
   // finds every row.
   KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL disabled_optimizers = 'deliminator'"));

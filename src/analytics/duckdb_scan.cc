@@ -119,9 +119,7 @@ Status BindScan(const DuckDbDatabase& database, duckdb_bind_info info) {
     DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type));
     api.bind_add_result_column(info, column.name.c_str(), type.get());
   }
-  if (source.lookup.table != nullptr && source.spec.path.kind == query::AccessPath::Kind::kPoint) {
-    api.bind_set_cardinality(info, 1, false);
-  }
+  if (source.expected_rows != 0) api.bind_set_cardinality(info, source.expected_rows, false);
   api.bind_set_bind_data(info, new ScanBind{&api, run, &source}, DeleteOwned<ScanBind>);
   return Status::Ok();
 }

@@ -12,6 +12,7 @@
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
 #include "libduckdb/planning_guard.h"
+#include "scan/expected_rows.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -127,41 +128,66 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "analytical query");
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
-  std::vector<Page> pages = statement_.pages;
-  OrderedLimit ordered = OrderedLimit::kKeepsFirstRows;
-  Progress progress;
+  Attempt attempt{.pages = statement_.pages};
+  Status of_value;  // the error that made our scans read the files
+  for (int runs = 1;; ++runs) {
+    const uint64_t ended_before = engine_->runs_ended;
+    const auto start = std::chrono::steady_clock::now();
+    Progress progress;
+    Status status = RunOnce(attempt, context, sink, &progress, truncated);
+    if (progress.began) return status;
+    if (status.ok()) {
+      if (!progress.too_short) return status;
+      std::erase_if(attempt.pages, [](const Page& page) { return page.may_shrink; });
+      continue;
+    }
+    if (status.code() == ErrorCode::kExecution && progress.filtered_files &&
+        statement_.has_levels) {
+      attempt.scans_filter = true;
+      of_value = std::move(status);
+      continue;
+    }
+    if (status.code() == ErrorCode::kTimeout && !of_value.ok()) return of_value;
+    if (status.reason() != Reason::kQueryMemory) return status;
+    const auto took = std::chrono::steady_clock::now() - start;
+    const StopToken* const stop = query::StopOf(engine_->sources, context);
+    if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
+    if (statement_.joins_by_range && std::exchange(attempt.tells_rows, false)) continue;
+    if (took > kLongestRunBeforeSort || attempt.ordered == OrderedLimit::kSortsAll ||
+        statement_.sql.find(kEndOfOrderedLimit) == std::string::npos) {
+      return status;
+    }
+    attempt.ordered = OrderedLimit::kSortsAll;
+  }
+}
+
+Status AnalyticalPlan::RunOnce(const Attempt& attempt, const query::RunContext& context,
+                               query::ResultSink& sink, Progress* progress, bool* truncated) const {
+  const query::Sources& sources = engine_->sources;
+  KDB_ASSIGN_OR_RETURN(ShortScans shortened,
+                       ShortenScans(statement_, attempt.pages, sources, context));
+  progress->least_rows = shortened.least_rows;
+  for (size_t i = 0; i < statement_.scans.size(); ++i) {
+    shortened.scans[i].reads_segments_itself =
+        attempt.scans_filter && statement_.scans[i].spec.predicate != nullptr;
+  }
+  KDB_ASSIGN_OR_RETURN(const std::string sql,
+                       FillLimitParameters(statement_.sql, context.params, attempt.ordered));
+  KDB_ASSIGN_OR_RETURN(ExpandedStatement expanded,
+                       ExpandColdScans(sql, std::move(shortened.scans), sources, context,
+                                       engine_->options.memory_limit_bytes));
+  progress->filtered_files = expanded.filters_files && !attempt.scans_filter;
+  for (ScanSource& scan : expanded.scans) {
+    if (attempt.tells_rows && scan.lookup.table != nullptr)
+      scan.expected_rows = query::ExpectedRows(sources, scan.spec, context);
+  }
   const auto bind = [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
     return BindValues(api, prepared, context);
   };
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
-    return Emit(api, result, sink, &progress, truncated);
+    return Emit(api, result, sink, progress, truncated);
   };
-  for (int runs = 1;; ++runs) {
-    KDB_ASSIGN_OR_RETURN(ShortScans shortened,
-                         ShortenScans(statement_, pages, engine_->sources, context));
-    progress = {.least_rows = shortened.least_rows};
-    KDB_ASSIGN_OR_RETURN(const std::string sql,
-                         FillLimitParameters(statement_.sql, context.params, ordered));
-    KDB_ASSIGN_OR_RETURN(const ExpandedStatement expanded,
-                         ExpandColdScans(sql, std::move(shortened.scans), engine_->sources, context,
-                                         engine_->options.memory_limit_bytes));
-    const uint64_t ended_before = engine_->runs_ended;
-    const auto start = std::chrono::steady_clock::now();
-    Status status = engine_->Run(expanded.sql, expanded.scans, context, bind, take);
-    if (status.ok() && progress.too_short) {
-      std::erase_if(pages, [](const Page& page) { return page.may_shrink; });
-      continue;
-    }
-    if (status.reason() != Reason::kQueryMemory || progress.began) return status;
-    const auto took = std::chrono::steady_clock::now() - start;
-    const StopToken* const stop = query::StopOf(engine_->sources, context);
-    if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
-    if (took > kLongestRunBeforeSort || ordered == OrderedLimit::kSortsAll ||
-        statement_.sql.find(kEndOfOrderedLimit) == std::string::npos) {
-      return status;
-    }
-    ordered = OrderedLimit::kSortsAll;
-  }
+  return engine_->Run(expanded.sql, expanded.scans, context, bind, take);
 }
 
 Status DuckDbEngine::Impl::Run(const std::string& sql, const std::vector<ScanSource>& scans,

@@ -15,6 +15,7 @@
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_engine.h"
 #include "analytics/duckdb_vector.h"
+#include "analytics/limit_parameters.h"
 #include "analytics/run_watch.h"
 #include "analytics/statement.h"
 
@@ -103,11 +104,25 @@ class AnalyticalPlan final : public query::SelectPlan {
  private:
   Status BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
                     const query::RunContext& context) const;
-  struct Progress {
-    uint64_t least_rows = 0;  // see ShortScans
-    bool too_short = false;   // the result had fewer, so the sink has got nothing
-    bool began = false;       // the sink has got something
+  // How one run goes about it. A run that fails before its first row may be repeated another way.
+  struct Attempt {
+    std::vector<Page> pages;
+    OrderedLimit ordered = OrderedLimit::kKeepsFirstRows;
+    // DuckDB learns the sizes of the scans. It then sorts both sides of a large join by a range in
+    // memory. Otherwise it compares all pairs, and keeps only one side.
+    bool tells_rows = true;
+    // Our scans test their conditions on flushed rows, too. That is slower, but no rejected row can
+    // make an expression fail.
+    bool scans_filter = false;
   };
+  struct Progress {
+    uint64_t least_rows = 0;      // see ShortScans
+    bool too_short = false;       // the result had fewer, so the sink has got nothing
+    bool began = false;           // the sink has got something
+    bool filtered_files = false;  // DuckDB has tested the condition of a scan on its files
+  };
+  Status RunOnce(const Attempt& attempt, const query::RunContext& context, query::ResultSink& sink,
+                 Progress* progress, bool* truncated) const;
   Status Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
               Progress* progress, bool* truncated) const;
 

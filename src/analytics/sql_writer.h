@@ -139,6 +139,8 @@ class SqlWriter {
   Result<std::string> WriteCondition(const sql::Expr& condition, const Scope& scope,
                                      const std::vector<Relation*>& candidates,
                                      std::set<int>* scans = nullptr);
+  // A condition for which NULL is as good as false.
+  Result<Fragment> WriteFilter(const sql::Expr& condition, const Scope& scope);
   // Returns the scan that now tests `conjunct`, or -1.
   int PushDown(const sql::Expr& conjunct, const Scope& scope,
                const std::vector<Relation*>& candidates);
@@ -216,7 +218,7 @@ class SqlWriter {
   AnalyticalStatement statement_;
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
-  std::set<const sql::Expr*> filters_;  // parts of WHERE and ON for which NULL is as good as false
+  std::set<const sql::Expr*> filters_;  // the parts of WriteFilter's condition that filter, too
   PlanningSize size_;
   bool ordered_ = false;         // an ORDER BY of a query was seen
   bool tainted_ = false;         // the expression being written uses a masked column

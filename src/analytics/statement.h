@@ -22,6 +22,10 @@ struct ScanSource {
   // Some rows of the table were in segments when the statement was written: its conditions are in
   // the SQL too.
   bool cold = false;
+  // Our scan reads the segments too, so DuckDB sees no row that the predicate rejects.
+  bool reads_segments_itself = false;
+  // Of one run; 0: DuckDB is told nothing.
+  uint64_t expected_rows = 0;
   // Instead of a table: ascending values of _seq, for kListedFunction.
   std::shared_ptr<const std::vector<int64_t>> numbers;
   // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has.
@@ -76,7 +80,11 @@ struct AnalyticalStatement {
   std::vector<Page> pages;
   std::vector<BoundValue> values;
   std::vector<StatementColumn> columns;
-  bool has_limit = false;  // a LIMIT or OFFSET anywhere
+  bool has_limit = false;       // a LIMIT or OFFSET anywhere
+  bool joins_by_range = false;  // a condition orders the columns of two tables, as < does
+  // It has HAVING, a subquery or a function in FROM. DuckDB may compute their expressions before a
+  // condition that should guard them.
+  bool has_levels = false;
 };
 
 }  // namespace kalamdb::analytics

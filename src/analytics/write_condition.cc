@@ -4,6 +4,7 @@
 
 #include "analytics/semi_joins.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -144,6 +145,13 @@ Fragment SqlWriter::WriteJunction(bool conjunction, const sql::Expr& e, const Ar
   return Fragment::Of("(" + sql + ")", DataType::Of(TypeKind::kBoolean));
 }
 
+Result<Fragment> SqlWriter::WriteFilter(const sql::Expr& condition, const Scope& scope) {
+  std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(condition));
+  Result<Fragment> written = WriteExpr(condition, scope);
+  filters_ = std::move(outer);
+  return written;
+}
+
 // DuckDB evaluates conjuncts in any order. So a conjunct that may fail is guarded, and sees only
 // rows for which the others hold. If it names one table, only that table's conjuncts guard it,
 // because the table is read separately. Conditions between two tables stay unguarded: DuckDB joins
@@ -166,16 +174,17 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
     const int scan = PushDown(*conjunct, scope, candidates);
     if (scans != nullptr) scans->insert(scan);
     if (scan >= 0 && !statement_.scans[static_cast<size_t>(scan)].cold) continue;
-    std::set<const sql::Expr*> outer = std::exchange(filters_, sql::FiltersOf(*conjunct));
-    KDB_ASSIGN_OR_RETURN(Fragment written, WriteExpr(*conjunct, scope));
-    filters_ = std::move(outer);
+    KDB_ASSIGN_OR_RETURN(Fragment written, WriteFilter(*conjunct, scope));
     if (written.type && !written.text_value) {
       KDB_RETURN_IF_ERROR(
           query::CheckIsCondition(*expr::MakeColumn(0, *written.type), "A condition"));
     }
     NoteSemiJoins(*conjunct, written, scope, candidates);
     Conjunct one{std::move(written.sql), {}};
-    if (!OfOneRelation(*conjunct, scope, &one.relation)) one.relation.clear();
+    if (!OfOneRelation(*conjunct, scope, &one.relation)) {
+      one.relation.clear();
+      statement_.joins_by_range |= IsOneOf(conjunct->name, {"<", "<=", ">", ">=", "between"});
+    }
     const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);
     if (!fails) add(one.sql, &sql);
     if (fails) {

@@ -218,6 +218,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteView(query::View view, const sql::Ta
 
 Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& table,
                                                           const Scope& visible) {
+  statement_.has_levels = true;
   const sql::Expr& call = *table.function;
   if (call.distinct || !call.order_by.empty()) {
     return InvalidSql("a function in FROM takes no DISTINCT or ORDER BY in its arguments");

@@ -159,6 +159,7 @@ Result<SqlWriter::Query> SqlWriter::WriteQuery(const sql::Select& select, const 
                                                Rows rows) {
   if (++depth_ > kMaxQueryDepth) return InvalidSql("Query is nested too deeply");
   ++size_.operations;
+  statement_.has_levels |= depth_ > 1 || select.having != nullptr;
   KDB_RETURN_IF_ERROR(size_.Check());
   const size_t tables_before = size_.tables;
   const int depth_before = std::exchange(expression_depth_, 0);
@@ -422,7 +423,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   level.outputs = &outputs;
   std::string having;
   if (select.having != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const Fragment written, WriteExpr(*select.having, scope));
+    KDB_ASSIGN_OR_RETURN(const Fragment written, WriteFilter(*select.having, scope));
     having = written.sql;
   }
   KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));

@@ -3,13 +3,29 @@
 
 #include "analytics/casts.h"
 #include "analytics/sql_writer.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
 namespace {
 
+// Whether `e` would mean something else inside a subquery: a window, or an aggregate without columns.
+bool BelongsToItsQuery(const sql::Expr& e) {
+  if (e.over != nullptr) return true;
+  const expr::FunctionInfo* const function =
+      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
+  if (function != nullptr && function->kind == expr::FunctionKind::kAggregate)
+    return !NamesColumns(e);
+  return sql::AnyChild(e, BelongsToItsQuery);
+}
+
 // (a, b) < ANY (SELECT c, d ...): how rows compare, NULLs included, is written out.
 Result<Fragment> WriteRowQuantified(const sql::Expr& e, std::string_view op,
                                     const std::vector<Args>& pairs, const std::string& from) {
+  if (BelongsToItsQuery(*e.args[0])) {
+    return NotImplemented(
+        "This row is compared with a subquery, so it takes no window function and no count(*): "
+        "compute them in a subquery in FROM");
+  }
   const auto compare = [&](std::string_view how, size_t i) {
     return fmt::format("({} {} {})", pairs[i][0].sql, how, pairs[i][1].sql);
   };

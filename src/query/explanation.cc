@@ -6,12 +6,8 @@
 
 #include "binder/expr_text.h"
 #include "catalog/index_key.h"
-#include "scan/bounds.h"
-#include "scan/index_range.h"
+#include "scan/expected_rows.h"
 #include "scan/ranking.h"
-#include "scan/visibility.h"
-#include "shard/row_estimate.h"
-#include "storage/keys.h"
 
 namespace kalamdb::query {
 namespace {
@@ -139,7 +135,7 @@ Status Explanation::Table(const TableLookup& from, const ScanSpec& scan,
     Line(depth_ + 1, "Filter while scanning: " + ExprText(*written, table.schema.get()));
   }
   if (probes || scan.ranking != nullptr || scan.path.kind == Path::kWords) return {};
-  return Rows(table, scan);
+  return Rows(scan);
 }
 
 void Explanation::FirstRows(const ScanSpec& walk) {
@@ -147,55 +143,15 @@ void Explanation::FirstRows(const ScanSpec& walk) {
        fmt::format("First rows of {}, {}", walk.table->qualified(), PathText(*walk.table, walk)));
 }
 
-Result<std::string> Explanation::BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,
-                                          const std::string& prefix,
-                                          const std::string& open) const {
-  if (bound == nullptr) return open;
-  Arena arena;
-  expr::EvalFrame frame = MakeFrame(sources_, context_, &arena);
-  const Datum value = bound->Eval(frame);
-  if (!frame.error.ok()) return frame.error;
-  const std::optional<std::string> key = value.null ? std::nullopt : KeyOfBound(prefix, value, seq);
-  if (!key) return open;
-  return behind ? *key + '\0' : *key;
-}
-
-Status Explanation::Rows(const catalog::TableInfo& table, const ScanSpec& scan) {
+Status Explanation::Rows(const ScanSpec& scan) {
   const AccessPath& path = scan.path;
   if (path.kind == Path::kPoint || path.kind == Path::kKeys) {
     Line(depth_ + 1, fmt::format("Rows looked at: {} or less", path.keys.size()));
     return {};
   }
   if (path.kind == Path::kKeyArray || path.has_list) return {};
-  if (path.kind == Path::kIndex) return IndexRows(table, scan);
-  std::string prefix;
-  AppendVisiblePrefix(table, context_, &prefix);
-  const bool seq = path.kind == Path::kSeqRange;
-  const storage::Family family =
-      seq && table.kind != TableKind::kStream ? storage::Family::kSeqs : storage::Family::kRows;
-  KDB_ASSIGN_OR_RETURN(const std::string from,
-                       BoundKey(path.lower, seq, !path.lower_inclusive, prefix, prefix));
-  KDB_ASSIGN_OR_RETURN(const std::string to, BoundKey(path.upper, seq, path.upper_inclusive, prefix,
-                                                      storage::PrefixEnd(prefix)));
-  return Estimate(table, family, from, to);
-}
-
-Status Explanation::IndexRows(const catalog::TableInfo& table, const ScanSpec& scan) {
-  Arena arena;
-  expr::EvalFrame frame = MakeFrame(sources_, context_, &arena);
-  KDB_ASSIGN_OR_RETURN(const std::optional<storage::RowRange> range,
-                       IndexRange(table, scan.path, context_, frame));
-  if (!range) {
-    Line(depth_ + 1, "Rows looked at: 0");
-    return {};
-  }
-  return Estimate(table, storage::Family::kSeqs, range->lower, range->upper);
-}
-
-Status Explanation::Estimate(const catalog::TableInfo& table, storage::Family family,
-                             std::string_view from, std::string_view to) {
   KDB_ASSIGN_OR_RETURN(const shard::RowEstimate rows,
-                       shard::EstimateRows(*sources_.store, counts_, table.id, family, from, to));
+                       RowsInRange(sources_, scan, context_, counts_));
   const std::string_view about = rows.exact ? "" : rows.known ? "about " : "more than ";
   Line(depth_ + 1, fmt::format("Rows looked at: {}{}", about, rows.rows));
   return {};

@@ -54,14 +54,7 @@ class Explanation {
 
  private:
   void Line(size_t depth, std::string_view text);
-  Status Rows(const catalog::TableInfo& table, const ScanSpec& scan);
-  Status IndexRows(const catalog::TableInfo& table, const ScanSpec& scan);
-  Status Estimate(const catalog::TableInfo& table, storage::Family family, std::string_view from,
-                  std::string_view to);
-  // The bound of a range as a storage key, or with `behind` the first key after it. Returns `open`
-  // if there is no bound.
-  Result<std::string> BoundKey(const expr::ExprPtr& bound, bool seq, bool behind,
-                               const std::string& prefix, const std::string& open) const;
+  Status Rows(const ScanSpec& scan);
 
   const Sources& sources_;
   const RunContext& context_;

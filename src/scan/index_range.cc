@@ -136,9 +136,8 @@ Result<bool> HasEntry(const Sources& sources, const storage::RowRange& range,
 
 Result<bool> HasFewerKeys(const Sources& sources, const storage::RowRange& range,
                           const storage::ReadView& view, size_t than) {
-  storage::Iterator it = sources.store->NewIterator(
-      range.through_seqs() ? storage::Family::kSeqs : storage::Family::kRows, range.lower,
-      range.upper, view.snapshot());
+  storage::Iterator it =
+      sources.store->NewIterator(range.family(), range.lower, range.upper, view.snapshot());
   size_t keys = 0;
   it.SeekToFirst();
   for (; range.parts.empty() && it.Valid() && keys < than; it.Next()) ++keys;

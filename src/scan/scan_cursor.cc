@@ -7,14 +7,12 @@
 
 #include "base/bytes.h"
 #include "base/snowflake.h"
-#include "scan/bounds.h"
 #include "scan/index_range.h"
+#include "scan/key_range.h"
 #include "scan/matching_rows.h"
 #include "types/row_codec.h"
 
 namespace kalamdb::query {
-
-using storage::Family;
 
 // A scan narrows when it has looked at so many rows, which have cost more than that takes.
 constexpr size_t kRowsForLowEffort = 128, kRowsForHighEffort = 4096;
@@ -50,24 +48,21 @@ Status ScanCursor::Start() {
   KDB_RETURN_IF_ERROR(FoldPredicate());
   if (nothing_) return Status::Ok();
   const AccessPath& path = spec_->path;
-  const bool stream = spec_->table->kind == TableKind::kStream;
   if (path.awaits_prefix && !spec_->by_seq && predicate_ != nullptr)
-    return StartRange(Family::kRows, ChooseKeyRange(*spec_->table, predicate_));
+    return StartRange(ChooseKeyRange(*spec_->table, predicate_));
   switch (path.kind) {
     case AccessPath::Kind::kPoint:
     case AccessPath::Kind::kKeys:
       return StartKeys(path.keys);
     case AccessPath::Kind::kKeyArray:
       return StartKeyArray();
-    case AccessPath::Kind::kKeyRange:
-      return StartRange(Family::kRows, path);
     case AccessPath::Kind::kIndex:
       return StartIndex();
+    case AccessPath::Kind::kKeyRange:
     case AccessPath::Kind::kSeqRange:
-      return StartRange(stream ? Family::kRows : Family::kSeqs, path);
     case AccessPath::Kind::kWords:
     case AccessPath::Kind::kOwner:
-      return StartRange(spec_->by_seq && !stream ? Family::kSeqs : Family::kRows, path);
+      return StartRange(path);
   }
   return InternalError("unknown access path");
 }
@@ -94,7 +89,7 @@ Result<Datum> ScanCursor::Evaluate(const expr::Expr& key) {
 // walk that is left for these reports that, or gives rows in the same order.
 Status ScanCursor::StartKeyArray() {
   const AccessPath known = ChooseAccessPath(*spec_->table, predicate_, spec_->include_deleted);
-  if (known.keys.empty() || !known.NamesKeys()) return StartRange(Family::kRows, spec_->path);
+  if (known.keys.empty() || !known.NamesKeys()) return StartRange(spec_->path);
   if (known.exact) {
     predicate_ = nullptr;
     units_per_row_ = kUnitsPerRow;
@@ -118,56 +113,11 @@ Status ScanCursor::StartKeys(const std::vector<expr::ExprPtr>& keys) {
   return Status::Ok();
 }
 
-Status ScanCursor::Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty) {
-  KDB_ASSIGN_OR_RETURN(Datum d, Evaluate(bound));
-  if (d.null) {
-    *empty = true;
-    return Status::Ok();
-  }
-  if (std::optional<std::string> key = KeyOfBound(prefix_, d, seq)) *out = std::move(*key);
-  return Status::Ok();
-}
-
-Status ScanCursor::StartRange(Family family, const AccessPath& path) {
-  const bool seq_bounds = path.kind == AccessPath::Kind::kSeqRange;
-  std::string from = prefix_;
-  std::string to = storage::PrefixEnd(prefix_);
-  if (path.lower != nullptr) {
-    std::string bound;
-    KDB_RETURN_IF_ERROR(Bound(*path.lower, seq_bounds, &bound, &nothing_));
-    if (!bound.empty()) {
-      // No key is a prefix of another, so that this skips the bound's own row and nothing else.
-      if (!path.lower_inclusive) bound.push_back('\0');
-      from = std::move(bound);
-    }
-  }
-  if (path.upper != nullptr && !nothing_) {
-    std::string bound;
-    KDB_RETURN_IF_ERROR(Bound(*path.upper, seq_bounds, &bound, &nothing_));
-    if (!bound.empty()) {
-      // The first key behind it. A negative _seq bound was raised to 0, where no row is.
-      if (path.upper_inclusive) bound.push_back('\0');
-      to = std::move(bound);
-    }
-  }
-  // Expired rows lie below the first that is visible.
-  if (spec_->table->kind == TableKind::kStream && visibility_.oldest_seq() > 0) {
-    std::string oldest = prefix_;
-    storage::AppendSeqKey(&oldest, visibility_.oldest_seq());
-    from = std::max(from, oldest);
-  }
-  if (nothing_ || (!to.empty() && from >= to)) {
-    nothing_ = true;
-    return Status::Ok();
-  }
-  storage::RowRange range;
-  range.prefix = prefix_;
-  range.lower = std::move(from);
-  range.upper = std::move(to);
-  range.by_seq = family == Family::kSeqs;
-  range.reverse = spec_->reverse;
-  range.with_tombstones = spec_->include_deleted;
-  return StartWalk(std::move(range));
+Status ScanCursor::StartRange(const AccessPath& path) {
+  KDB_ASSIGN_OR_RETURN(std::optional<storage::RowRange> range,
+                       KeyRange(*spec_, path, context_, frame_));
+  nothing_ = !range;
+  return nothing_ ? Status() : StartWalk(std::move(*range));
 }
 
 Status ScanCursor::StartIndex() {

@@ -43,10 +43,7 @@ class ScanCursor {
   Status StartKeys(const std::vector<expr::ExprPtr>& keys);
   Status StartKeyArray();
   Status StartIndex();
-  // `path` has the bounds: of _seq for kSeqRange, else of the key.
-  Status StartRange(storage::Family family, const AccessPath& path);
-  // Encodes the bound as the key bytes after the owner's prefix. A NULL bound matches nothing.
-  Status Bound(const expr::Expr& bound, bool seq, std::string* out, bool* empty);
+  Status StartRange(const AccessPath& path);
   Result<Datum> Evaluate(const expr::Expr& key);
   // Begins to read the range, or the ranked rows in it.
   Status StartWalk(storage::RowRange range);

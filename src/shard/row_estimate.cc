@@ -21,21 +21,29 @@ Result<RowEstimate> EstimateRows(const storage::HotStore& store, const RowCounts
                                  TableId table, storage::Family family, std::string_view lower,
                                  std::string_view upper) {
   RowEstimate estimate;
-  if (!upper.empty() && lower >= upper) return RowEstimate{0, true, true};
+  if (!upper.empty() && lower >= upper) return RowEstimate{.exact = true, .known = true};
   storage::Iterator it = store.NewIterator(family, lower, upper, nullptr);
-  for (it.SeekToFirst(); it.Valid() && estimate.rows < kCounted; it.Next()) ++estimate.rows;
+  size_t counted_bytes = 0;
+  for (it.SeekToFirst(); it.Valid() && estimate.rows < kCounted; it.Next()) {
+    ++estimate.rows;
+    counted_bytes += it.key().size() + it.value().size();
+  }
   KDB_RETURN_IF_ERROR(it.status());
   estimate.exact = estimate.known = !it.Valid();
-  if (estimate.exact || counts == nullptr) return estimate;
+  estimate.guess = estimate.rows;
+  if (estimate.exact) return estimate;
+  const double part = Bytes(store.ApproximateBytes(family, lower, upper));
+  const double parts_counted = std::max(part / static_cast<double>(counted_bytes), 1.0);
+  estimate.guess = static_cast<int64_t>(parts_counted * kCounted);
+  if (counts == nullptr) return estimate;
 
   KDB_ASSIGN_OR_RETURN(const std::optional<RowCount> all, counts->Find(table));
   if (!all) return estimate;
   const int64_t stored = all->rows + all->tombstones;
   const std::string prefix = storage::TablePrefix(table);
   const double whole = Bytes(store.ApproximateBytes(family, prefix, storage::PrefixEnd(prefix)));
-  const double part = Bytes(store.ApproximateBytes(family, lower, upper));
   const double share = whole > 0 ? std::min(part / whole, 1.0) : 1.0;
-  estimate.rows =
+  estimate.guess = estimate.rows =
       std::max(estimate.rows, static_cast<int64_t>(share * static_cast<double>(stored)));
   estimate.known = true;
   return estimate;

@@ -13,6 +13,7 @@ struct RowEstimate {
   int64_t rows = 0;    // stored ones, tombstones too
   bool exact = false;  // few enough to be counted
   bool known = false;  // false: there are more than `rows`, and nobody knows how many
+  int64_t guess = 0;   // `rows` if they are known, else a rough figure from the bytes of the range
 };
 
 // Of the keys in [lower, upper) of one family. `counts` may be null.

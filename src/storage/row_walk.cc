@@ -138,8 +138,8 @@ Result<bool> RowWalk::Load() {
 }
 
 Iterator RowWalk::NewIterator(uint64_t max_skipped) const {
-  return store_->NewIterator(range_.through_seqs() ? Family::kSeqs : Family::kRows, range_.lower,
-                             range_.upper, snapshot_.get(), max_skipped);
+  return store_->NewIterator(range_.family(), range_.lower, range_.upper, snapshot_.get(),
+                             max_skipped);
 }
 
 void RowWalk::SeekEdge(Iterator* it) const {

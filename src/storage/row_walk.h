@@ -22,6 +22,7 @@ struct RowRange {
   bool by_seq = false;    // keys of kSeqs
   bool by_index = false;  // likewise, those that are entries of an index
   [[nodiscard]] bool through_seqs() const { return by_seq || by_index; }
+  [[nodiscard]] Family family() const { return through_seqs() ? Family::kSeqs : Family::kRows; }
   bool reverse = false;
   bool with_tombstones = false;
   bool keys_only = false;  // with `by_index`: no stored row is read, and each appears as empty

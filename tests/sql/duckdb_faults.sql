@@ -207,3 +207,15 @@ SELECT count(*) FROM (SELECT repeat('a', 1500) || i AS v FROM generate_series(1,
 WHERE v < ANY (SELECT repeat('a', 1500) || i FROM generate_series(1, 20000) g(i))
 ----
 19999
+
+# A row that is compared with a subquery keeps its aggregates and windows, or is refused.
+query
+SELECT i % 2 FROM generate_series(1, 5) g(i) GROUP BY i % 2 HAVING (i % 2, count(*)) IN (SELECT 1, 3)
+----
+1
+
+statement error no window function
+SELECT (count(*) OVER (), 1) IN (SELECT 5, 1) FROM generate_series(1, 5)
+
+statement error no window function
+SELECT (count(*), 1) IN (SELECT 5, 1) FROM generate_series(1, 5)
