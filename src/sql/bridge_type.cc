@@ -215,8 +215,11 @@ ExprPtr Bridge::ToCast(const PgQuery__TypeCast& m) {
   // VARCHAR(n) and CHAR(n) truncate. A CHAR(n) is a TEXT without its trailing blanks.
   const bool fixed = names.back() == "bpchar";
   if ((names.back() != "varchar" && !fixed) || e->array_depth > 0 || type.n_typmods == 0) return e;
+  const auto characters = ConstantInt(type.typmods[0]);
+  if (characters < 0)
+    Refuse("The length of a text type is a whole number", Reason::kUnsupportedSyntax);
   ExprPtr length = Make(ExprKind::kLiteral, location);
-  length->value = Value(Datum::Int(TypeKind::kInt, ConstantInt(type.typmods[0])));
+  length->value = Value(Datum::Int(TypeKind::kInt, characters));
   ExprPtr cut = Make(ExprKind::kCall, location);
   cut->name = "left";
   cut->args.push_back(std::move(e));

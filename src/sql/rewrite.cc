@@ -99,19 +99,25 @@ Result<size_t> PgText::ScanStarExcept(Tokens tokens, size_t star) {
   return InvalidSql("* EXCEPT needs a list of column names in parentheses");
 }
 
+void PgText::ReplaceByName(const Token& token, std::string_view name) {
+  // The blanks keep it from joining a neighbour, as in u&"name" or "a""name".
+  const char before = token.offset == 0 ? ' ' : text_[token.offset - 1];
+  Replace(token.offset, token.length,
+          (before == '&' || before == '"' ? " " : "") + QuoteName(name) + " ");
+}
+
 void PgText::ScanWord(std::string_view word, const Token& token, Tokens tokens, size_t i) {
   const auto next_symbol = [&](size_t n) {
     return i + n < tokens.size() ? tokens[i + n].symbol : '\0';
   };
   if (word.size() > kMaxPgNameBytes) {
     long_names_.emplace_back(FoldCase(word));
-    Replace(token.offset, token.length,
-            QuoteName(fmt::format("{}{}", kStandIn, long_names_.size() - 1)));
+    ReplaceByName(token, fmt::format("{}{}", kStandIn, long_names_.size() - 1));
   } else if (word.size() == 4 && IsWord(word, "USER") && dialect_ == Dialect::kKalam) {
-    Replace(token.offset, token.length, QuoteName("user"));
+    ReplaceByName(token, "user");
   } else if (word.size() == 7 && next_symbol(1) == '.' && IsWord(word, "DEFAULT")) {
     // The namespace, not the keyword.
-    Replace(token.offset, token.length, QuoteName("default"));
+    ReplaceByName(token, "default");
   } else if (word.size() == 8 && IsWord(word, "TRY_CAST") && next_symbol(1) == '(') {
     Replace(token.offset, token.length, "    CAST");
     try_casts_.push_back(token.offset + 4);
@@ -207,10 +213,7 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
             long_names_.push_back(std::move(name));
             name = fmt::format("{}{}", kStandIn, long_names_.size() - 1);
           }
-          // The blanks keep it from joining a neighbour, as in u&"name" or "a""name".
-          const char before = token.offset == 0 ? ' ' : text[token.offset - 1];
-          Replace(token.offset, token.length,
-                  (before == '&' || before == '"' ? " " : "") + QuoteName(name) + " ");
+          ReplaceByName(token, name);
         }
         break;
       }

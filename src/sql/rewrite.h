@@ -77,6 +77,7 @@ class PgText {
 
   Status Scan(std::string_view text, Tokens tokens);
   void ScanInsert(Tokens tokens);
+  void ReplaceByName(const Token& token, std::string_view name);
   void ScanWord(std::string_view word, const Token& token, Tokens tokens, size_t i);
   // Returns the number of tokens that belong to the clause.
   Result<size_t> ScanStarExcept(Tokens tokens, size_t star);

@@ -5,6 +5,7 @@
 #include "base/characters.h"
 #include "base/take_word.h"
 #include "base/whole_number.h"
+#include "sql/bare_date.h"
 #include "sql/type_name.h"
 
 namespace kalamdb::sql {
@@ -211,6 +212,7 @@ std::string_view TokenCursor::Rest() const { return Between(at_, tokens_.size())
 
 Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
                                                bool begins_with_type) const {
+  if (from < to) KDB_RETURN_IF_ERROR(CheckNoBareDate(text_, tokens_.subspan(from, to - from)));
   std::string text(Between(from, to));
   const auto token = [&](size_t i) { return i < to ? tokens_[i] : Token(); };
   size_t added = 0;
@@ -227,9 +229,10 @@ Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
         return InvalidSql(R"(USER has two meanings here: write CURRENT_USER, or "user" for a name)")
             .At(static_cast<int>(tokens_[i].offset));
       }
-      text.replace(tokens_[i].offset - tokens_[from].offset + added, tokens_[i].length,
-                   R"("user")");
-      added += 2;
+      // The blank keeps u&user from becoming u&"user", which is one name.
+      const std::string_view quoted = before == "&" ? R"( "user")" : R"("user")";
+      text.replace(tokens_[i].offset - tokens_[from].offset + added, tokens_[i].length, quoted);
+      added += quoted.size() - tokens_[i].length;
     }
     if (dialect_ != Dialect::kPostgres || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
     const bool has_bits = token(i + 1).symbol == '(' && token(i + 3).symbol == ')';

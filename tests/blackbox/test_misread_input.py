@@ -30,7 +30,9 @@ class MisreadInput(PgTest):
 
     def test_a_date_without_quotes_is_no_subtraction(self):
         self.root.sql("CREATE TABLE events (at TIMESTAMP)")
-        for sql in ("DELETE FROM events WHERE at > 2025-01-01", "INSERT INTO events VALUES (1999-12-31)", "SELECT 2025-1-1"):
+        for sql in ("DELETE FROM events WHERE at > 2025-01-01", "INSERT INTO events VALUES (1999-12-31)", "SELECT 2025-1-1",
+                    "CREATE POLICY recent ON events FOR SELECT USING (at > 2025-01-01)", "ALTER TABLE events ADD CHECK (at > 2025-01-01)",
+                    "CREATE INDEX ON events (at) WHERE at > 2025-01-01"):
             self.assertIn("A date needs quotes", self.root.error(sql).message)
         self.assertEqual([int(n) for n in self.root.rows("SELECT 2025 - 01 - 01, 2025-1-1.0, 2025-40-40")[0]], [2023, 2023, 1945])
 

@@ -558,6 +558,6 @@ a"b 5
 
 # A name in backticks does not join the token before it.
 query
-SELECT u&`v` FROM (SELECT 1 AS u, 3 AS v) t
+SELECT u&`v`&u&user FROM (SELECT 1 AS u, 3 AS v, 5 AS "user") t
 ----
 1
