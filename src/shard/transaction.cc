@@ -96,7 +96,7 @@ Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome*
   if (table.kind == TableKind::kStream) return InternalError("events are not staged");
   const auto [known, is_new] = parts_.try_emplace(storage::OwnerPrefix(table.id, part->owner));
   if (is_new) {
-    known->second = {part->table, part->owner};
+    known->second = {part->table, part->owner, parts_.size() - 1};
   } else if (known->second.table != part->table) {
     return TableChangedSinceBegin(table);
   }
@@ -308,7 +308,7 @@ Status Transaction::SetSavepoint(std::string name) {
         fmt::format("a transaction may have {} savepoints, with names of {} bytes", kMaxSavepoints,
                     kMaxSavepointName));
   }
-  savepoints_.push_back({std::move(name), staged_.mark(), topic_writes_.size()});
+  savepoints_.push_back({std::move(name), staged_.mark(), topic_writes_.size(), parts_.size()});
   return {};
 }
 
@@ -319,6 +319,7 @@ Status Transaction::RollbackTo(std::string_view name) {
   if (found->sealed)
     return NotImplemented("ROLLBACK TO cannot take back DDL: roll back the whole transaction");
   staged_.Rollback(found->mark);
+  std::erase_if(parts_, [&](const auto& part) { return part.second.number >= found->parts; });
   references_.OnRollback();
   topic_writes_.resize(found->topic_writes);
   savepoints_.erase(std::next(found), savepoints_.end());

@@ -90,6 +90,7 @@ class Transaction {
   struct Part {
     catalog::TablePtr table;  // null: the transaction has dropped it
     std::string owner;
+    size_t number = 0;                      // how many parts there were before it
     std::vector<uint32_t> arbiters = {};    // of all its RowCommands
     std::optional<int64_t> judged_at = {};  // likewise
   };
@@ -97,6 +98,7 @@ class Transaction {
     std::string name;
     size_t mark;
     size_t topic_writes;
+    size_t parts;
     bool sealed = false;
   };
   // Where the current write goes.

@@ -124,6 +124,13 @@ class Transactions(unittest.TestCase):
             self.assertEqual([result["row_count"] for result in done if "Inserted" in result.get("message", "")], [rows] if rows else [])
             self.assertEqual(len(self.ids()), rows)
 
+    def test_a_table_may_change_after_its_rows_were_taken_back(self):
+        t = self.open()
+        self.within(t, "SAVEPOINT s; INSERT INTO t.a (id) VALUES (1); ROLLBACK TO s")
+        self.root.sql("ALTER TABLE t.a ADD COLUMN later INT")
+        self.within(t, "INSERT INTO t.a (id) VALUES (2); COMMIT")
+        self.assertEqual(self.ids(), [2])
+
     def test_the_snapshot_is_that_of_begin_and_the_first_committer_wins(self):
         self.root.sql("INSERT INTO t.a (id, v) VALUES (1, 'old'), (2, 'old')")
         t = self.open()
