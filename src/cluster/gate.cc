@@ -154,7 +154,9 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   contact.heard = Now();
   if (!envelope.follows()) contact.committed = envelope.reached;
   if (envelope.leader == sender.id) read_barrier_->OnLeader(envelope.confirms, envelope.reached);
-  if (envelope.term == published_.term && envelope.leader == options_.id) {
+  // A stamp from before a restart of this machine may lie ahead of its clock.
+  if (envelope.term == published_.term && envelope.leader == options_.id &&
+      envelope.confirms <= contact.heard) {
     contact.confirms = std::max(contact.confirms, envelope.confirms);
   }
   arrived_.push_back({std::move(envelope), std::move(reply)});

@@ -20,12 +20,13 @@ constexpr uint64_t kUnsyncedBytes = 64 << 20;
 
 }  // namespace
 
-LogExtent ExtentOf(const StoredLog& log, uint64_t last) {
+LogExtent ExtentOf(const StoredLog& log, uint64_t last, uint64_t members) {
   return {.base = log.state().base.index,
           .last = last,
           .over_unsynced = log.LastIndexBeforeTail(kUnsyncedBytes),
           .over_kept = log.LastIndexBeforeTail(kKeptBytes),
-          .over_most = log.LastIndexBeforeTail(kMostBytes)};
+          .over_most = log.LastIndexBeforeTail(kMostBytes),
+          .members = members};
 }
 
 void LogRetention::Hold(int64_t now) { held_until_ = now + kHoldMillis; }
@@ -41,6 +42,16 @@ void LogRetention::UpdateWantsSync(const LogExtent& log, uint64_t applied) {
 
 std::optional<uint64_t> LogRetention::DueCut(const LogExtent& log, int64_t now,
                                              const std::function<uint64_t()>& slowest) const {
+  const std::optional<uint64_t> cut = WantedCut(log, now, slowest);
+  if (!cut || *cut >= log.members) return cut;
+  // A node that has just lost its vote may need the entries before the change, so the cut waits.
+  // But members that change again and again must not keep the log from ever being cut.
+  const bool overdue = *cut >= log.base + kKeptEntries || log.over_most > log.base;
+  return overdue ? std::optional(log.members) : std::nullopt;
+}
+
+std::optional<uint64_t> LogRetention::WantedCut(const LogExtent& log, int64_t now,
+                                                const std::function<uint64_t()>& slowest) const {
   const bool largest = log.over_most > log.base;
   if (IsHeld(now)) {
     // A node that copies again and again must not fill this one's disk.

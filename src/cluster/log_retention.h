@@ -17,8 +17,9 @@ struct LogExtent {
   uint64_t over_unsynced = 0;  // the limit for what the store has not synced
   uint64_t over_kept = 0;      // for what stays for nodes that were away
   uint64_t over_most = 0;      // for what stays for a node that catches up or copies
+  uint64_t members = 0;        // the last change of members; the log cannot be cut before it
 };
-LogExtent ExtentOf(const StoredLog& log, uint64_t last);
+LogExtent ExtentOf(const StoredLog& log, uint64_t last, uint64_t members);
 
 // Not thread-safe, except where it says so. Times are milliseconds. `slowest` is the lowest match
 // of a running node, or UINT64_MAX.
@@ -43,6 +44,10 @@ class LogRetention {
   [[nodiscard]] uint64_t SafeCut(const LogExtent& log, uint64_t cut, uint64_t slowest) const;
 
  private:
+  // As DueCut, if the members had never changed.
+  [[nodiscard]] std::optional<uint64_t> WantedCut(const LogExtent& log, int64_t now,
+                                                  const std::function<uint64_t()>& slowest) const;
+
   uint64_t durable_ = 0;
   std::atomic<int64_t> held_until_ = 0;
   std::atomic<bool> wants_sync_ = false;

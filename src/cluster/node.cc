@@ -249,7 +249,11 @@ void Node::OnAnswer(uint64_t id, std::string_view traits, std::string_view body)
                       "will change with the leader",
                       id, other.voters, options_.voters);
   }
-  if (!gate_.ReceiveAnswer(id, std::move(other), body).ok()) return;
+  if (const Status taken = gate_.ReceiveAnswer(id, std::move(other), body); !taken.ok()) {
+    if (taken.code() == ErrorCode::kInvalidInput)
+      logger_->Repeated(LogLevel::kWarn, "cluster", "an answer is refused: {}", taken.message());
+    return;
+  }
   // Doing the work here saves a switch of threads in every commit. It must not wait for the lock,
   // because the holder may be waiting for the end of this thread.
   std::unique_lock lock(mutex_, std::try_to_lock);

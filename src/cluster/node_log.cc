@@ -11,7 +11,7 @@ constexpr int64_t kNewLeaderMillis = 3'000;
 }  // namespace
 
 void Node::Compact(int64_t now) {
-  const LogExtent log = ExtentOf(*log_, replica_->last());
+  const LogExtent log = ExtentOf(*log_, replica_->last(), replica_->members_index());
   // A leader has applied everything.
   retention_.UpdateWantsSync(log, duties_.duty() == Duty::kLead ? UINT64_MAX : applied_);
   if (const auto cut = retention_.DueCut(log, now, [this, now] { return SlowestMatch(now); })) {
@@ -71,7 +71,8 @@ uint64_t Node::SlowestMatch(int64_t now) {
 }
 
 Status Node::CutLog(uint64_t cut, int64_t now) {
-  cut = retention_.SafeCut(ExtentOf(*log_, replica_->last()), cut, SlowestMatch(now));
+  cut = retention_.SafeCut(ExtentOf(*log_, replica_->last(), replica_->members_index()), cut,
+                           SlowestMatch(now));
   if (cut <= log_->state().base.index) return {};
   KDB_ASSIGN_OR_RETURN(const LogBase base, replica_->BaseAt(cut));
   const Status done = replica_->OnBase(base, now);

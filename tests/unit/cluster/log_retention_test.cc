@@ -27,6 +27,15 @@ TEST(LogRetention, ASlowNodeHoldsTheLogBackOnlyUpToItsLargestSize) {
   EXPECT_EQ(Due(retention, {.last = 900, .over_kept = 800, .over_most = 100}, 50), 100U);
 }
 
+TEST(LogRetention, ChangesOfMembersPutOffACutButNotForEver) {
+  LogRetention retention;
+  retention.OnDurable(100'000);
+  EXPECT_EQ(Due(retention, {.last = 99'999, .members = 90'000}), std::nullopt);
+  EXPECT_EQ(Due(retention, {.last = 100'000, .members = 90'000}), 90'000U);
+  EXPECT_EQ(Due(retention, {.last = 900, .over_kept = 800, .over_most = 100, .members = 850}),
+            850U);
+}
+
 TEST(LogRetention, ACopyHoldsTheLogForAMinute) {
   LogRetention retention;
   retention.OnDurable(900);
