@@ -8,8 +8,9 @@
 #include <boost/json/object.hpp>
 #include <cerrno>
 #include <cstring>
+#include <ext/stdio_filebuf.h>
 #include <filesystem>
-#include <fstream>
+#include <istream>
 #include <memory>
 #include <optional>
 #include <string>
@@ -28,6 +29,7 @@
 #include "client/system_columns.h"
 #include "client/text.h"
 #include "console/csv_reader.h"
+#include "console/input_file.h"
 #include "console/render.h"
 
 namespace kalamdb::cli {
@@ -38,7 +40,6 @@ constexpr size_t kBatchRows = 500;
 constexpr size_t kBatchBytes = 256u << 10;
 // Of a file that is read as a whole.
 constexpr uint64_t kMaxJsonFileBytes = 256u << 20;
-constexpr std::string_view kStandardInput = "/dev/stdin";
 constexpr std::string_view kStandardOutput = "/dev/stdout";
 
 enum class FileFormat { kCsv, kJson, kJsonLines };
@@ -85,7 +86,7 @@ Result<CopyRequest> ParseCopy(std::string_view text) {
   if (!quoted) format = FormatByName(AsciiLower(word));
   if (format) word = TakeLastWord(&text, &quoted);
   request.path = ExpandHome(std::string(word));
-  if (!quoted && AsciiLower(word) == "stdin") request.path = kStandardInput;
+  if (!quoted && AsciiLower(word) == "stdin") request.path = console::kStandardInput;
   if (!quoted && AsciiLower(word) == "stdout") request.path = kStandardOutput;
   if (!format) {
     format = FormatByName(AsciiLower(word.substr(std::min(word.size(), word.rfind('.') + 1))));
@@ -253,12 +254,13 @@ class JsonLinesSource : public RowSource {
 // An array of objects, read as a whole.
 class JsonArraySource : public RowSource {
  public:
-  static Result<std::unique_ptr<RowSource>> Open(const std::string& path, uint64_t bytes) {
+  static Result<std::unique_ptr<RowSource>> Open(std::istream* in, const std::string& path,
+                                                 uint64_t bytes) {
     if (bytes > kMaxJsonFileBytes) {
       return Wrong(
           "the file is too large for one JSON array; jsonl, an object a line, has no limit");
     }
-    KDB_ASSIGN_OR_RETURN(std::string text, ReadFile(path, kMaxJsonFileBytes));
+    KDB_ASSIGN_OR_RETURN(std::string text, ReadAll(in, path, kMaxJsonFileBytes));
     client::DropByteOrderMark(&text);
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
@@ -405,18 +407,19 @@ std::string WhatStays(const Context& context, const Status& status, const Batch&
 }
 
 Status CopyIntoTable(Context* context, const CopyRequest& request) {
-  if (request.path == kStandardInput && context->piped && !InputIsTerminal()) {
+  if (request.path == console::kStandardInput && context->piped && !InputIsTerminal()) {
     return Wrong(
         "Standard input has the commands; give the rows in a file, or the command with -c");
   }
   std::error_code unknown;  // a pipe has no size
   const uintmax_t size = std::filesystem::file_size(request.path, unknown);
   const uint64_t bytes = unknown ? 0 : size;
-  std::ifstream file(request.path, std::ios::binary);
-  if (!file || std::filesystem::is_directory(request.path, unknown)) {
-    return Wrong(fmt::format("File error: Failed to read {}: {}", request.path,
-                             std::strerror(file ? EISDIR : errno)));
-  }
+  const int fd = console::OpenToRead(request.path);
+  if (fd < 0) return console::Unreadable(request.path, std::strerror(errno));
+  __gnu_cxx::stdio_filebuf<char> buffer(fd, std::ios::in);  // closes it
+  std::istream file(&buffer);
+  if (std::filesystem::is_directory(request.path, unknown))
+    return console::Unreadable(request.path, std::strerror(EISDIR));
   std::unique_ptr<RowSource> source;
   switch (request.format) {
     case FileFormat::kCsv:
@@ -426,7 +429,7 @@ Status CopyIntoTable(Context* context, const CopyRequest& request) {
       source = std::make_unique<JsonLinesSource>(&file);
       break;
     case FileFormat::kJson: {
-      KDB_ASSIGN_OR_RETURN(source, JsonArraySource::Open(request.path, bytes));
+      KDB_ASSIGN_OR_RETURN(source, JsonArraySource::Open(&file, request.path, bytes));
       break;
     }
   }

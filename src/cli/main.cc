@@ -4,8 +4,10 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <clocale>
 #include <cstdlib>
+#include <cstring>
 
 #include "base/ascii.h"
 #include "cli/connect.h"
@@ -20,6 +22,7 @@
 #include "cli/subscribe.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
+#include "console/input_file.h"
 #include "console/script_reader.h"
 
 namespace kalamdb::cli {
@@ -94,6 +97,9 @@ int Main(int argc, char** argv) {
     PrintDiagnostic(fmt::format("Error: {}", status.message()));
     return 1;
   };
+  // Its defaults would silently take the place of a file whose name was mistyped.
+  if (options->config_path && !FileExists(*options->config_path))
+    return fail(console::Unreadable(*options->config_path, std::strerror(ENOENT)));
   std::string warning;
   Result<ShellConfig> config =
       ShellConfig::Load(options->config_path.value_or(DefaultConfigPath()), &warning);

@@ -16,6 +16,7 @@
 #include <fstream>
 
 #include "base/descriptors.h"
+#include "console/input_file.h"
 
 namespace kalamdb::cli {
 
@@ -47,22 +48,22 @@ bool FileExists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-Result<std::string> ReadFile(const std::string& path, size_t most_bytes) {
-  const auto failed = [&](std::string_view why) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("File error: Failed to read {}: {}", path, why));
-  };
-  std::ifstream in(path, std::ios::binary);
+Result<std::string> ReadAll(std::istream* in, const std::string& path, size_t most_bytes) {
   std::string text;
   std::array<char, 64 << 10> piece;
-  while (in) {
-    in.read(piece.data(), piece.size());
-    text.append(piece.data(), static_cast<size_t>(in.gcount()));
+  while (*in) {
+    in->read(piece.data(), piece.size());
+    text.append(piece.data(), static_cast<size_t>(in->gcount()));
     if (text.size() > most_bytes)
-      return failed(fmt::format("it has more than {} bytes", most_bytes));
+      return console::Unreadable(path, fmt::format("it has more than {} bytes", most_bytes));
   }
-  if (in.bad() || !in.eof()) return failed(std::strerror(errno));
+  if (in->bad() || !in->eof()) return console::Unreadable(path, std::strerror(errno));
   return text;
+}
+
+Result<std::string> ReadFile(const std::string& path, size_t most_bytes) {
+  std::ifstream in(path, std::ios::binary);
+  return ReadAll(&in, path, most_bytes);
 }
 
 std::string FileBehind(const std::string& path) {

@@ -2,7 +2,6 @@
 // depends on nothing behind its semicolon, so a block that ends anywhere does no harm.
 #include "console/script_reader.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,26 +12,22 @@
 
 #include "base/sql_scanner.h"
 #include "client/text.h"
+#include "console/input_file.h"
 
 namespace kalamdb::console {
 namespace {
 
 constexpr size_t kBlockBytes = 64u << 10;
 
-Status Unreadable(const std::string& path, int error) {
-  return {ErrorCode::kInvalidInput,
-          fmt::format("File error: Failed to read {}: {}", path, std::strerror(error))};
-}
-
 }  // namespace
 
 Result<ScriptReader> ScriptReader::Open(std::string path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return Unreadable(path, errno);
+  const int fd = OpenToRead(path);
+  if (fd < 0) return Unreadable(path, std::strerror(errno));
   ScriptReader reader(fd, std::move(path), 0);
   struct stat about {};
-  if (fstat(fd, &about) != 0) return Unreadable(reader.path_, errno);
-  if (S_ISDIR(about.st_mode)) return Unreadable(reader.path_, EISDIR);
+  if (fstat(fd, &about) != 0) return Unreadable(reader.path_, std::strerror(errno));
+  if (S_ISDIR(about.st_mode)) return Unreadable(reader.path_, std::strerror(EISDIR));
   if (S_ISREG(about.st_mode)) reader.size_ = static_cast<uint64_t>(about.st_size);
   return reader;
 }
@@ -71,7 +66,7 @@ Status ScriptReader::Fill() {
     n = read(fd_, buffer_.data() + before, wanted);
   } while (n < 0 && errno == EINTR);
   buffer_.resize(before + static_cast<size_t>(std::max<ssize_t>(n, 0)));
-  if (n < 0) return Unreadable(path_, errno);
+  if (n < 0) return Unreadable(path_, std::strerror(errno));
   ended_ = n == 0;
   if (dropped_ == 0 && before == 0 && buffer_.starts_with(client::kByteOrderMark)) {
     at_ = client::kByteOrderMark.size();

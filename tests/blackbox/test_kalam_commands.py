@@ -32,6 +32,9 @@ class TestKalamCommands(ServedCase):
             self.assertEqual((r.returncode, "has no value" in r.stderr), (2, True), r.stderr)
         self.ok("-c", "-- a comment\nSELECT 1")
 
+    def test_a_configuration_that_is_named_must_exist(self):
+        self.assertIn("No such file", self.fails("--config", self.home + "/mistyped.toml", "-c", "SELECT 1"))
+
     def test_a_password_without_a_user_does_not_lead_to_the_stored_login(self):
         self.ok("--save-credentials", "-c", "SELECT 1")
         self.assertIn("a password needs --user", self.kalam("--password", "of ann", "-c", "SELECT 1", login=False).stderr)

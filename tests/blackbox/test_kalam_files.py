@@ -36,6 +36,16 @@ class TestKalamScripts(ServedCase):
         r = self.kalam("--csv", "-f", "/dev/stdin", text="SELECT 1 AS a;\nSELECT 2 AS a")
         self.assertEqual((r.returncode, r.stdout), (0, "a\n1\na\n2\n"), r.stderr)
 
+    def test_standard_input_is_read_from_where_it_stands(self):
+        self.ok("-c", "CREATE TABLE default.resumed (id INT PRIMARY KEY)")
+        for args, skipped, rest in ((("-f", "/dev/stdin"), "INSERT INTO default.resumed VALUES (1);", "INSERT INTO default.resumed VALUES (2)"),
+                                    (("-c", "\\copy default.resumed FROM stdin jsonl"), '{"id":3}\n', '{"id":4}\n'),
+                                    (("-c", "\\copy default.resumed FROM stdin json"), "skipped", '[{"id":5}]')):
+            with open(self.write("input", skipped + rest), "rb", buffering=0) as given:
+                given.seek(len(skipped))
+                subprocess.run(self.command(*args), env=self.environment(), stdin=given, capture_output=True, timeout=60, check=True)
+        self.assertEqual(self.ok("--csv", "-c", "SELECT id FROM default.resumed").split(), ["id", "2", "4", "5"])
+
     def test_a_terminal_shows_how_far_it_is(self):
         path = self.write("many.sql", "SELECT 1 AS a;\n" * 200000)
         main, side = pty.openpty()
