@@ -105,6 +105,10 @@ void PlanningGuard::Step(size_t bytes) {
   }
 }
 
+void PlanningGuard::ThrowIfSafe() {
+  if (MayRefuse()) library_runtime.throw_bad_alloc();
+}
+
 void* PlanningGuard::Allocate(size_t bytes) {
   Step(bytes);
   if (bytes >= too_many_bytes.load(std::memory_order_relaxed) && MayRefuse()) {

@@ -31,6 +31,8 @@ class PlanningGuard {
   // Counts as an allocation of `bytes`, and throws like one. DuckDB's loops that allocate nothing
   // call it through replaced_functions.h.
   static void Step(size_t bytes = 0);
+  // Throws like a refused allocation, where DuckDB can handle that. It needs no guard.
+  static void ThrowIfSafe();
 
  private:
   static void* Allocate(size_t bytes);

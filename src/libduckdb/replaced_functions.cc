@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <utility>
 
 #include "libduckdb/duckdb_library.h"
 #include "libduckdb/planning_guard.h"
@@ -27,6 +28,20 @@
   "St14default_deleteIS3_ELb1EEE"
 #define KDB_PREPARE_MERGE "_ZN6duckdb15GlobalSortState17PrepareMergePhaseEv"
 #define KDB_QUERY_MEMORY "_ZNK6duckdb21StandardBufferManager17GetQueryMaxMemoryEv"
+#define KDB_PROBE                                                                       \
+  "_ZNK6duckdb23CachingPhysicalOperator7ExecuteERNS_16ExecutionContextERNS_9DataChunkE" \
+  "S4_RNS_19GlobalOperatorStateERNS_13OperatorStateE"
+#define KDB_GET_DATA "7GetDataERNS_16ExecutionContextERNS_9DataChunkERNS_19OperatorSourceInputE"
+#define KDB_HASH_JOIN_ROWS "_ZNK6duckdb16PhysicalHashJoin" KDB_GET_DATA
+#define KDB_IE_JOIN_ROWS "_ZNK6duckdb14PhysicalIEJoin" KDB_GET_DATA
+#define KDB_MATCH_CHAIN                                                         \
+  "_ZN6duckdb13JoinHashTable13ScanStructure17ResolvePredicatesERNS_9DataChunkE" \
+  "RNS_15SelectionVectorEPS4_"
+#define KDB_MATCH_RANGE                                                              \
+  "_ZN6duckdb17PhysicalRangeJoin14SelectJoinTailERKNS_14ExpressionTypeERNS_6VectorE" \
+  "S5_PKNS_15SelectionVectorEmPS6_"
+#define KDB_NEXT_CHUNK \
+  "_ZNK6duckdb20ColumnDataCollection4ScanERNS_19ColumnDataScanStateERNS_9DataChunkE"
 
 namespace kalamdb::analytics::replaced {
 
@@ -44,6 +59,11 @@ struct PlanPointer {
   void* plan;
 };
 
+// The beginning of DuckDB's class of this name.
+struct ExecutionContext {
+  const char* client;  // ClientContext
+};
+
 PlanPointer PushFilters(void* pushdown, void* plan) KDB_REPLACES(KDB_PUSH_FILTERS);
 uint64_t WindowThreads(void* state)
     KDB_REPLACES("_ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv");
@@ -57,6 +77,17 @@ Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* bu
     KDB_REPLACES(KDB_EVICT);
 void PrepareMerge(void* sort) KDB_REPLACES(KDB_PREPARE_MERGE);
 uint64_t QueryMemory(const void* buffers) KDB_REPLACES(KDB_QUERY_MEMORY);
+uint8_t Probe(const void* join, ExecutionContext* context, void* input, void* output, void* shared,
+              void* state) KDB_REPLACES(KDB_PROBE);
+uint8_t HashJoinRows(const void* join, ExecutionContext* context, void* output, void* states)
+    KDB_REPLACES(KDB_HASH_JOIN_ROWS);
+uint8_t IeJoinRows(const void* join, ExecutionContext* context, void* output, void* states)
+    KDB_REPLACES(KDB_IE_JOIN_ROWS);
+uint64_t MatchChain(void* scan, void* keys, void* matches, void* others)
+    KDB_REPLACES(KDB_MATCH_CHAIN);
+uint64_t MatchRange(const void* comparison, void* left, void* right, const void* chosen,
+                    uint64_t count, void* matches) KDB_REPLACES(KDB_MATCH_RANGE);
+bool NextChunk(const void* rows, void* state, void* chunk) KDB_REPLACES(KDB_NEXT_CHUNK);
 
 namespace {
 
@@ -76,6 +107,12 @@ struct Originals {
   decltype(&NewVector) new_vector = nullptr;
   decltype(&PrepareMerge) prepare_merge = nullptr;
   decltype(&QueryMemory) query_memory = nullptr;
+  decltype(&Probe) probe = nullptr;
+  decltype(&HashJoinRows) hash_join_rows = nullptr, ie_join_rows = nullptr;
+  decltype(&MatchChain) match_chain = nullptr;
+  decltype(&MatchRange) match_range = nullptr;
+  decltype(&NextChunk) next_chunk = nullptr;
+  size_t interrupted_at = 0;  // the offset of that flag in a ClientContext
   decltype(&duckdb_vector_get_data) vector_data = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
   Unwinding unwinding;
@@ -86,6 +123,34 @@ constinit std::atomic<int> operators{0};
 // An aggregate's state of all zeros owns nothing, so it can be destroyed any number of times.
 alignas(16) constinit char empty_state[256] = {};
 constinit thread_local bool prepares_merge = false;
+// Of the query whose join this thread computes; null: none.
+constinit thread_local const std::atomic<bool>* join_interrupted = nullptr;
+
+// Lives while a join is called. The join may run a query of its own, through a function of ours.
+class JoinCall {
+ public:
+  explicit JoinCall(const ExecutionContext& context)
+      : outer_(std::exchange(join_interrupted, reinterpret_cast<const std::atomic<bool>*>(
+                                                   context.client + originals.interrupted_at))) {}
+  ~JoinCall() { join_interrupted = outer_; }
+  JoinCall(const JoinCall&) = delete;
+
+ private:
+  const std::atomic<bool>* const outer_;
+};
+
+void EndJoinIfInterrupted() {
+  if (join_interrupted != nullptr && join_interrupted->load(std::memory_order_relaxed)) [[unlikely]]
+    PlanningGuard::ThrowIfSafe();
+}
+
+// ClientContext::Interrupt only sets the flag, so a call on zeros shows where that is.
+bool FindInterruptFlag(void (*interrupt)(void* client), size_t* offset) {
+  alignas(16) char client[4096] = {};
+  interrupt(client);
+  *offset = static_cast<size_t>(std::ranges::find(client, 1) - client);
+  return std::ranges::count(client, 1) == 1;
+}
 
 }  // namespace
 
@@ -157,6 +222,41 @@ uint64_t QueryMemory(const void* buffers) {
   return prepares_merge ? UINT64_MAX : originals.query_memory(buffers);
 }
 
+// DuckDB looks for an interrupt only between two calls of an operator, and a join returns only when
+// it has found a pair. The first three functions are the calls of joins, and the other three are the
+// steps of their loops.
+uint8_t Probe(const void* join, ExecutionContext* context, void* input, void* output, void* shared,
+              void* state) {
+  const JoinCall call(*context);
+  return originals.probe(join, context, input, output, shared, state);
+}
+
+uint8_t HashJoinRows(const void* join, ExecutionContext* context, void* output, void* states) {
+  const JoinCall call(*context);
+  return originals.hash_join_rows(join, context, output, states);
+}
+
+uint8_t IeJoinRows(const void* join, ExecutionContext* context, void* output, void* states) {
+  const JoinCall call(*context);
+  return originals.ie_join_rows(join, context, output, states);
+}
+
+uint64_t MatchChain(void* scan, void* keys, void* matches, void* others) {
+  EndJoinIfInterrupted();
+  return originals.match_chain(scan, keys, matches, others);
+}
+
+uint64_t MatchRange(const void* comparison, void* left, void* right, const void* chosen,
+                    uint64_t count, void* matches) {
+  EndJoinIfInterrupted();
+  return originals.match_range(comparison, left, right, chosen, count, matches);
+}
+
+bool NextChunk(const void* rows, void* state, void* chunk) {
+  EndJoinIfInterrupted();
+  return originals.next_chunk(rows, state, chunk);
+}
+
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
@@ -168,10 +268,16 @@ bool FindReplacedFunctions(void* library) {
   };
   replaced::Originals& o = replaced::originals;
   o.unwinding = Unwinding(library);
-  return find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
-         find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
-         find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
-         find(&o.prepare_merge, KDB_PREPARE_MERGE) && find(&o.query_memory, KDB_QUERY_MEMORY) &&
+  void (*interrupt)(void*) = nullptr;
+  return find(&interrupt, "_ZN6duckdb13ClientContext9InterruptEv") &&
+         replaced::FindInterruptFlag(interrupt, &o.interrupted_at) && find(&o.probe, KDB_PROBE) &&
+         find(&o.hash_join_rows, KDB_HASH_JOIN_ROWS) && find(&o.ie_join_rows, KDB_IE_JOIN_ROWS) &&
+         find(&o.match_chain, KDB_MATCH_CHAIN) && find(&o.match_range, KDB_MATCH_RANGE) &&
+         find(&o.next_chunk, KDB_NEXT_CHUNK) && find(&o.new_operator, KDB_NEW_OPERATOR) &&
+         find(&o.end_operator, KDB_END_OPERATOR) && find(&o.reservation, KDB_RESERVATION) &&
+         find(&o.evict, KDB_EVICT) && find(&o.push_filters, KDB_PUSH_FILTERS) &&
+         find(&o.new_vector, KDB_NEW_VECTOR) && find(&o.prepare_merge, KDB_PREPARE_MERGE) &&
+         find(&o.query_memory, KDB_QUERY_MEMORY) &&
          find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&

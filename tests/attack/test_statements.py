@@ -136,6 +136,21 @@ class TestStatements(AttackTest):
         error = self.mallory.error("SELECT MAX(a.i + b.i) FROM %s a LEFT JOIN %s b ON a.i < b.i AND a.j > b.j" % (side % (5, 0), side % (1, 9)))
         self.assertIn("handler_timeout_seconds", error.message)
 
+    def test_a_join_that_finds_no_pair_ends_with_its_time(self):
+        """Each kind of join: by hash, by sorting both sides or one, and by comparing all pairs."""
+        side = "(SELECT i, i %% 1 AS k, %s AS j FROM generate_series(1, %d) s(i))"
+        long_text = "repeat('x', 2000) || (i % 7)"
+        for on, value, left, right in (("a.k = b.k AND a.j < b.j AND a.j > b.j", long_text, 2000, 10000),
+                                       ("a.i < b.i AND a.j < b.j AND a.k > b.k", "i + 1", 300000, 300000),
+                                       ("a.i > -b.i AND a.j <> b.j", "repeat('x', 2000) || (i % 1)", 10000, 10000),
+                                       ("a.j <> b.j", "repeat('x', 200) || (i % 1)", 100000, 100000),
+                                       ("a.k + b.k + length(md5((a.i * b.i)::text)) = 0", "i", 100000, 100000)):
+            begun = time.monotonic()
+            error = self.mallory.error("SELECT count(*) FROM %s a JOIN %s b ON %s" % (side % (value, left), side % (value, right), on))
+            self.assertIn("handler_timeout_seconds", error.message, on)
+            if time.monotonic() - begun > SECONDS + GRACE_SECONDS:
+                raise TookLong(on)
+
     def test_the_planner_gets_no_long_text_to_copy(self):
         """EXPLAIN does what the record of a slow statement does."""
         self.mallory.sql("SELECT count(*) FROM generate_series(1, 2) a, generate_series(1, 2) b")  # opens DuckDB
