@@ -16,6 +16,7 @@
 #include "scan/visibility.h"
 #include "shard/staged_references.h"
 #include "sql/expr_children.h"
+#include "types/row_codec.h"
 
 namespace kalamdb::query {
 
@@ -73,6 +74,9 @@ class LookUpExpr final : public expr::Expr {
         std::equal(values.begin(), values.end(), last.values.begin(), last.values.end(), same)) {
       return last.result;
     }
+    std::string key = ++run->misses_ > kMissesBeforeCache ? CacheKey(values) : std::string();
+    if (const auto known = run->earlier_.find(key); known != run->earlier_.end())
+      return known->second;
     Result<bool> found = Find(scan_, run->context_, values, frame.work);
     Datum result = Datum::Bool(found.ok() && *found);
     if (found.ok() && !*found && unknown_) {
@@ -85,6 +89,8 @@ class LookUpExpr final : public expr::Expr {
       return Datum::Null(TypeKind::kBoolean);
     }
     last = {this, std::move(values), result};
+    if (run->earlier_.size() == kMostCachedResults) run->earlier_.clear();
+    if (!key.empty()) run->earlier_.emplace(std::move(key), result);
     return result;
   }
 
@@ -119,6 +125,22 @@ class LookUpExpr final : public expr::Expr {
   }
 
  private:
+  static constexpr size_t kMissesBeforeCache = 4, kMostCachedResults = 1024,
+                          kMostCachedKeyBytes = 128;
+
+  // Empty: the result is not kept. Fractions that differ can have one key form.
+  [[nodiscard]] std::string CacheKey(std::span<const Value> values) const {
+    const auto address = reinterpret_cast<uintptr_t>(this);
+    std::string key(reinterpret_cast<const char*>(&address), sizeof address);
+    for (const Value& value : values) {
+      const Datum& d = value.datum();
+      key += d.null ? 'n' : 'v';
+      if (d.null) continue;
+      if ((IsNumeric(d.kind) && !IsInteger(d.kind)) || !AppendKey(d, &key).ok()) return {};
+    }
+    return key.size() <= kMostCachedKeyBytes ? key : std::string();
+  }
+
   LookUpContext::Answer& LastOf(LookUpContext* run) const {
     for (LookUpContext::Answer& answer : run->last_) {
       if (answer.look_up == this) return answer;

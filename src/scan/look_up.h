@@ -8,6 +8,8 @@
 
 #include <optional>
 #include <set>
+#include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "binder/binder.h"
@@ -29,8 +31,8 @@ inline bool IsNeverTrue(const expr::Expr& condition) {
   return d.null || !d.b;
 }
 
-// The context for the look-ups of one run. It caches the last result of each, because consecutive
-// rows often look up the same values.
+// The context for the look-ups of one run. It caches their results, because many rows look up the
+// same values.
 class LookUpContext final : public expr::EvalContext {
  public:
   // `context` must outlive this object. The look-ups read its view.
@@ -45,6 +47,9 @@ class LookUpContext final : public expr::EvalContext {
   };
   const RunContext& context_;
   std::vector<Answer> last_;  // one for each look-up
+  // A run that looks up again and again also keeps the results for short values.
+  std::unordered_map<std::string, Datum> earlier_;
+  size_t misses_ = 0;  // of `last_`
 };
 
 // A table that a look-up reads.
