@@ -194,6 +194,10 @@ int Run(int argc, char** argv) {
   }
   fmt::print(stderr, "Loaded config from: {}\n", options->config_path);
 
+  // Before the log is opened. It belongs to a server that runs there, and it may lie in the data
+  // directory, which it would create with too wide a mode.
+  if (Status taken = storage::LockDataDirectory(config->storage.data_path); !taken.ok())
+    return Fatal(taken.message());
   auto log = Logger::Open(LogOptionsOf(*config));
   if (!log.ok()) return Fatal(log.status().message());
   for (const std::string& warning : config->warnings) {
@@ -201,9 +205,6 @@ int Run(int argc, char** argv) {
     (*log)->Warn("config", "{}", warning);
   }
   config->storage.rocksdb.accept_lost_writes = options->accept_lost_writes;
-  // This refusal is not logged: the log belongs to the server that runs there.
-  if (Status taken = storage::LockDataDirectory(config->storage.data_path); !taken.ok())
-    return Fatal(taken.message());
   if (Status bad = backup::CheckIsNoBackup(config->storage.data_path); !bad.ok())
     return Fatal(bad.message());
   Ending ending(signals, log->get());

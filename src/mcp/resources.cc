@@ -161,7 +161,10 @@ void Subscriptions::Follow(const std::string& uri, Watch* watch) {
     if (!step.ok() && watch->stop->raised()) return;
     const std::string token = account_.token();
     const bool awaits_token = step.code() == ErrorCode::kUnauthorized && listen_id_.is_null();
-    watch->ended = !step.ok() && !awaits_token;
+    const bool ends = !step.ok() && !awaits_token;
+    // Other sessions of the account must not wait for this one to remove the watch.
+    if (ends) watch->slot = nullptr;
+    watch->ended = ends;
     // An error is news too: the client learns what it is when it reads the resource.
     Note(uri, !step.ok());
     if (step.ok()) continue;

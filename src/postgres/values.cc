@@ -73,8 +73,10 @@ Result<std::string> NumericText(std::string_view bytes) {
   const int weight = in.Int16();
   const auto sign = static_cast<uint16_t>(in.Int16());
   const int scale = in.Int16();
-  if (!in.ok() || count < 0 || count > 128 || scale < 0 || std::abs(weight) > 16 || scale > 64 ||
-      (sign != 0 && sign != 0x4000)) {
+  // The exact digits of a double, which some drivers send, have many places: 69 for 0.00001.
+  constexpr int kMostPlaces = 256, kMostGroups = kMostPlaces / 4;
+  if (!in.ok() || count < 0 || count > 2 * kMostGroups || scale < 0 || weight > 16 ||
+      weight < -kMostGroups || scale > kMostPlaces || (sign != 0 && sign != 0x4000)) {
     return Status(ErrorCode::kInvalidParameter, "this number cannot be a NUMERIC here");
   }
   std::string whole, fraction;
@@ -228,10 +230,13 @@ Result<std::string> ArrayText(std::string_view bytes, int32_t element) {
   constexpr size_t kMostBytes = 1 << 20;
   MessageReader in(bytes);
   const int32_t dimensions = in.Int32();
-  in.Bytes(8);  // whether it has NULLs, and the type of its elements again
+  in.Int32();  // whether it has NULLs
+  // Its bytes are of the type that it names, which need not be the one that was expected.
+  const int32_t named = in.Int32();
+  if (ElementOid(named) == 0 && TypeOfOid(named).kind != TypeKind::kNull) element = named;
   if (dimensions > 1) return NotImplemented("arrays have one dimension here");
   const int32_t count = dimensions == 1 ? in.Int32() : 0;
-  if (dimensions == 1) in.Int32();  // the first subscript
+  if (dimensions == 1) in.Int32();  // the first subscript; some drivers send 0 for any array
   std::string text = "{";
   for (int32_t i = 0; i < count && in.ok(); ++i) {
     if (text.size() > kMostBytes) return LimitExceeded("the array is too long");
@@ -453,11 +458,17 @@ Result<std::vector<Value>> ReadArray(std::string_view text, DataType* element) {
     return BadParameter("malformed array literal, or one of several dimensions");
   }
   const bool fits = element->kind == TypeKind::kDecimal && element->precision == 0;
+  for (const std::optional<std::string>& member : members) {
+    if (fits && member) FitDecimal(*member, element);
+  }
+  // Large elements leave the others few places. Rounding to so many does no harm.
+  constexpr int kEnoughPlaces = 10;
   std::vector<Value> values;
   for (const std::optional<std::string>& member : members) {
     values.emplace_back();
     if (!member) continue;
-    if (fits) FitDecimal(*member, element);
+    if (fits && element->scale < kEnoughPlaces && !FitDecimal(*member, element))
+      return BadParameter("the numbers of this array need more than 38 digits together");
     KDB_ASSIGN_OR_RETURN(values.back(), ValueOfText(*member, *element));
   }
   return values;

@@ -57,8 +57,10 @@ Result<int64_t> OffsetNumber(TokenCursor* cursor, std::string_view must_be) {
 // (name = value, ...)
 Status ParseTopicOptions(TokenCursor* cursor, TopicOptions* options) {
   KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('('));
+  SeenClauses seen;
   const auto option = [&]() -> Status {
     KDB_ASSIGN_OR_RETURN(const std::string name, cursor->Name("the name of an option"));
+    KDB_RETURN_IF_ERROR(seen.Add(name));
     KDB_RETURN_IF_ERROR(cursor->ExpectSymbol('='));
     const bool null = cursor->Accept("NULL");
     if (name == "dead_letter_topic") {
@@ -187,7 +189,7 @@ Result<StatementVariant> ParseConsume(TokenCursor cursor) {
   Consume consume;
   KDB_ASSIGN_OR_RETURN(consume.topic, TopicName(&cursor));
   for (SeenClauses seen; !cursor.AtEnd();) {
-    KDB_RETURN_IF_ERROR(seen.AddNext(cursor));
+    KDB_RETURN_IF_ERROR(cursor.Is("START") ? seen.Add("from") : seen.AddNext(cursor));
     if (cursor.Accept("GROUP")) {
       KDB_ASSIGN_OR_RETURN(consume.group, GroupName(&cursor));
     } else if (cursor.AcceptAll({"PARTITION", "ANY"})) {

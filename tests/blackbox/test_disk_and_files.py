@@ -56,6 +56,15 @@ class OpenFiles(unittest.TestCase):
                 self.assertLessEqual(f.read().count("connections are refused"), 1)
 
 
+class Modes(unittest.TestCase):
+    def test_a_data_directory_with_the_log_in_it_is_private(self):
+        server = Server()
+        server.env["KALAMDB_LOGS_DIR"] = server.directory + "/data/logs"
+        with server:
+            self.assertTrue(os.listdir(server.directory + "/data/logs"))
+            self.assertEqual(os.stat(server.directory + "/data").st_mode & 0o077, 0)
+
+
 class FullDisk(unittest.TestCase):
     """A limit of the size of files stands for the disk: every file that grows fails, reading goes on."""
 

@@ -51,6 +51,7 @@ class MisreadInput(PgTest):
                     "CREATE TABLE t (id INT PRIMARY KEY, p INT REFERENCES t ON DELETE RESTRICT ON DELETE CASCADE)",
                     "CREATE TABLE t (id INT PRIMARY KEY, n INT DEFAULT 1 DEFAULT 2)",
                     "ACK default.jobs GROUP g UPTO OFFSET 1 UPTO OFFSET 7", "CONSUME FROM default.jobs GROUP a GROUP b",
+                    "CONSUME FROM default.jobs FROM EARLIEST START LATEST", "CREATE TOPIC default.t WITH (max_deliveries = 5, max_deliveries = 6)",
                     "CREATE STORAGE s TYPE filesystem PATH 'a' PATH 'b'", "ALTER TABLE t SET TBLPROPERTIES (access_level = 'DBA', access_level = 'PUBLIC')"):
             self.assertIn("more than once", self.root.error(sql).message)
 

@@ -189,6 +189,13 @@ class TestMessages(PgTest):
         self.assertEqual(self.wire.ask(parse("SELECT 1; SELECT 2"), SYNC), "E42601 Z")
         self.assertEqual(self.wire.ask(bind(b"1"), execute(), SYNC), "E26000 Z")
 
+    def test_a_binary_array_has_the_elements_that_it_names(self):
+        def answer(named, element):
+            array = struct.pack("!iiiiii", 1, 0, named, 1, 1, len(element)) + element
+            return self.wire.ask(parse("SELECT 7 WHERE 1 = ANY($1)", "", [1021]), bind(array, binary=True), execute(), SYNC)
+        self.assertEqual(answer(23, struct.pack("!i", 1)), answer(700, struct.pack("!f", 1)))
+        self.assertNotEqual(answer(23, struct.pack("!i", 1)), answer(700, struct.pack("!f", 2)))
+
     def test_binary_values_of_types_that_nobody_named(self):
         self.assertEqual(self.wire.ask(parse("SELECT n FROM t WHERE id = $1"), bind(struct.pack("!i", 2), binary=True), execute(), SYNC),
                          "1 2 D C Z")
@@ -622,6 +629,11 @@ VALUES = {
 
 
 class TestValues(PgTest):
+    def test_numbers_with_many_digits(self):
+        self.assertEqual(self.db.execute("SELECT %b::numeric(10, 5)::text", [decimal.Decimal(0.00001)]).fetchone(), ("0.00001",))
+        with self.assertRaisesRegex(psycopg.Error, "38 digits together"):
+            self.db.execute("SELECT %s", [[decimal.Decimal(n) for n in ("0.5", "1e37", "0.25")]])
+
     def test_every_type_comes_back_as_text_and_binary(self):
         for kind, values in VALUES.items():
             for mark in ("%t", "%b"):
