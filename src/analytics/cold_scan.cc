@@ -24,20 +24,17 @@ constexpr std::string_view kScanCall = "kdb_scan(";
 // Bounds of PlainComparisons, whose SQL is repeated for each read of files.
 constexpr size_t kMaxComparisons = 16, kMaxComparedBytes = 256;
 
-// Whether every value of `from` is written the same way as one of `to`, and DuckDB converts it so.
+// Whether DuckDB converts each value of `from` as our rows do, whatever types lay between them.
 bool Widens(const DataType& from, const DataType& to) {
-  if (from.kind == to.kind && from.kind == TypeKind::kDecimal) {
-    return from.scale == to.scale && from.precision <= to.precision;
-  }
   if (from.kind == TypeKind::kEmbedding) return from == to;
   if (DuckDbTypeName(from) == DuckDbTypeName(to)) return true;
-  return IsInteger(from.kind) && IsInteger(to.kind) && IsWidening(from, to);
+  return IsNumeric(from.kind) && IsNumeric(to.kind) && IsWidening(from, to);
 }
 
 // Nothing where there is no short way to write it.
 std::optional<std::string> Constant(const Datum& d, const DataType& type) {
   if (d.null) return fmt::format("CAST(NULL AS {})", DuckDbTypeName(type));
-  if (IsFloating(type.kind) || type.kind == TypeKind::kBytes || type.kind == TypeKind::kEmbedding) {
+  if (type.kind == TypeKind::kBytes || type.kind == TypeKind::kEmbedding) {
     return std::nullopt;
   }
   std::string constant = DuckDbConstant(d, type);

@@ -39,13 +39,16 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
   return {};
 }
 
-// Whether the file has rows that an interrupted flush left in it, or a dropped column.
-bool HasHiddenValues(const catalog::TableInfo& table, const Segment& segment) {
+// Whether the file has rows that an interrupted flush left in it, or other columns than the table
+// has now. A dropped column keeps its values there, and DuckDB cannot convert all the others.
+bool IsOutdated(const catalog::TableInfo& table, const Segment& segment) {
   if (segment.until < segment.file_until) return true;
   const Schema* const written = table.version(segment.schema_version);
   if (segment.rows == 0 || written == nullptr) return false;
-  return std::ranges::any_of(written->columns(),
-                             [&](const Column& c) { return !table.schema->FindById(c.id); });
+  const auto is_same = [](const Column& a, const Column& b) {
+    return a.id == b.id && a.type == b.type;
+  };
+  return !std::ranges::equal(written->columns(), table.schema->columns(), is_same);
 }
 
 }  // namespace
@@ -135,7 +138,7 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   for (const Group& group : groups) {
     const bool worthwhile =
         group.segments.size() > 1 ||
-        (asked_for && (group.superseded != 0 || HasHiddenValues(*table, group.segments[0])));
+        (asked_for && (group.superseded != 0 || IsOutdated(*table, group.segments[0])));
     if (!worthwhile) continue;
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(

@@ -1,5 +1,6 @@
 #include "dml/selection_plan.h"
 
+#include <algorithm>
 #include <unordered_set>
 
 #include "dml/assignments.h"
@@ -89,6 +90,7 @@ class RowSelectionPlan::Builder {
     return Status::Ok();
   }
 
+  void SortByKey() { std::ranges::sort(writes_, {}, &shard::RowWrite::key); }
   std::vector<shard::RowWrite> TakeWrites() { return std::move(writes_); }
   [[nodiscard]] size_t distinct_keys() const { return keys_.size(); }
 
@@ -205,6 +207,27 @@ Result<bool> RowSelectionPlan::PrepareKeyed(const RunContext& context,
   return true;
 }
 
+// Segments hold their rows in the order of _seq. A walk in the order of random keys would read all
+// files again for each batch of rows.
+Status RowSelectionPlan::ScanRows(const RunContext& context, Builder* builder) const {
+  const auto add = [builder](std::string_view key, const StoredRow& row) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(builder->Add(key, row, {}));
+    return true;
+  };
+  // In a transaction, policies can narrow only a walk by key.
+  if (!scan_.path.ReadsAll() || context.view.snapshot() == nullptr ||
+      (context.view.of_transaction() && PoliciesApply(*table_, context))) {
+    return Scan(sources_, scan_, context, add);
+  }
+  std::string scope;
+  AppendVisiblePrefix(*table_, context, &scope);
+  ScanSpec scan = scan_;
+  KDB_ASSIGN_OR_RETURN(scan.by_seq, sources_.store->HasColdRows(context.view.snapshot(), scope));
+  KDB_RETURN_IF_ERROR(Scan(sources_, scan, context, add));
+  if (scan.by_seq) builder->SortByKey();
+  return {};
+}
+
 Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   if (context.work == nullptr) return Prepare(MeteredContext(sources_, context).get());
   if (stale()) return Status(ErrorCode::kRetry, "the table was changed");
@@ -251,12 +274,7 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
       KDB_RETURN_IF_ERROR(selection_->Run(context, rows, nullptr));
       KDB_RETURN_IF_ERROR(rows.AddCold());
     } else {
-      KDB_RETURN_IF_ERROR(
-          Scan(sources_, scan_, context,
-               [&builder](std::string_view key, const StoredRow& row) -> Result<bool> {
-                 KDB_RETURN_IF_ERROR(builder.Add(key, row, {}));
-                 return true;
-               }));
+      KDB_RETURN_IF_ERROR(ScanRows(context, &builder));
     }
     command.writes = builder.TakeWrites();
     if (selection_ == nullptr && !context.decide_before_submit &&

@@ -53,6 +53,7 @@ class RowSelectionPlan final : public DmlPlan {
       expr::EvalFrame& frame) const;
   Result<bool> PrepareKeyed(const RunContext& context, const std::shared_ptr<const RowRules>& rules,
                             shard::RowCommand* command) const;
+  Status ScanRows(const RunContext& context, Builder* builder) const;
 
   Sources sources_;
   DmlKind kind_ = DmlKind::kUpdate;

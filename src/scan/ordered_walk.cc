@@ -52,7 +52,7 @@ std::optional<ScanSpec> OrderedWalk(const ScanSpec& scan, size_t ordinal, SortKe
   walk.reverse = key.descending;
   walk.hot_only = true;
   if (IsOrderedBy(table, path, ordinal)) return walk;
-  const bool reads_all = path.kind == PathKind::kOwner && !path.has_probes && !path.awaits_prefix;
+  const bool reads_all = path.ReadsAll();
   if (reads_all && ordinal == table.schema->seq_ordinal()) {
     walk.by_seq = true;
     return walk;

@@ -51,6 +51,10 @@ struct AccessPath {
   [[nodiscard]] size_t equalities() const {
     return keys.size() - static_cast<size_t>(std::popcount(null_keys));
   }
+  // Whether nothing but a walk over all rows is planned.
+  [[nodiscard]] bool ReadsAll() const {
+    return kind == Kind::kOwner && !has_probes && !awaits_prefix;
+  }
   // Whether the statement names the primary keys of its rows.
   [[nodiscard]] bool NamesKeys() const {
     return kind == Kind::kPoint || kind == Kind::kKeys || kind == Kind::kKeyArray;

@@ -236,6 +236,21 @@ class History(unittest.TestCase):
         flush(self.root, "h.shape")
         self.assertEqual(self.root.value("SELECT SUM(n) FROM h.shape"), self.root.value("SELECT CAST(5000000005 AS BIGINT)"))
 
+    def test_a_compaction_rewrites_a_file_from_before_a_change_of_columns(self):
+        self.root.sql("CREATE TABLE default.older (id INT PRIMARY KEY, n INT); INSERT INTO default.older VALUES (1, 1)")
+        flush(self.root, "default.older")
+        for change in ("ALTER n TYPE TEXT", "ADD b BYTES DEFAULT 'ab'"):
+            self.root.sql("ALTER TABLE default.older " + change)
+            self.assertIn("became 1", compact(self.root, "default.older"))
+
+    def test_a_write_that_searches_all_rows_follows_the_order_of_the_files(self):
+        self.root.sql("CREATE TABLE default.mixed (id INT PRIMARY KEY, s TEXT)")
+        for key, text in ((3, "first"), (1, "second"), (2, "third")):
+            self.root.sql("INSERT INTO default.mixed VALUES ($1, $2)", [key, text])
+        flush(self.root, "default.mixed")
+        self.assertIn("'first'", self.root.error("DELETE FROM default.mixed WHERE s::int = 1").message)
+        self.assertEqual(self.root.rows("UPDATE default.mixed SET s = 'x' WHERE s <> 'third' RETURNING id"), [[1], [3]])
+
     def test_owners_have_segments_of_their_own(self):
         self.root.sql("CREATE TABLE h.notes (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
         ann, bob = [self.server.login(name, "pw-of-the-account") for name in ("ann", "bob")]
