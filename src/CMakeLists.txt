@@ -93,7 +93,7 @@ if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
   kdb_room(analytics DEPS query libduckdb SELDOM "write_.*" ".*_spelling" "duckdb_(database|engine)" aggregate_call casts cold_scan
            evaluated_calls explain fragment planning_size
-           interval_arithmetic limit_parameters pages repeated_operands run_watch scope semi_joins vector_search)
+           interval_arithmetic limit_parameters nested_walks pages repeated_operands run_watch scope semi_joins short_scans vector_search)
   # The C API's header only: the library is opened at run time, never linked.
   foreach(room libduckdb analytics)
     target_include_directories(kdb_${room} SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)

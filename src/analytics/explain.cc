@@ -1,6 +1,6 @@
 // EXPLAIN of an analytical plan: how our tables are read, then what DuckDB makes of the rest.
-#include "analytics/pages.h"
 #include "analytics/plan.h"
+#include "analytics/short_scans.h"
 #include "query/explanation.h"
 
 namespace kalamdb::analytics {
@@ -28,6 +28,7 @@ Status AnalyticalPlan::Explain(query::Explanation* out) const {
   // The run below must not apply them again.
   question.pages.clear();
   question.semi_joins.clear();
+  question.range_joins.clear();
   for (size_t i = 0; i < question.scans.size(); ++i) {
     const ScanSource& scan = question.scans[i];
     KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec, statement_.scans[i].spec.predicate));

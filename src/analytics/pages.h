@@ -1,24 +1,38 @@
-// Shortens the scans of queries with ORDER BY and LIMIT to their first rows
+// Finds the first rows of a query with ORDER BY and LIMIT
 // (docs/decisions/084-pages-are-found-before-their-joins.md). Internal to the analytical engine.
 #pragma once
 
-#include <cstdint>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include "analytics/statement.h"
 
 namespace kalamdb::analytics {
 
-struct ShortScans {
-  std::vector<ScanSource> scans;
-  // A result with fewer rows may lack some. The run is then repeated without the Page that has
-  // `may_shrink` set.
-  uint64_t least_rows = 0;
+// The primary keys of the rows that a scan is shortened to.
+class FoundKeys {
+ public:
+  // False: they are too many.
+  [[nodiscard]] bool Add(std::string_view stored_key, const query::StoredRow& row,
+                         const Schema& schema);
+  [[nodiscard]] query::AccessPath TakePath() {
+    return {.kind = query::AccessPath::Kind::kKeys, .keys = std::move(keys_)};
+  }
+
+ private:
+  std::vector<expr::ExprPtr> keys_;
+  size_t bytes_ = 0;
 };
-// The scans of one run, after the statement's semi-joins and `pages`. The scan of a page has the
-// keys of its first rows, if an ordered walk finds them. The view of `context` has a snapshot.
-Result<ShortScans> ShortenScans(const AnalyticalStatement& statement,
-                                const std::vector<Page>& pages, const query::Sources& sources,
-                                const query::RunContext& context);
+
+struct FirstRows {
+  uint64_t limit;  // of the page
+  bool all;        // the scan has no other rows
+};
+// Adds the keys of the rows of `scan` that the page needs. None: no ordered walk finds them, and
+// `keys` is of no use. The view of `context` has a snapshot.
+Result<std::optional<FirstRows>> FindFirstRows(const Page& page, const query::ScanSpec& scan,
+                                               const query::Sources& sources,
+                                               const query::RunContext& context, FoundKeys* keys);
 
 }  // namespace kalamdb::analytics

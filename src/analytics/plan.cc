@@ -7,7 +7,7 @@
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/limit_parameters.h"
-#include "analytics/pages.h"
+#include "analytics/short_scans.h"
 #include "expr/placeholder.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
@@ -23,6 +23,13 @@ namespace {
 constexpr int kMostRuns = 3;
 // Only a run that fails so soon may have lacked the room that DuckDB sets aside for a LIMIT.
 constexpr std::chrono::seconds kLongestRunBeforeSort(1);
+
+// In other joins, a wrong guess at the sizes costs more than a good one gains
+// (docs/decisions/085-sizes-for-joins-by-a-range.md).
+bool JoinsByRangeAlone(const AnalyticalStatement& statement) {
+  return statement.joins_by_range && !statement.joins_by_equality && statement.scans.size() == 2 &&
+         !statement.has_limit;
+}
 
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
@@ -101,12 +108,14 @@ size_t AnalyticalPlan::memory_bytes() const {
   size_t bytes = sizeof(*this) + statement_.sql.capacity() +
                  statement_.scans.capacity() * sizeof(ScanSource) +
                  statement_.semi_joins.capacity() * sizeof(SemiJoin) +
+                 statement_.range_joins.capacity() * sizeof(RangeJoin) +
                  statement_.pages.capacity() * sizeof(Page) +
                  statement_.values.capacity() * sizeof(BoundValue);
   for (const ScanSource& scan : statement_.scans) {
     if (scan.lookup.table != nullptr) bytes += scan.lookup.table->memory_bytes();
     bytes += expr::BytesOf(scan.spec.predicate);
   }
+  for (const RangeJoin& join : statement_.range_joins) bytes += expr::BytesOf(join.bound);
   for (const BoundValue& value : statement_.values) {
     if (!value.literal.null() && value.literal.datum().has_bytes())
       bytes += value.literal.datum().text().size();
@@ -128,7 +137,7 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "analytical query");
   KDB_RETURN_IF_ERROR(
       CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
-  Attempt attempt{.pages = statement_.pages};
+  Attempt attempt{.pages = statement_.pages, .tells_rows = JoinsByRangeAlone(statement_)};
   Status of_value;  // the error that made our scans read the files
   for (int runs = 1;; ++runs) {
     const uint64_t ended_before = engine_->runs_ended;
@@ -152,7 +161,7 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
     const auto took = std::chrono::steady_clock::now() - start;
     const StopToken* const stop = query::StopOf(engine_->sources, context);
     if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
-    if (statement_.joins_by_range && std::exchange(attempt.tells_rows, false)) continue;
+    if (std::exchange(attempt.tells_rows, false)) continue;
     if (took > kLongestRunBeforeSort || attempt.ordered == OrderedLimit::kSortsAll ||
         statement_.sql.find(kEndOfOrderedLimit) == std::string::npos) {
       return status;

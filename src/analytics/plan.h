@@ -110,7 +110,7 @@ class AnalyticalPlan final : public query::SelectPlan {
     OrderedLimit ordered = OrderedLimit::kKeepsFirstRows;
     // DuckDB learns the sizes of the scans. It then sorts both sides of a large join by a range in
     // memory. Otherwise it compares all pairs, and keeps only one side.
-    bool tells_rows = true;
+    bool tells_rows = false;
     // Our scans test their conditions on flushed rows, too. That is slower, but no rejected row can
     // make an expression fail.
     bool scans_filter = false;

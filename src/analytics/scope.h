@@ -97,7 +97,6 @@ struct LevelState {
   bool declared_columns = false;         // * leaves out what the server adds to each row
   bool reads_sorted_subquery = false;    // and nothing else
   size_t column_uses = 0;                // of its columns, also by its subqueries
-  std::set<int> where_scans;             // that decide the parts of WHERE; -1: DuckDB does
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY and HAVING may name an output: expression texts by output name.
   const std::vector<ScopeColumn>* outputs = nullptr;

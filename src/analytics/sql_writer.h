@@ -114,8 +114,14 @@ class SqlWriter {
     std::string limit, offset = "0";
   };
   Result<RowCounts> WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
+  // Who decides the conjuncts of a WHERE.
+  struct WhereParts {
+    std::optional<SemiJoin> by_outer_row;  // the first equality with a column of an outer query
+    std::set<int> scans;                   // that decide the others; -1: DuckDB does
+  };
   // Notes the Page of a SELECT that is written, if it has one.
-  void NotePage(const sql::Select& select, const Scope& scope, Rows rows, RowCounts counts);
+  void NotePage(const sql::Select& select, const Scope& scope, Rows rows, const WhereParts& where,
+                RowCounts counts);
   Result<std::string> WriteRowCount(const sql::Expr& e, int64_t for_null, const Scope& scope);
 
   // --- FROM
@@ -134,11 +140,10 @@ class SqlWriter {
                                const TableCount& tables);
   Status AddRelations(const FromItem& item, Scope* scope);
   // Moves what one scan can decide by itself out of `condition`, writes the rest; empty when
-  // nothing is left. `candidates`: relations whose rows may be dropped early. `scans`, if given,
-  // gets what PushDown has returned for each part.
+  // nothing is left. `candidates`: relations whose rows may be dropped early.
   Result<std::string> WriteCondition(const sql::Expr& condition, const Scope& scope,
                                      const std::vector<Relation*>& candidates,
-                                     std::set<int>* scans = nullptr);
+                                     WhereParts* parts = nullptr);
   // A condition for which NULL is as good as false.
   Result<Fragment> WriteFilter(const sql::Expr& condition, const Scope& scope);
   // Returns the scan that now tests `conjunct`, or -1.
@@ -148,6 +153,10 @@ class SqlWriter {
   void NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written, const Scope& scope,
                      const std::vector<Relation*>& candidates);
   void NoteSemiJoins(const EqualSide& a, const EqualSide& b);
+  void NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
+                      const std::vector<Relation*>& candidates);
+  // Binds `e` for the row engine, over the columns of a table. `mentions_deleted` is set if it does.
+  Result<expr::ExprPtr> BindTo(const Relation& table, const sql::Expr& e, bool* mentions_deleted);
   // A name for a relation in DuckDB's statement. It contains a #, which no column name does:
   // otherwise DuckDB would read "a"."b" as a field of column a before it looked for an outer
   // relation.

@@ -46,6 +46,15 @@ struct SemiJoin {
   bool operator==(const SemiJoin&) const = default;
 };
 
+// The result stays the same without the rows whose column `to` fails the comparison with `bound`,
+// for each row of the scan `from` that they are joined with.
+struct RangeJoin {
+  ScanColumn to;
+  bool above, inclusive;  // to > bound; to >= bound
+  size_t from;
+  expr::ExprPtr bound;  // over the columns of `from`
+};
+
 // A query with ORDER BY and LIMIT whose first sort key is `column`. The scan of that column tests
 // all of its WHERE, so the result needs only the first rows of that scan.
 struct Page {
@@ -55,6 +64,8 @@ struct Page {
   // Joins or groups may drop or merge rows of the scan. Only the outermost query may be like this,
   // because the run has to see whether the result is full.
   bool may_shrink;
+  // WHERE also has this equality with a column of an outer query: each of its values has a page.
+  std::optional<SemiJoin> for_each;
 };
 
 // What $k of the SQL stands for.
@@ -77,11 +88,13 @@ struct AnalyticalStatement {
   std::string sql;
   std::vector<ScanSource> scans;
   std::vector<SemiJoin> semi_joins;
+  std::vector<RangeJoin> range_joins;
   std::vector<Page> pages;
   std::vector<BoundValue> values;
   std::vector<StatementColumn> columns;
   bool has_limit = false;       // a LIMIT or OFFSET anywhere
   bool joins_by_range = false;  // a condition orders the columns of two tables, as < does
+  bool joins_by_equality = false;
   // It has HAVING, a subquery or a function in FROM. DuckDB may compute their expressions before a
   // condition that should guard them.
   bool has_levels = false;

@@ -63,6 +63,34 @@ bool SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
                           [&](const sql::Expr& child) { return SingleScan(child, scope, scan); });
 }
 
+// The table of this query or an outer one whose columns are all that `e` names, as they are stored.
+// False: there are several, or subqueries.
+bool SingleTable(const sql::Expr& e, const Scope& scope, const Relation** table) {
+  if (e.kind == sql::ExprKind::kSubquery) return false;
+  if (e.kind != sql::ExprKind::kColumn) {
+    return sql::AllChildren(
+        e, [&](const sql::Expr& child) { return SingleTable(child, scope, table); });
+  }
+  const Relation* const found = FindTableColumn(scope, e).relation;
+  if (found == nullptr || found->renamed || (*table != nullptr && *table != found)) return false;
+  *table = found;
+  // Grouping sets turn columns of an outer query into NULL.
+  const Result<ResolvedColumn> column = ResolveColumn(scope, e.path);
+  return column.ok() && (column->local || (column->level != nullptr && !column->level->groups));
+}
+
+// `conjunct`, if it is an equality of a column of an outer query with one of this query.
+std::optional<SemiJoin> OuterEquality(const sql::Expr& conjunct, const Scope& scope) {
+  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.name != "=" ||
+      conjunct.args.size() != 2)
+    return std::nullopt;
+  EqualSide own = EqualSide::Of(FindTableColumn(scope, *conjunct.args[0]), scope.relations);
+  EqualSide outer = EqualSide::Of(FindTableColumn(scope, *conjunct.args[1]), scope.relations);
+  if (!own.column || !outer.column || own.droppable == outer.droppable) return std::nullopt;
+  if (outer.droppable) std::swap(own, outer);
+  return SemiJoin{*outer.column, *own.column};
+}
+
 bool MayFail(const sql::Expr& e) {
   static constexpr std::string_view kSafe[] = {"and",
                                                "or",
@@ -158,7 +186,7 @@ Result<Fragment> SqlWriter::WriteFilter(const sql::Expr& condition, const Scope&
 // by them.
 Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const Scope& scope,
                                               const std::vector<Relation*>& candidates,
-                                              std::set<int>* scans) {
+                                              WhereParts* parts) {
   struct Conjunct {
     std::string sql, relation;  // the one that it names; empty: several or none
   };
@@ -172,7 +200,15 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   std::vector<Conjunct> safe, failing;
   for (const sql::Expr* conjunct : conjuncts) {
     const int scan = PushDown(*conjunct, scope, candidates);
-    if (scans != nullptr) scans->insert(scan);
+    if (parts != nullptr) {
+      const std::optional<SemiJoin> join =
+          parts->by_outer_row ? std::nullopt : OuterEquality(*conjunct, scope);
+      if (join && CanSemiJoin(*join, statement_.scans)) {
+        parts->by_outer_row = join;
+      } else {
+        parts->scans.insert(scan);
+      }
+    }
     if (scan >= 0 && !statement_.scans[static_cast<size_t>(scan)].cold) continue;
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteFilter(*conjunct, scope));
     if (written.type && !written.text_value) {
@@ -180,10 +216,12 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
           query::CheckIsCondition(*expr::MakeColumn(0, *written.type), "A condition"));
     }
     NoteSemiJoins(*conjunct, written, scope, candidates);
+    NoteRangeJoins(*conjunct, scope, candidates);
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) {
       one.relation.clear();
       statement_.joins_by_range |= IsOneOf(conjunct->name, {"<", "<=", ">", ">=", "between"});
+      statement_.joins_by_equality |= conjunct->name == "=";
     }
     const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);
     if (!fails) add(one.sql, &sql);
@@ -214,6 +252,17 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   return sql;
 }
 
+Result<expr::ExprPtr> SqlWriter::BindTo(const Relation& table, const sql::Expr& e,
+                                        bool* mentions_deleted) {
+  query::BindScope bind = query::BindScope::Of(options_);
+  bind.schema = &statement_.scans[static_cast<size_t>(table.scan)].schema();
+  bind.ns = table.ns;
+  bind.table = table.table;
+  if (table.aliased) bind.alias = table.alias;
+  bind.mentions_deleted = mentions_deleted;
+  return query::BindExpr(e, bind);
+}
+
 int SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
                         const std::vector<Relation*>& candidates) {
   int scan = -1;
@@ -225,14 +274,8 @@ int SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
   if (target == nullptr || target->renamed) return -1;
   ScanSource& source = statement_.scans[static_cast<size_t>(scan)];
   bool mentions_deleted = false;
-  query::BindScope bind = query::BindScope::Of(options_);
-  bind.schema = &source.schema();
-  bind.ns = target->ns;
-  bind.table = target->table;
-  if (target->aliased) bind.alias = target->alias;
-  bind.mentions_deleted = &mentions_deleted;
   // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
-  Result<expr::ExprPtr> bound = query::BindExpr(conjunct, bind);
+  Result<expr::ExprPtr> bound = BindTo(*target, conjunct, &mentions_deleted);
   if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return -1;
   // With segments DuckDB tests the condition too, and random() would choose twice.
   if (source.cold && (*bound)->changes_per_row()) return -1;
@@ -265,6 +308,29 @@ void SqlWriter::NoteSemiJoins(const EqualSide& a, const EqualSide& b) {
     if (!to.droppable || joins.size() == kMaxSemiJoins || std::ranges::count(joins, join) != 0)
       continue;
     if (CanSemiJoin(join, statement_.scans)) joins.push_back(join);
+  }
+}
+
+void SqlWriter::NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
+                               const std::vector<Relation*>& candidates) {
+  constexpr size_t kMaxRangeJoins = 8;
+  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2 ||
+      !IsOneOf(conjunct.name, {"<", "<=", ">", ">="})) {
+    return;
+  }
+  for (size_t side = 0; side < 2 && statement_.range_joins.size() < kMaxRangeJoins; ++side) {
+    const EqualSide to = EqualSide::Of(FindTableColumn(scope, *conjunct.args[side]), candidates);
+    const sql::Expr& other = *conjunct.args[1 - side];
+    const Relation* from = nullptr;
+    if (!to.droppable || !SingleTable(other, scope, &from) || from == nullptr) continue;
+    bool mentions_deleted = false;
+    Result<expr::ExprPtr> bound = BindTo(*from, other, &mentions_deleted);
+    if (!bound.ok() || (*bound)->changes_per_row()) continue;
+    statement_.range_joins.push_back({.to = *to.column,
+                                      .above = conjunct.name.starts_with('>') == (side == 0),
+                                      .inclusive = conjunct.name.ends_with('='),
+                                      .from = static_cast<size_t>(from->scan),
+                                      .bound = bound.Take()});
   }
 }
 

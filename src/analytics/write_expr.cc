@@ -68,6 +68,13 @@ bool ComparesOtherwise(std::string_view op, const std::vector<Fragment>& args) {
   return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(args);
 }
 
+// DuckDB 1.4.4 loses pairs in a join by ranges if one of its conditions compares arrays with NULLs.
+// It does not join by a comparison that stands in a list.
+std::string NoRangeJoin(const std::string& comparison, const std::vector<Fragment>& args) {
+  const auto is_array = [](const Fragment& arg) { return arg.Is(TypeKind::kList); };
+  return std::ranges::any_of(args, is_array) ? "[" + comparison + "][1]" : comparison;
+}
+
 // Whether a BIGINT is compared with both a floating-point number and a possibly large integer.
 // DuckDB would compare all of them as doubles.
 bool MixesLargeAndFloating(const std::vector<const sql::Expr*>& asts,
@@ -398,7 +405,9 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
     if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
-        fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql), Bool());
+        NoRangeJoin(fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql),
+                    args),
+        Bool());
   }
   if ((op == "like" || op == "ilike" || op == "similar to") && (n == 2 || n == 3)) {
     return WriteEvaluated(op, asts, args);
@@ -416,8 +425,8 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
       return Fragment::Of(
           fmt::format("(NOT ({} IS NOT DISTINCT FROM {}))", args[0].sql, args[1].sql), Bool());
     }
-    return Fragment::Of(fmt::format("({} {} {})", args[0].sql, AsciiUpper(op), args[1].sql),
-                        Bool());
+    const std::string sql = fmt::format("({} {} {})", args[0].sql, AsciiUpper(op), args[1].sql);
+    return Fragment::Of(op == "=" || op.starts_with("is") ? sql : NoRangeJoin(sql, args), Bool());
   }
   if (op == "any" || op == "all") {
     KDB_ASSIGN_OR_RETURN(const std::string any, query::AnyOperator(e));

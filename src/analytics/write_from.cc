@@ -325,6 +325,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
   joined.tables = tables;
   std::string on;
   if (!names.empty()) {
+    statement_.joins_by_equality = true;
     KDB_ASSIGN_OR_RETURN(on, WriteUsing(names, kind, left, right, candidates, &joined.star));
   } else {
     joined.star = left.star;

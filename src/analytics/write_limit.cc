@@ -35,6 +35,16 @@ TableColumn FirstSortColumn(const sql::Select& select, const Scope& scope) {
   return {};
 }
 
+// The call, if the query is SELECT min(column) or max(column), which needs one row of an order.
+const sql::Expr* OnlyExtreme(const sql::Select& select) {
+  if (select.items.size() != 1 || !select.group_by.empty() || !select.order_by.empty())
+    return nullptr;
+  const sql::Expr& e = *select.items[0].expr;
+  const bool is_plain = e.kind == sql::ExprKind::kCall && e.args.size() == 1 &&
+                        e.filter == nullptr && e.order_by.empty();
+  return is_plain && (e.name == "min" || e.name == "max") ? &e : nullptr;
+}
+
 }  // namespace
 
 Result<SqlWriter::RowCounts> SqlWriter::WriteLimit(const sql::Select& select, const Scope& scope,
@@ -55,26 +65,31 @@ Result<SqlWriter::RowCounts> SqlWriter::WriteLimit(const sql::Select& select, co
 }
 
 void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows rows,
-                         RowCounts counts) {
+                         const WhereParts& where, RowCounts counts) {
   constexpr size_t kMaxPages = 8;
   const LevelState& level = *scope.level;
   // With these, a later row can change an earlier one.
   const auto has_sets = [](const sql::GroupItem& group) {
     return group.kind != sql::GroupItem::Kind::kExpr;
   };
-  if (select.limit == nullptr || select.order_by.empty() || level.has_windows ||
-      !select.distinct_on.empty() || std::ranges::any_of(select.group_by, has_sets) ||
-      select.having != nullptr || (level.aggregates && !level.groups) ||
+  const sql::Expr* const extreme = OnlyExtreme(select);
+  const bool has_first_rows =
+      extreme != nullptr ||
+      (select.limit != nullptr && !select.order_by.empty() && (level.groups || !level.aggregates));
+  if (!has_first_rows || level.has_windows || !select.distinct_on.empty() ||
+      std::ranges::any_of(select.group_by, has_sets) || select.having != nullptr ||
       statement_.pages.size() == kMaxPages) {
     return;
   }
-  const auto [relation, ordinal] = FirstSortColumn(select, scope);
-  if (relation == nullptr || relation->nullable) return;
+  const auto [relation, ordinal] = extreme != nullptr ? FindTableColumn(scope, *extreme->args[0])
+                                                      : FirstSortColumn(select, scope);
+  if (std::ranges::count(scope.relations, relation) == 0 || relation->nullable) return;
   const auto scan = static_cast<size_t>(relation->scan);
   const ScanSource& source = statement_.scans[scan];
   const catalog::TableInfo* const table = source.lookup.table.get();
   if (table == nullptr || table->kind == TableKind::kStream || !table->schema->primary_key() ||
-      level.where_scans.size() > level.where_scans.count(relation->scan) ||
+      where.scans.size() > where.scans.count(relation->scan) ||
+      (where.by_outer_row && where.by_outer_row->to.scan != scan) ||
       (source.spec.predicate != nullptr && source.spec.predicate->changes_per_row())) {
     return;
   }
@@ -90,13 +105,20 @@ void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows row
     return other != own && !other->nullable && other->scan >= 0 &&
            statement_.scans[static_cast<size_t>(other->scan)].spec.predicate != nullptr;
   };
-  if (may_shrink && (rows != Rows::kResult || std::ranges::any_of(scope.relations, filters)))
+  if (may_shrink && (rows != Rows::kResult || extreme != nullptr ||
+                     std::ranges::any_of(scope.relations, filters)))
     return;
+  const query::SortKey key =
+      extreme != nullptr
+          ? query::SortKey{.descending = extreme->name == "max", .nulls_first = false}
+          : query::SortKey::Of(select.order_by[0]);
+  if (extreme != nullptr) counts = {.limit = "1"};
   statement_.pages.push_back({.column = {scan, ordinal},
-                              .key = query::SortKey::Of(select.order_by[0]),
+                              .key = key,
                               .limit = std::move(counts.limit),
                               .offset = std::move(counts.offset),
-                              .may_shrink = may_shrink});
+                              .may_shrink = may_shrink,
+                              .for_each = where.by_outer_row});
 }
 
 Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_null,

@@ -374,10 +374,10 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   std::vector<Relation*> candidates = scope.relations;
   std::erase_if(candidates, [](const Relation* relation) { return relation->nullable; });
   std::string where;
+  WhereParts parts;
   if (select.where != nullptr) {
     level.in_where = true;
-    KDB_ASSIGN_OR_RETURN(where,
-                         WriteCondition(*select.where, scope, candidates, &level.where_scans));
+    KDB_ASSIGN_OR_RETURN(where, WriteCondition(*select.where, scope, candidates, &parts));
     level.in_where = false;
   }
 
@@ -447,7 +447,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     AppendDefaultOrder(query.columns, &query.sql);
   }
   KDB_ASSIGN_OR_RETURN(RowCounts counts, WriteLimit(select, outer, &query.sql));
-  NotePage(select, scope, rows, std::move(counts));
+  NotePage(select, scope, rows, parts, std::move(counts));
   RankScan(select, scope);
   correlated_ = correlated_ || level.used_from_inside;
   return query;

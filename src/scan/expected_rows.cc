@@ -5,7 +5,6 @@
 
 #include "scan/index_range.h"
 #include "scan/key_range.h"
-#include "scan/probed_keys.h"
 #include "scan/row_rules.h"
 
 namespace kalamdb::query {
@@ -20,13 +19,8 @@ constexpr uint64_t kRowsIfUnknown = 1000;
 constexpr uint64_t kRowsPerMatch = 5;
 
 uint64_t RowsRead(const Sources& sources, const ScanSpec& scan, const RunContext& context) {
-  const AccessPath& path = scan.path;
   if (scan.FetchesByKey() || PoliciesApply(*scan.table, context)) return kRowsIfUnknown;
-  // The scan reports these errors, if its rows are needed.
-  if (path.has_probes || path.has_list) {
-    const Result<bool> few = LeadsToFew(sources, scan, context);
-    if (few.ok() && *few) return kRowsIfUnknown;
-  }
+  // The scan reports an error, if its rows are needed.
   const Result<shard::RowEstimate> rows = RowsInRange(sources, scan, context, nullptr);
   return rows.ok() ? static_cast<uint64_t>(rows->guess) : kRowsIfUnknown;
 }

@@ -12,7 +12,7 @@ namespace kalamdb::query {
 Result<shard::RowEstimate> RowsInRange(const Sources& sources, const ScanSpec& scan,
                                        const RunContext& context, const shard::RowCounts* counts);
 
-// A guess at the rows that the scan returns, by which a planner orders joins. At least 1. It does
+// A guess at the rows that the scan returns, by which a planner chooses a join. At least 1. It does
 // not depend on rows that policies hide, because the choice of a plan would tell of them.
 uint64_t ExpectedRows(const Sources& sources, const ScanSpec& scan, const RunContext& context);
 

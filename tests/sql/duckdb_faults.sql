@@ -219,3 +219,10 @@ SELECT (count(*) OVER (), 1) IN (SELECT 5, 1) FROM generate_series(1, 5)
 
 statement error no window function
 SELECT (count(*), 1) IN (SELECT 5, 1) FROM generate_series(1, 5)
+
+# Arrays with NULLs, in the third condition of a join by ranges.
+query
+WITH t AS (SELECT i AS id, i % 10 AS k, nullif(i % 7, 0) AS n FROM generate_series(1, 1100) g(i))
+SELECT count(*) FROM t x JOIN t y ON x.id >= y.id AND x.id < y.id + 20 AND ARRAY[x.k, x.n] > ARRAY[y.k, y.n]
+----
+10461

@@ -1,4 +1,4 @@
-"""The analytical engine learns how large the tables of a join are, and nothing about hidden rows."""
+"""The analytical engine learns how large two tables are that a range joins, and nothing about hidden rows."""
 import re
 import unittest
 
@@ -19,7 +19,7 @@ def sizes(client, sql):
     return [int(n.replace(",", "")) for n in re.findall(r"~([\d,]+) rows?", plan(client, sql))]
 
 
-class JoinOrder(unittest.TestCase):
+class RangeJoins(unittest.TestCase):
     def start(self, extra=""):
         self.server = self.enterContext(Server(extra=GENEROUS + extra))
         self.root = self.server.login()
@@ -32,7 +32,8 @@ class JoinOrder(unittest.TestCase):
         self.assertIn("IE_JOIN", plan(self.root, BY_RANGE))
         self.assertIn("NESTED_LOOP_JOIN", plan(self.root, BY_RANGE + " WHERE s.id <= 900"))
         self.assertEqual(self.root.rows(BY_RANGE), [["2400", 2000]])
-        self.assertIn(70, sizes(self.root, "SELECT 1 FROM events e JOIN spans s ON e.id > s.id WHERE e.at = 5 UNION SELECT 2 FROM spans WHERE id <= 350"))
+        self.assertIn(70, sizes(self.root, BY_RANGE + " WHERE s.id <= 350"))
+        self.assertNotIn(70, sizes(self.root, BY_RANGE + " WHERE s.id <= 350 AND s.id + 1 = e.id"))
 
     def test_sides_that_are_too_large_to_sort_are_compared_pair_by_pair(self):
         self.start('[datafusion]\nmemory_limit = 33554432\n')
@@ -43,7 +44,7 @@ class JoinOrder(unittest.TestCase):
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE POLICY few ON events FOR SELECT USING (id < 3);"
                       "CREATE POLICY every ON spans FOR SELECT USING (true)" % PASSWORD)
         # The order of the pairs shows which side DuckDB has taken for the smaller.
-        sql = "SELECT e.at + 0, s.at + 0 FROM events e JOIN spans s ON e.id %% 2 = s.id %% 2 WHERE e.at <= %d AND e.id + 0 < 3 AND s.id <= 500"
+        sql = "SELECT e.at + 0, s.at + 0 FROM events e JOIN spans s ON e.id < s.id WHERE e.at <= %d AND e.id + 0 < 3 AND s.id <= 500"
         self.assertNotEqual(self.root.rows(sql % 5), self.root.rows(sql % 15000))
         ann = self.server.login("ann")
         self.assertEqual(ann.rows(sql % 5), ann.rows(sql % 15000))
