@@ -40,6 +40,9 @@
 #define KDB_MATCH_RANGE                                                              \
   "_ZN6duckdb17PhysicalRangeJoin14SelectJoinTailERKNS_14ExpressionTypeERNS_6VectorE" \
   "S5_PKNS_15SelectionVectorEmPS6_"
+#define KDB_INSERT_HASHES                                                           \
+  "_ZN6duckdb13JoinHashTable12InsertHashesERNS_6VectorEmRNS_19TupleDataChunkStateE" \
+  "RNS0_11InsertStateEb"
 #define KDB_NEXT_CHUNK \
   "_ZNK6duckdb20ColumnDataCollection4ScanERNS_19ColumnDataScanStateERNS_9DataChunkE"
 
@@ -59,8 +62,8 @@ struct PlanPointer {
   void* plan;
 };
 
-// The beginning of DuckDB's class of this name.
-struct ExecutionContext {
+// The beginning of DuckDB's ExecutionContext, and of its JoinHashTable.
+struct OfClient {
   const char* client;  // ClientContext
 };
 
@@ -77,17 +80,19 @@ Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* bu
     KDB_REPLACES(KDB_EVICT);
 void PrepareMerge(void* sort) KDB_REPLACES(KDB_PREPARE_MERGE);
 uint64_t QueryMemory(const void* buffers) KDB_REPLACES(KDB_QUERY_MEMORY);
-uint8_t Probe(const void* join, ExecutionContext* context, void* input, void* output, void* shared,
+uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) KDB_REPLACES(KDB_PROBE);
-uint8_t HashJoinRows(const void* join, ExecutionContext* context, void* output, void* states)
+uint8_t HashJoinRows(const void* join, OfClient* context, void* output, void* states)
     KDB_REPLACES(KDB_HASH_JOIN_ROWS);
-uint8_t IeJoinRows(const void* join, ExecutionContext* context, void* output, void* states)
+uint8_t IeJoinRows(const void* join, OfClient* context, void* output, void* states)
     KDB_REPLACES(KDB_IE_JOIN_ROWS);
 uint64_t MatchChain(void* scan, void* keys, void* matches, void* others)
     KDB_REPLACES(KDB_MATCH_CHAIN);
 uint64_t MatchRange(const void* comparison, void* left, void* right, const void* chosen,
                     uint64_t count, void* matches) KDB_REPLACES(KDB_MATCH_RANGE);
 bool NextChunk(const void* rows, void* state, void* chunk) KDB_REPLACES(KDB_NEXT_CHUNK);
+void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, void* state,
+                  bool parallel) KDB_REPLACES(KDB_INSERT_HASHES);
 
 namespace {
 
@@ -112,6 +117,7 @@ struct Originals {
   decltype(&MatchChain) match_chain = nullptr;
   decltype(&MatchRange) match_range = nullptr;
   decltype(&NextChunk) next_chunk = nullptr;
+  decltype(&InsertHashes) insert_hashes = nullptr;
   size_t interrupted_at = 0;  // the offset of that flag in a ClientContext
   decltype(&duckdb_vector_get_data) vector_data = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
@@ -129,7 +135,7 @@ constinit thread_local const std::atomic<bool>* join_interrupted = nullptr;
 // Lives while a join is called. The join may run a query of its own, through a function of ours.
 class JoinCall {
  public:
-  explicit JoinCall(const ExecutionContext& context)
+  explicit JoinCall(const OfClient& context)
       : outer_(std::exchange(join_interrupted, reinterpret_cast<const std::atomic<bool>*>(
                                                    context.client + originals.interrupted_at))) {}
   ~JoinCall() { join_interrupted = outer_; }
@@ -225,18 +231,18 @@ uint64_t QueryMemory(const void* buffers) {
 // DuckDB looks for an interrupt only between two calls of an operator, and a join returns only when
 // it has found a pair. The first three functions are the calls of joins, and the other three are the
 // steps of their loops.
-uint8_t Probe(const void* join, ExecutionContext* context, void* input, void* output, void* shared,
+uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) {
   const JoinCall call(*context);
   return originals.probe(join, context, input, output, shared, state);
 }
 
-uint8_t HashJoinRows(const void* join, ExecutionContext* context, void* output, void* states) {
+uint8_t HashJoinRows(const void* join, OfClient* context, void* output, void* states) {
   const JoinCall call(*context);
   return originals.hash_join_rows(join, context, output, states);
 }
 
-uint8_t IeJoinRows(const void* join, ExecutionContext* context, void* output, void* states) {
+uint8_t IeJoinRows(const void* join, OfClient* context, void* output, void* states) {
   const JoinCall call(*context);
   return originals.ie_join_rows(join, context, output, states);
 }
@@ -257,6 +263,14 @@ bool NextChunk(const void* rows, void* state, void* chunk) {
   return originals.next_chunk(rows, state, chunk);
 }
 
+// A client can choose keys with one hash. Building the table then takes quadratic time.
+void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, void* state,
+                  bool parallel) {
+  const JoinCall call(*table);
+  EndJoinIfInterrupted();
+  originals.insert_hashes(table, hashes, count, chunk, state, parallel);
+}
+
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
@@ -273,11 +287,11 @@ bool FindReplacedFunctions(void* library) {
          replaced::FindInterruptFlag(interrupt, &o.interrupted_at) && find(&o.probe, KDB_PROBE) &&
          find(&o.hash_join_rows, KDB_HASH_JOIN_ROWS) && find(&o.ie_join_rows, KDB_IE_JOIN_ROWS) &&
          find(&o.match_chain, KDB_MATCH_CHAIN) && find(&o.match_range, KDB_MATCH_RANGE) &&
-         find(&o.next_chunk, KDB_NEXT_CHUNK) && find(&o.new_operator, KDB_NEW_OPERATOR) &&
-         find(&o.end_operator, KDB_END_OPERATOR) && find(&o.reservation, KDB_RESERVATION) &&
-         find(&o.evict, KDB_EVICT) && find(&o.push_filters, KDB_PUSH_FILTERS) &&
-         find(&o.new_vector, KDB_NEW_VECTOR) && find(&o.prepare_merge, KDB_PREPARE_MERGE) &&
-         find(&o.query_memory, KDB_QUERY_MEMORY) &&
+         find(&o.next_chunk, KDB_NEXT_CHUNK) && find(&o.insert_hashes, KDB_INSERT_HASHES) &&
+         find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
+         find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
+         find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
+         find(&o.prepare_merge, KDB_PREPARE_MERGE) && find(&o.query_memory, KDB_QUERY_MEMORY) &&
          find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&

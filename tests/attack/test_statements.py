@@ -141,6 +141,7 @@ class TestStatements(AttackTest):
         side = "(SELECT i, i %% 1 AS k, %s AS j FROM generate_series(1, %d) s(i))"
         long_text = "repeat('x', 2000) || (i % 7)"
         for on, value, left, right in (("a.k = b.k AND a.j < b.j AND a.j > b.j", long_text, 2000, 10000),
+                                       ("a.j = b.j", "i::decimal(38, 0) * 18446744073709551617", 100000, 100000),
                                        ("a.i < b.i AND a.j < b.j AND a.k > b.k", "i + 1", 300000, 300000),
                                        ("a.i > -b.i AND a.j <> b.j", "repeat('x', 2000) || (i % 1)", 10000, 10000),
                                        ("a.j <> b.j", "repeat('x', 200) || (i % 1)", 100000, 100000),
