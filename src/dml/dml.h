@@ -62,7 +62,7 @@ class DmlPlan {
  public:
   virtual ~DmlPlan() = default;
   // kNeedsWorker (only when context.work has a budget): run it on a worker thread without one.
-  // kNeedsAnalytics: an INSERT ... SELECT outgrew the row engine, plan again with
+  // kNeedsAnalytics: the statement outgrew the row engine, plan again with
   // EngineChoice::kAnalyticsOnly. The params that `context` points at are copied where the writer
   // needs them.
   virtual Result<PreparedDml> Prepare(const RunContext& context) const = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "cold/segment.h"
 #include "dml/assignments.h"
 #include "dml/decided_mutation.h"
 #include "dml/default_value.h"
@@ -90,7 +91,6 @@ class RowSelectionPlan::Builder {
     return Status::Ok();
   }
 
-  void SortByKey() { std::ranges::sort(writes_, {}, &shard::RowWrite::key); }
   std::vector<shard::RowWrite> TakeWrites() { return std::move(writes_); }
   [[nodiscard]] size_t distinct_keys() const { return keys_.size(); }
 
@@ -152,6 +152,7 @@ class RowSelectionPlan::SelectedRows final : public ResultSink {
           Add(row->key, row->row, cells[0].i, std::span<const Datum>(cells).subspan(1)));
     }
     cold_cells_.clear();
+    cold_ = storage::RowBatch(cold_.NextSize());
     return {};
   }
 
@@ -207,25 +208,22 @@ Result<bool> RowSelectionPlan::PrepareKeyed(const RunContext& context,
   return true;
 }
 
-// Segments hold their rows in the order of _seq. A walk in the order of random keys would read all
-// files again for each batch of rows.
-Status RowSelectionPlan::ScanRows(const RunContext& context, Builder* builder) const {
-  const auto add = [builder](std::string_view key, const StoredRow& row) -> Result<bool> {
-    KDB_RETURN_IF_ERROR(builder->Add(key, row, {}));
-    return true;
-  };
-  // In a transaction, policies can narrow only a walk by key.
-  if (!scan_.path.ReadsAll() || context.view.snapshot() == nullptr ||
-      (context.view.of_transaction() && PoliciesApply(*table_, context))) {
-    return Scan(sources_, scan_, context, add);
+// A walk reads all columns of the files, and with random keys it reads them again for each batch.
+Result<bool> RowSelectionPlan::IsForAnalytics(const RunContext& context) const {
+  constexpr uint64_t kManyColdRows = 50'000;
+  if (!scan_.path.ReadsAll() || context.walks_segments || PoliciesApply(*table_, context) ||
+      !scan_.predicate->uses_columns() || scan_.predicate->changes_per_row()) {
+    return false;
   }
   std::string scope;
   AppendVisiblePrefix(*table_, context, &scope);
-  ScanSpec scan = scan_;
-  KDB_ASSIGN_OR_RETURN(scan.by_seq, sources_.store->HasColdRows(context.view.snapshot(), scope));
-  KDB_RETURN_IF_ERROR(Scan(sources_, scan, context, add));
-  if (scan.by_seq) builder->SortByKey();
-  return {};
+  uint64_t rows = 0;
+  KDB_RETURN_IF_ERROR(
+      cold::ForEachSegment(*sources_.store, context.view.snapshot(), scope,
+                           [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
+                             return (rows += segment.rows) < kManyColdRows;
+                           }));
+  return rows >= kManyColdRows;
 }
 
 Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
@@ -274,11 +272,22 @@ Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
       KDB_RETURN_IF_ERROR(selection_->Run(context, rows, nullptr));
       KDB_RETURN_IF_ERROR(rows.AddCold());
     } else {
-      KDB_RETURN_IF_ERROR(ScanRows(context, &builder));
+      KDB_ASSIGN_OR_RETURN(const bool analytical, IsForAnalytics(context));
+      if (analytical) return NeedsAnalytics("rows in segments");
+      KDB_RETURN_IF_ERROR(
+          Scan(sources_, scan_, context,
+               [&builder](std::string_view key, const StoredRow& row) -> Result<bool> {
+                 KDB_RETURN_IF_ERROR(builder.Add(key, row, {}));
+                 return true;
+               }));
     }
     command.writes = builder.TakeWrites();
-    if (selection_ == nullptr && !context.decide_before_submit &&
-        table_->kind != TableKind::kStream && !command.writes.empty()) {
+    // A statement that the row engine can evaluate behaves the same, whoever has found its rows.
+    const bool evaluates =
+        scan_.predicate != nullptr && selected_.empty() && table_->kind != TableKind::kStream;
+    if (evaluates && selection_ != nullptr)
+      std::ranges::sort(command.writes, {}, &shard::RowWrite::key);
+    if (evaluates && !context.decide_before_submit && !command.writes.empty()) {
       Arena arena;
       expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
       KDB_ASSIGN_OR_RETURN(const std::shared_ptr<shard::Mutation> mutation,

@@ -3,7 +3,7 @@
 //   fixed keys     WHERE id = x, id IN (...): no read here, the writer evaluates predicate and SET
 //   scan           any other predicate of the row engine: rows of the snapshot, with their _seq
 //   selection      what needs the analytical engine: a SELECT of key, _seq and the SET values that
-//                  it has to compute
+//                  it has to compute. Also a scan of all rows, if many are in segments
 //
 // If a row changes between a scan and the commit, the writer evaluates WHERE and SET again, provided
 // that this is cheap. So a statement over many rows gets through beside a stream of small ones.
@@ -53,7 +53,7 @@ class RowSelectionPlan final : public DmlPlan {
       expr::EvalFrame& frame) const;
   Result<bool> PrepareKeyed(const RunContext& context, const std::shared_ptr<const RowRules>& rules,
                             shard::RowCommand* command) const;
-  Status ScanRows(const RunContext& context, Builder* builder) const;
+  Result<bool> IsForAnalytics(const RunContext& context) const;
 
   Sources sources_;
   DmlKind kind_ = DmlKind::kUpdate;

@@ -8,16 +8,21 @@ void ProbeRace::Search(expr::ExprPtr condition, size_t from_row) {
   state_ = condition == nullptr ? State::kOver : State::kProbing;
   condition_ = std::move(condition);
   from_row_ = from_row;
+  has_hurried_ = false;
   keys_.clear();
   probes_.reset();
 }
 
+bool ProbeRace::IsUrgent(const storage::ViewWalk& walk) const {
+  return walk.among_cold_rows() && spec_.path.kind != AccessPath::Kind::kIndex;
+}
+
 Result<bool> ProbeRace::Advance(size_t walked, const storage::ViewWalk& walk) {
-  if (state_ == State::kProbing) KDB_RETURN_IF_ERROR(Probe(walked));
+  if (state_ == State::kProbing) KDB_RETURN_IF_ERROR(Probe(walked, IsUrgent(walk)));
   return state_ == State::kComplete && (walked >= switch_cost_ || walk.among_cold_rows());
 }
 
-Status ProbeRace::Probe(size_t walked) {
+Status ProbeRace::Probe(size_t walked, bool urgent) {
   // A row costs about 8 times as much by its key as in a walk of keys. After any other walk it is
   // fetched twice. So neither way spends much more than the one that wins.
   constexpr size_t kFirstSteps = 256;
@@ -25,8 +30,10 @@ Status ProbeRace::Probe(size_t walked) {
   if (walked % rows_per_step != 0 || walked < from_row_) return {};
   const bool first = !probes_;
   if (first) probes_.emplace(*spec_.table, condition_, spec_.path, context_, frame_);
-  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress,
-                       probes_->Advance(first ? kFirstSteps : 1));
+  // So many steps take less time than one read of a file.
+  const bool hurries = urgent && !std::exchange(has_hurried_, true);
+  const size_t steps = hurries ? kFewRowsToFetch : first ? kFirstSteps : 1;
+  KDB_ASSIGN_OR_RETURN(const ProbedKeys::Progress progress, probes_->Advance(steps));
   if (progress == ProbedKeys::Progress::kGaveUp) Search(nullptr);
   if (progress != ProbedKeys::Progress::kComplete) return {};
   state_ = State::kComplete;

@@ -30,11 +30,13 @@ class ProbeRace {
   // on. Their memory stays claimed while the race lives.
   Result<std::optional<std::vector<std::string>>> Finish(const storage::ViewWalk& walk,
                                                          const StoredRow* last);
+  // Whether the walk reads files, and may have far to go. A walk of an index seldom has.
+  [[nodiscard]] bool IsUrgent(const storage::ViewWalk& walk) const;
 
  private:
   enum class State : uint8_t { kNew, kProbing, kComplete, kOver };
 
-  Status Probe(size_t walked);
+  Status Probe(size_t walked, bool urgent);
 
   const ScanSpec& spec_;
   const RunContext& context_;
@@ -42,6 +44,7 @@ class ProbeRace {
   WalkRest rest_;
   State state_ = State::kNew;
   expr::ExprPtr condition_;
+  bool has_hurried_ = false;  // since it has become urgent
   size_t from_row_ = 0;
   std::optional<ProbedKeys> probes_;  // none until they begin
   // From kComplete on: all keys, and how many rows of the walk cost as much as the switch to them.

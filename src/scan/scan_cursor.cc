@@ -200,9 +200,12 @@ expr::ExprPtr ScanCursor::Narrowed(const expr::ExprPtr& narrowing) const {
 }
 
 Status ScanCursor::AdvanceRace() {
-  if (may_narrow_ && (walked_ == kRowsForLowEffort || walked_ == kRowsForHighEffort)) {
-    KDB_ASSIGN_OR_RETURN(const expr::ExprPtr more,
-                         Narrowing(walked_ == kRowsForLowEffort ? Effort::kLow : Effort::kHigh));
+  // A second batch of cold rows would cost more than any narrowing.
+  const bool high = walked_ == kRowsForHighEffort ||
+                    (walked_ >= storage::kFirstColdBatch && race_->IsUrgent(*walk_));
+  if (may_narrow_ && (high || walked_ == kRowsForLowEffort)) {
+    may_narrow_ = !high;
+    KDB_ASSIGN_OR_RETURN(const expr::ExprPtr more, Narrowing(high ? Effort::kHigh : Effort::kLow));
     if (nothing_) return {};
     if (more != nullptr || !race_->started()) race_->Search(Narrowed(more));
   }
@@ -282,6 +285,8 @@ Result<bool> ScanCursor::Accept(std::string_view encoded) {
     KDB_ASSIGN_OR_RETURN(const bool seen, gate_->Sees(spec_->action, row_));
     if (!seen) return false;
   }
+  if (spec_->visible_rows_left != nullptr && (*spec_->visible_rows_left)-- == 0)
+    return LimitExceeded("the scan sees too many rows");
   if (predicate_ == nullptr) return true;
   if (arena_.bytes() > 0) arena_.Reset();
   frame_.row = &row_;
@@ -326,6 +331,7 @@ Result<bool> ScanCursor::NextKey() {
 }
 
 Status ScanCursor::ReadTogether(const std::string& first) {
+  together_ = storage::RowBatch(together_.NextSize());
   together_.Add(first, std::move(value_));
   while (!together_.full() && next_key_ < keys_.size()) {
     const std::string& key = keys_[next_key_++];

@@ -1,28 +1,17 @@
 #include "storage/complete_walk.h"
 
-#include <algorithm>
-
 namespace kalamdb::storage {
-namespace {
-
-// The read-ahead grows with the walk, up to this many rows.
-constexpr size_t kMaxBatch = 8192;
-constexpr size_t kGrowth = 4;
-
-}  // namespace
 
 Result<bool> CompleteWalk::TakeAhead() {
   KDB_ASSIGN_OR_RETURN(ahead_->row, ahead_->rows.Take(store_->cold_rows(), snapshot_.get(), work_));
   ++ahead_->taken;
-  ahead_->bytes += ahead_->row->row.size();
   return true;
 }
 
 Result<bool> CompleteWalk::NextAhead() {
   if (!ahead_->rows.empty()) return TakeAhead();
   if (ahead_->at_end) return false;
-  const size_t fitting = RowBatch::kMostBytes / std::max<size_t>(ahead_->bytes / ahead_->taken, 1);
-  batch_ = std::clamp(std::min(batch_ * kGrowth, fitting), size_t{16}, kMaxBatch);
+  batch_ = ahead_->rows.NextSize();
   ahead_.reset();
   return Next();
 }

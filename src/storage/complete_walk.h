@@ -13,6 +13,8 @@
 
 namespace kalamdb::storage {
 
+inline constexpr size_t kFirstColdBatch = 32;  // rows
+
 // Used like RowWalk. If `work` has a budget, the first cold row ends the walk, because a thread
 // that others wait for must not read files.
 class CompleteWalk {
@@ -51,7 +53,6 @@ class CompleteWalk {
     std::vector<std::string> entries = {};  // of a walk by an index
     const ColdRow* row = nullptr;           // the current one
     size_t taken = 0;                       // rows, with the current one
-    size_t bytes = 0;                       // of those
     bool at_end = false;                    // nothing is behind them
   };
 
@@ -65,8 +66,8 @@ class CompleteWalk {
   WorkMeter* work_;
   const bool by_index_, hot_only_;
   RowWalk walk_;
-  std::unique_ptr<Ahead> ahead_;  // null: the current row is the walk's
-  size_t batch_ = 32;             // rows to read ahead
+  std::unique_ptr<Ahead> ahead_;    // null: the current row is the walk's
+  size_t batch_ = kFirstColdBatch;  // rows to read ahead
 };
 
 }  // namespace kalamdb::storage

@@ -8,10 +8,17 @@ namespace kalamdb::storage {
 void RowBatch::Add(std::string key, std::string row, size_t other_bytes) {
   if (empty()) {
     rows_.clear();
-    taken_ = bytes_ = 0;
+    taken_ = bytes_ = taken_bytes_ = 0;
   }
   bytes_ += key.size() + row.size() + other_bytes;
   rows_.push_back({std::move(key), std::move(row)});
+}
+
+size_t RowBatch::NextSize() const {
+  constexpr size_t kLeast = 16, kMost = 8192, kGrowth = 4;
+  if (taken_ == 0) return most_rows_;
+  const size_t fitting = kMostBytes / std::max<size_t>(taken_bytes_ / taken_, 1);
+  return std::clamp(std::min(most_rows_ * kGrowth, fitting), kLeast, kMost);
 }
 
 Status RowBatch::Complete(ColdRows* source, const Snapshot* snapshot, WorkMeter* work) {

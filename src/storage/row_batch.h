@@ -38,8 +38,12 @@ class RowBatch {
   // read files.
   Result<ColdRow*> Take(ColdRows* source, const Snapshot* snapshot, WorkMeter* work) {
     if (next_is_cold()) KDB_RETURN_IF_ERROR(Complete(source, snapshot, work));
+    taken_bytes_ += rows_[taken_].row.size();
     return &rows_[taken_++];
   }
+  // How many rows the next batch of a reader should have that has taken all of this one. Each
+  // batch may read whole files, so batches grow as far as their rows fit.
+  [[nodiscard]] size_t NextSize() const;
 
  private:
   // Completes the next row, and as many of the following ones as fit into a few MiB.
@@ -48,7 +52,7 @@ class RowBatch {
   size_t most_rows_ = kMostRows;
   std::vector<ColdRow> rows_;
   size_t taken_ = 0;
-  size_t bytes_ = 0;
+  size_t bytes_ = 0, taken_bytes_ = 0;
 };
 
 }  // namespace kalamdb::storage

@@ -243,13 +243,22 @@ class History(unittest.TestCase):
             self.root.sql("ALTER TABLE default.older " + change)
             self.assertIn("became 1", compact(self.root, "default.older"))
 
-    def test_a_write_that_searches_all_rows_follows_the_order_of_the_files(self):
-        self.root.sql("CREATE TABLE default.mixed (id INT PRIMARY KEY, s TEXT)")
-        for key, text in ((3, "first"), (1, "second"), (2, "third")):
-            self.root.sql("INSERT INTO default.mixed VALUES ($1, $2)", [key, text])
+    def test_a_write_searches_many_flushed_rows_as_fast_as_a_query(self):
+        self.root.sql("CREATE TABLE default.mixed (id TEXT PRIMARY KEY, n INT, s TEXT);"
+                      "INSERT INTO default.mixed SELECT md5(i::text), i, md5((-i)::text) FROM generate_series(1, 100000) i")
         flush(self.root, "default.mixed")
-        self.assertIn("'first'", self.root.error("DELETE FROM default.mixed WHERE s::int = 1").message)
-        self.assertEqual(self.root.rows("UPDATE default.mixed SET s = 'x' WHERE s <> 'third' RETURNING id"), [[1], [3]])
+        self.root.sql("INSERT INTO default.mixed VALUES ('z', 0, 'hot'), ('0', 1, 'hot')")
+        wanted = self.root.rows("SELECT id FROM default.mixed WHERE n < 5")
+        self.assertEqual(self.root.rows("UPDATE default.mixed SET n = n - 1 WHERE n < 5 RETURNING id"), wanted)
+        self.root.sql("BEGIN; UPDATE default.mixed SET n = -5 WHERE n = 7; DELETE FROM default.mixed WHERE n < 4; COMMIT")
+        self.assertEqual(self.root.rows("SELECT n FROM default.mixed WHERE n < 9 ORDER BY n"), [[5], [6], [8]])
+
+        def seconds(sql):
+            before = self.server.cpu_seconds()
+            for _ in range(10):
+                self.root.sql(sql + " FROM default.mixed WHERE n < 0")
+            return self.server.cpu_seconds() - before
+        self.assertLess(seconds("DELETE"), 3 * seconds("SELECT id") + 0.3)
 
     def test_owners_have_segments_of_their_own(self):
         self.root.sql("CREATE TABLE h.notes (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
