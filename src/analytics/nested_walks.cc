@@ -12,13 +12,20 @@
 #include "scan/look_up.h"
 #include "scan/ordered_walk.h"
 #include "scan/row_rules.h"
+#include "scan/visibility.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
 namespace {
 
+using Path = query::AccessPath::Kind;
+
 // Of the short scan: its rows, and the bytes of their values.
 constexpr size_t kMostOuterRows = 512, kMostOuterBytes = 256 << 10;
+// Under policies a walk does not give up at a cold row, and so each may read a file.
+constexpr size_t kMostColdWalks = 32;
+// The rows that all walks together look at, without those that policies hide.
+constexpr size_t kMostWalkedRows = 4000;
 
 // What the rows of the short scan with one value ask of the other scan.
 struct OuterValue {
@@ -42,20 +49,6 @@ std::optional<SemiJoin> EqualityOf(const RangeJoin& range, const std::vector<Sem
   return std::nullopt;
 }
 
-// A table without a condition may be joined with one that has few rows. Only their values count.
-SemiJoin FromShortSide(const SemiJoin& join, const AnalyticalStatement& statement,
-                       const std::vector<ScanSource>& scans) {
-  const query::ScanSpec& from = scans[join.from.scan].spec;
-  if (from.predicate != nullptr || from.path.NamesKeys()) return join;
-  for (const SemiJoin& before : statement.semi_joins) {
-    if (before.to == join.from && before.from.scan != join.to.scan &&
-        scans[before.from.scan].spec.predicate != nullptr) {
-      return {before.from, join.to};
-    }
-  }
-  return join;
-}
-
 // The walks for one equality, with a range or without.
 class NestedWalk {
  public:
@@ -74,15 +67,29 @@ class NestedWalk {
 
   Status Apply(const Walk& walk, std::vector<ScanSource>* scans) const {
     query::ScanSpec& to = (*scans)[join_.to.scan].spec;
-    if (to.FetchesByKey() || to.include_deleted || to.table->indexes.empty()) return {};
+    // A range of keys may well be shorter than the walks.
+    const Path written = written_.path.kind;
+    if (to.FetchesByKey() || to.include_deleted || to.table->indexes.empty() ||
+        (written != Path::kOwner && written != Path::kIndex)) {
+      return {};
+    }
     KDB_ASSIGN_OR_RETURN(std::optional<OuterValues> values,
                          ReadOuter((*scans)[join_.from.scan].spec));
     if (!values) return {};
-    KDB_RETURN_IF_ERROR(DropHidden(&*values));
+    if (query::PoliciesApply(*to.table, context_)) {
+      KDB_RETURN_IF_ERROR(DropHidden(&*values));
+      std::string scope;
+      query::AppendVisiblePrefix(*to.table, context_, &scope);
+      KDB_ASSIGN_OR_RETURN(const bool cold,
+                           sources_.store->HasColdRows(context_.view.snapshot(), scope));
+      if (cold && values->size() > kMostColdWalks) return {};
+    }
     FoundKeys keys;
+    size_t rows_left = kMostWalkedRows;
     for (const auto& [key, value] : *values) {
       std::optional<query::ScanSpec> scan = ScanFor(value);
       if (!scan) return {};
+      scan->visible_rows_left = &rows_left;
       KDB_ASSIGN_OR_RETURN(const bool done, walk(std::move(*scan), &keys));
       if (!done) return {};
     }
@@ -130,7 +137,6 @@ class NestedWalk {
   // Drops the values of which the policies show no row: a walk would read all of these.
   Status DropHidden(OuterValues* values) const {
     const catalog::TableInfo& table = *written_.table;
-    if (!query::PoliciesApply(table, context_)) return {};
     const query::MeteredContext metered(sources_, context_);
     KDB_ASSIGN_OR_RETURN(const expr::ExprPtr seen,
                          query::RowGate(sources_, table, metered.get())
@@ -228,9 +234,8 @@ Status ApplyNestedWalks(const AnalyticalStatement& statement, const std::vector<
                            FindFirstRows(page, scan, sources, context, keys));
       return first.has_value();
     };
-    const SemiJoin join = FromShortSide(*page.for_each, statement, *scans);
     KDB_RETURN_IF_ERROR(
-        NestedWalk(statement, join, nullptr, sources, context).Apply(first_rows, scans));
+        NestedWalk(statement, *page.for_each, nullptr, sources, context).Apply(first_rows, scans));
   }
   return {};
 }

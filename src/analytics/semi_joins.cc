@@ -75,7 +75,7 @@ class SemiJoins {
       KDB_ASSIGN_OR_RETURN(const bool few, ReadsFew(join.from.scan));
       if (!few) return false;
     }
-    if (HidesRows(to)) return true;
+    if (HidesRows(to) || scans_[join.to.scan].has_page_for_each_row) return true;
     KDB_ASSIGN_OR_RETURN(const bool short_already, ReadsFew(join.to.scan));
     return !short_already;
   }

@@ -22,6 +22,7 @@ struct ScanSource {
   // Some rows of the table were in segments when the statement was written: its conditions are in
   // the SQL too.
   bool cold = false;
+  bool has_page_for_each_row = false;  // so each row that it is spared counts
   // Our scan reads the segments too, so DuckDB sees no row that the predicate rejects.
   bool reads_segments_itself = false;
   // Of one run; 0: DuckDB is told nothing.

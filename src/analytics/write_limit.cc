@@ -113,6 +113,8 @@ void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows row
           ? query::SortKey{.descending = extreme->name == "max", .nulls_first = false}
           : query::SortKey::Of(select.order_by[0]);
   if (extreme != nullptr) counts = {.limit = "1"};
+  if (where.by_outer_row)
+    statement_.scans[where.by_outer_row->from.scan].has_page_for_each_row = true;
   statement_.pages.push_back({.column = {scan, ordinal},
                               .key = key,
                               .limit = std::move(counts.limit),

@@ -69,6 +69,11 @@ class NestedWalks(unittest.TestCase):
         for sql in CHAT:
             self.assertCountEqual(ann.rows((sql % LOOKED).format("")), ann.rows((sql % "true").format(" + 0")), sql)
 
+    def test_walks_that_find_little_give_up(self):
+        sql = "EXPLAIN SELECT id, (SELECT max(id) FROM m WHERE room = r.id AND n = %d) FROM r"
+        self.assertIn("key look-ups", self.root.rows(sql % 1)[0][1])
+        self.assertNotIn("key look-up", self.root.rows(sql % 0)[0][1])
+
     def test_the_look_up_of_a_policy_runs_once_for_each_room(self):
         """Without that, 6 000 look-ups would read 20 000 rows each, and time out."""
         self.root.sql("INSERT INTO b SELECT i, 9, 99, 0 FROM generate_series(100, 20000) i; INSERT INTO b VALUES (30000, 8, 2, 0), (30001, 8, 5, 0)")
