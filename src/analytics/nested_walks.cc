@@ -118,7 +118,8 @@ class NestedWalk {
       std::string key;
       usable = AppendKey(equal, &key).ok();
       bytes += key.size() + (!bound.null && bound.has_bytes() ? bound.text().size() : 0);
-      const auto [at, is_new] = values.try_emplace(std::move(key), Value(equal), Value(bound));
+      const auto [at, is_new] =
+          values.try_emplace(std::move(key), OuterValue{Value(equal), Value(bound)});
       if (!is_new && range_ != nullptr &&
           (CompareDatums(bound, at->second.bound.datum()) < 0) == range_->above) {
         at->second.bound = Value(bound);

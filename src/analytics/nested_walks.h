@@ -1,5 +1,5 @@
-// For each row of a short scan, a walk along an index finds the few rows of another scan that belong
-// to it (docs/decisions/086-nested-walks.md). Internal to the analytical engine.
+// For each row of a short scan, a walk along an index finds the few rows of another scan that
+// belong to it (docs/decisions/086-nested-walks.md). Internal to the analytical engine.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace kalamdb::analytics {
 
-// Gives keys to the scans of the statement's range joins, and of those `pages` that have `for_each`,
+// Gives keys to the scans of the statement's range joins, and of those `pages` with `for_each`,
 // where walks find them. `scans` are those of one run. The view of `context` has a snapshot.
 Status ApplyNestedWalks(const AnalyticalStatement& statement, const std::vector<Page>& pages,
                         const query::Sources& sources, const query::RunContext& context,

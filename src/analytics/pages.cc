@@ -1,7 +1,6 @@
 #include "analytics/pages.h"
 
 #include <optional>
-#include <utility>
 
 #include "analytics/cold_scan.h"
 #include "analytics/limit_parameters.h"

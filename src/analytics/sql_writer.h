@@ -155,7 +155,7 @@ class SqlWriter {
   void NoteSemiJoins(const EqualSide& a, const EqualSide& b);
   void NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
                       const std::vector<Relation*>& candidates);
-  // Binds `e` for the row engine, over the columns of a table. `mentions_deleted` is set if it does.
+  // Binds `e` for the row engine. Sets `mentions_deleted` if `e` names _deleted.
   Result<expr::ExprPtr> BindTo(const Relation& table, const sql::Expr& e, bool* mentions_deleted);
   // A name for a relation in DuckDB's statement. It contains a #, which no column name does:
   // otherwise DuckDB would read "a"."b" as a field of column a before it looked for an outer

@@ -22,7 +22,8 @@ struct ScanSource {
   // Some rows of the table were in segments when the statement was written: its conditions are in
   // the SQL too.
   bool cold = false;
-  bool has_page_for_each_row = false;  // so each row that it is spared counts
+  // A subquery finds a page for each of its rows, so even a short scan is worth shortening.
+  bool has_page_for_each_row = false;
   // Our scan reads the segments too, so DuckDB sees no row that the predicate rejects.
   bool reads_segments_itself = false;
   // Of one run; 0: DuckDB is told nothing.
@@ -51,13 +52,15 @@ struct SemiJoin {
 // for each row of the scan `from` that they are joined with.
 struct RangeJoin {
   ScanColumn to;
-  bool above, inclusive;  // to > bound; to >= bound
+  bool above;      // > or >=, else < or <=
+  bool inclusive;  // >= or <=
   size_t from;
   expr::ExprPtr bound;  // over the columns of `from`
 };
 
 // A query with ORDER BY and LIMIT whose first sort key is `column`. The scan of that column tests
-// all of its WHERE, so the result needs only the first rows of that scan.
+// all of its WHERE, so the result needs only the first rows of that scan. A lone min or max counts
+// as LIMIT 1.
 struct Page {
   ScanColumn column;
   query::SortKey key;

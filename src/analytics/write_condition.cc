@@ -34,11 +34,12 @@ bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation
       e, [&](const sql::Expr& child) { return OfOneRelation(child, scope, relation); });
 }
 
+bool IsInequality(std::string_view op) { return IsOneOf(op, {"<", "<=", ">", ">="}); }
+
 // Whether a condition compares columns of one table with those of another.
 bool JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
   if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2) return false;
-  bool comparison = false;
-  for (std::string_view op : {"=", "<", "<=", ">", ">="}) comparison |= conjunct.name == op;
+  const bool comparison = conjunct.name == "=" || IsInequality(conjunct.name);
   std::string left, right;
   return comparison && OfOneRelation(*conjunct.args[0], scope, &left) &&
          OfOneRelation(*conjunct.args[1], scope, &right) && !left.empty() && !right.empty() &&
@@ -220,7 +221,7 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) {
       one.relation.clear();
-      statement_.joins_by_range |= IsOneOf(conjunct->name, {"<", "<=", ">", ">=", "between"});
+      statement_.joins_by_range |= IsInequality(conjunct->name) || conjunct->name == "between";
       statement_.joins_by_equality |= conjunct->name == "=";
     }
     const bool fails = MayFail(*conjunct) && !JoinsTwo(*conjunct, scope);
@@ -315,7 +316,7 @@ void SqlWriter::NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
                                const std::vector<Relation*>& candidates) {
   constexpr size_t kMaxRangeJoins = 8;
   if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2 ||
-      !IsOneOf(conjunct.name, {"<", "<=", ">", ">="})) {
+      !IsInequality(conjunct.name)) {
     return;
   }
   for (size_t side = 0; side < 2 && statement_.range_joins.size() < kMaxRangeJoins; ++side) {

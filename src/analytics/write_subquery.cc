@@ -8,7 +8,7 @@
 namespace kalamdb::analytics {
 namespace {
 
-// Whether `e` would mean something else inside a subquery: a window, or an aggregate without columns.
+// Whether `e` changes its meaning in a subquery: a window, or an aggregate without columns.
 bool BelongsToItsQuery(const sql::Expr& e) {
   if (e.over != nullptr) return true;
   const expr::FunctionInfo* const function =

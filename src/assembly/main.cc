@@ -194,8 +194,8 @@ int Run(int argc, char** argv) {
   }
   fmt::print(stderr, "Loaded config from: {}\n", options->config_path);
 
-  // Before the log is opened. It belongs to a server that runs there, and it may lie in the data
-  // directory, which it would create with too wide a mode.
+  // Lock before opening the log: another server may own the log, and opening it could create the
+  // data directory with too wide a mode.
   if (Status taken = storage::LockDataDirectory(config->storage.data_path); !taken.ok())
     return Fatal(taken.message());
   auto log = Logger::Open(LogOptionsOf(*config));

@@ -97,7 +97,7 @@ int Main(int argc, char** argv) {
     PrintDiagnostic(fmt::format("Error: {}", status.message()));
     return 1;
   };
-  // Its defaults would silently take the place of a file whose name was mistyped.
+  // Otherwise a mistyped name would silently give the default configuration.
   if (options->config_path && !FileExists(*options->config_path))
     return fail(console::Unreadable(*options->config_path, std::strerror(ENOENT)));
   std::string warning;

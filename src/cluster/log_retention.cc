@@ -46,16 +46,15 @@ std::optional<uint64_t> LogRetention::DueCut(const LogExtent& log, int64_t now,
   if (!cut || *cut >= log.members) return cut;
   // A node that has just lost its vote may need the entries before the change, so the cut waits.
   // But members that change again and again must not keep the log from ever being cut.
-  const bool overdue = *cut >= log.base + kKeptEntries || log.over_most > log.base;
+  const bool overdue = *cut >= log.base + kKeptEntries || log.is_too_large();
   return overdue ? std::optional(log.members) : std::nullopt;
 }
 
 std::optional<uint64_t> LogRetention::WantedCut(const LogExtent& log, int64_t now,
                                                 const std::function<uint64_t()>& slowest) const {
-  const bool largest = log.over_most > log.base;
   if (IsHeld(now)) {
     // A node that copies again and again must not fill this one's disk.
-    if (largest) return log.over_most;
+    if (log.is_too_large()) return log.over_most;
     return std::nullopt;
   }
   const bool large = log.over_kept > log.base;
@@ -64,7 +63,7 @@ std::optional<uint64_t> LogRetention::WantedCut(const LogExtent& log, int64_t no
   if (!large && wanted < log.base + kEntriesPerCut) return std::nullopt;
   const uint64_t cut = SafeCut(log, wanted, slowest());
   // A cut costs a sync, so the log does not follow each step of a node that catches up.
-  const bool for_size = (large && cut >= log.over_kept) || largest;
+  const bool for_size = (large && cut >= log.over_kept) || log.is_too_large();
   if (!for_size && cut < log.base + kEntriesPerCut) return std::nullopt;
   return cut;
 }

@@ -18,6 +18,8 @@ struct LogExtent {
   uint64_t over_kept = 0;      // for what stays for nodes that were away
   uint64_t over_most = 0;      // for what stays for a node that catches up or copies
   uint64_t members = 0;        // the last change of members; the log cannot be cut before it
+
+  [[nodiscard]] bool is_too_large() const { return over_most > base; }
 };
 LogExtent ExtentOf(const StoredLog& log, uint64_t last, uint64_t members);
 

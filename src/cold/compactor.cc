@@ -40,7 +40,7 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
 }
 
 // Whether the file has rows that an interrupted flush left in it, or other columns than the table
-// has now. A dropped column keeps its values there, and DuckDB cannot convert all the others.
+// has now. The file keeps the values of dropped columns, and DuckDB cannot convert every type.
 bool IsOutdated(const catalog::TableInfo& table, const Segment& segment) {
   if (segment.until < segment.file_until) return true;
   const Schema* const written = table.version(segment.schema_version);

@@ -229,8 +229,8 @@ uint64_t QueryMemory(const void* buffers) {
 }
 
 // DuckDB looks for an interrupt only between two calls of an operator, and a join returns only when
-// it has found a pair. The first three functions are the calls of joins, and the other three are the
-// steps of their loops.
+// it has found a pair. The next three functions are the calls of joins, and the three after them
+// are the steps of their loops.
 uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) {
   const JoinCall call(*context);

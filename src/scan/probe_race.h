@@ -44,7 +44,7 @@ class ProbeRace {
   WalkRest rest_;
   State state_ = State::kNew;
   expr::ExprPtr condition_;
-  bool has_hurried_ = false;  // since it has become urgent
+  bool has_hurried_ = false;  // the probes have taken their one large step
   size_t from_row_ = 0;
   std::optional<ProbedKeys> probes_;  // none until they begin
   // From kComplete on: all keys, and how many rows of the walk cost as much as the switch to them.

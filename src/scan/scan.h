@@ -109,8 +109,8 @@ struct ScanSpec {
   bool hot_only = false;   // a walk has no probes, and fails with kLimit at its first cold row
   // Of an ordered walk: an older snapshot may have NULLs, which it would give in the wrong place.
   bool needs_new_snapshot = false;
-  // Not null: counts down the rows that the run may see, matching or not. The scan fails with kLimit
-  // when none is left.
+  // Not null: counts down the rows that the run may see, matching or not. The scan fails with
+  // kLimit when none is left.
   size_t* visible_rows_left = nullptr;
   RowAction action = RowAction::kSelect;  // what is to be done to the rows
   // Not null: only the first rows of an order are needed, and they may come unsorted (ranking.h).

@@ -41,8 +41,8 @@ class RowBatch {
     taken_bytes_ += rows_[taken_].row.size();
     return &rows_[taken_++];
   }
-  // How many rows the next batch of a reader should have that has taken all of this one. Each
-  // batch may read whole files, so batches grow as far as their rows fit.
+  // The size for the next batch, after all rows of this one were taken. Each batch may read whole
+  // files, so batches grow as far as their rows fit.
   [[nodiscard]] size_t NextSize() const;
 
  private:

@@ -1,4 +1,4 @@
-"""The last row of each room, and the rows behind each reader's mark, are found without reading the others."""
+"""The last row of each room, and the rows after each reader's mark, are found without reading the others."""
 import random
 import unittest
 
