@@ -2,6 +2,7 @@
 // table is scanned, and the order in which operands of AND and OR are looked at.
 #include <utility>
 
+#include "analytics/repeated_operands.h"
 #include "analytics/semi_joins.h"
 #include "analytics/sql_writer.h"
 #include "base/ascii.h"

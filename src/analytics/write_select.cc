@@ -4,6 +4,7 @@
 #include "analytics/casts.h"
 #include "analytics/duckdb_functions.h"
 #include "analytics/evaluated_calls.h"
+#include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
 #include "scan/ranking.h"

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "binder/binder.h"
+#include "catalog/meta_keys.h"
 #include "ddl/column_change.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"

@@ -236,4 +236,9 @@ void AppendToChar(std::string* out, std::string_view p, int64_t micros) {
   }
 }
 
+bool IsPlainNumber(TimeField field) {
+  int width = 0;
+  return NumberOf(field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &width) >= 0;
+}
+
 }  // namespace kalamdb::expr

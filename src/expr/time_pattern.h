@@ -68,6 +68,9 @@ struct PatternToken {
 // The keyword at the start of `pattern`; null: there is none.
 const PatternToken* TokenAt(std::string_view pattern);
 
+// Whether the field is written as one number of the calendar or the clock, such as DD or MS.
+bool IsPlainNumber(TimeField field);
+
 // Whether `s` starts with `upper`, in any case.
 bool StartsWithWord(std::string_view s, std::string_view upper);
 

@@ -92,11 +92,9 @@ class TimeReader {
   Status Number(std::string_view field, size_t width, int64_t* value) {
     constexpr size_t kMostDigits = 9;
     const PatternToken* const next = TokenAt(pattern_);
-    int next_width = 0;
-    const bool fixed =
-        !free_width_ && next != nullptr &&
-        (next->field == TimeField::kFraction || next->field == TimeField::kOffsetMinutes ||
-         NumberOf(next->field, Moment{{1, 1, 1, 0, 0, 0, 0}, 0, {1, 1, 1}, 1}, &next_width) >= 0);
+    const bool fixed = !free_width_ && next != nullptr &&
+                       (next->field == TimeField::kFraction ||
+                        next->field == TimeField::kOffsetMinutes || IsPlainNumber(next->field));
     digits_ = 0;
     while (digits_ < text_.size() && IsDigit(text_[digits_]) && !(fixed && digits_ == width))
       ++digits_;

@@ -5,6 +5,7 @@
 #include "base/snowflake.h"
 #include "live/live_session.h"
 #include "live/sight.h"
+#include "shard/shard_map.h"
 
 namespace kalamdb::live {
 

@@ -11,6 +11,7 @@
 #include "sql/build.h"
 #include "sql/expr_children.h"
 #include "sql/tree_walk.h"
+#include "types/convert.h"
 #include "types/type_marks.h"
 
 namespace kalamdb::postgres {
