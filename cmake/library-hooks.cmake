@@ -2,10 +2,11 @@
 # docs/dependencies.md has the versions.
 
 # ---- RocksDB
-# rocksdb::TableCache::Get goes through src/storage/last_level_filter.cc.
+# rocksdb::TableCache::Get goes through src/storage/file_search.cc, which calls rocksdb::GetContext::SaveValue.
 string(CONCAT table_cache_get _ZN7rocksdb10TableCache3GetERKNS_11ReadOptionsERKNS_21InternalKeyComparatorE
        RKNS_12FileMetaDataERKNS_5SliceEPNS_10GetContextERKSt10shared_ptrIKNS_14SliceTransformEEPNS_13HistogramImplEbim)
-target_compile_definitions(kdb_storage PRIVATE KDB_TABLE_CACHE_GET="${table_cache_get}")
+set(save_value _ZN7rocksdb10GetContext9SaveValueERKNS_17ParsedInternalKeyERKNS_5SliceEPbPNS_9CleanableE)
+target_compile_definitions(kdb_storage PRIVATE KDB_TABLE_CACHE_GET="${table_cache_get}" KDB_SAVE_VALUE="${save_value}")
 target_link_options(kdb_storage INTERFACE -Wl,--wrap=${table_cache_get})
 # rocksdb::crc32c::Extend goes through src/storage/crc32c.cc.
 set(crc32c _ZN7rocksdb6crc32c6ExtendEjPKcm)

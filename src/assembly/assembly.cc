@@ -27,6 +27,7 @@ struct Assembly::Impl final : shard::CommitObserver {
   void Stop();
   void WaitForHungStore();
   void RecordStatsIfDue(int64_t now);
+  void MergeRowFilesIfDue();
   void ShedCaches();
   void OnApplied(const shard::CommitRecord& record) override { data.OnApplied(record); }
   void OnDecided(const shard::DueWork& due,
@@ -48,6 +49,7 @@ struct Assembly::Impl final : shard::CommitObserver {
   // dba.stats is written while the server works, not while it is idle: snapshots of idleness would
   // be its only activity.
   int64_t next_stats_micros = 0;
+  std::weak_ptr<const bool> merge_of_row_files;  // its task owns it
 };
 
 Status Assembly::Impl::Open(Succession* before) {
@@ -125,6 +127,7 @@ void Assembly::StopForNext(Succession* next) {
   impl_->next = next;
   impl_->Stop();
   impl_->data.store->set_cold_rows(nullptr);
+  impl_->data.store->set_memory_guard(nullptr);
   impl_->data.store->Resume();
   next->store = std::move(impl_->data.store);
   impl_->process.issuer_keys = impl_->services.authenticator->issuers().cache();
@@ -166,10 +169,20 @@ void Assembly::Impl::RecordStatsIfDue(int64_t now) {
   (void)runtime.workers->admin.TryRun("", std::move(record));
 }
 
+// Each node of a cluster has files of its own, so this is no job.
+void Assembly::Impl::MergeRowFilesIfDue() {
+  if (!merge_of_row_files.expired() || !data.store->IsWorthMergingRowFiles()) return;
+  const auto merge = std::make_shared<const bool>();
+  merge_of_row_files = merge;
+  (void)runtime.workers->jobs.TryRun(
+      "row files", [this, merge] { data.store->MergeRowFiles(&runtime.stopping); });
+}
+
 bool Assembly::Tick() {
   Impl& s = *impl_;
   const int64_t now = s.runtime.clock.MonotonicMicros();
   s.RecordStatsIfDue(now);
+  s.MergeRowFilesIfDue();
   s.sql.engine->cache().Trim(now, false);
   const bool analytics_open = s.sql.analytics != nullptr && s.sql.analytics->ReleaseIfIdle(now) > 0;
   // A thread that ends brings back pages of code that BecomeQuiet has given away.

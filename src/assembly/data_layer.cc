@@ -123,6 +123,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   store = std::move(kept);
   const bool changes_role = store != nullptr;
   if (!changes_role) KDB_RETURN_IF_ERROR(OpenFiles());
+  store->set_memory_guard(runtime_.memory_guard.get());
   CleanTemporary(data.Path(storage::part::kTemporary), changes_role);
   if (runtime_.node != nullptr) KDB_RETURN_IF_ERROR(runtime_.node->Open(store.get()));
   catalog =

@@ -20,7 +20,7 @@ uint8_t ByteReader::Byte() {
   return ok_ ? static_cast<uint8_t>(b[0]) : 0;
 }
 
-uint64_t ByteReader::Varint() {
+uint64_t ByteReader::LongVarint() {
   uint64_t v = 0;
   for (int shift = 0; shift < 64; shift += 7) {
     uint8_t b = Byte();
@@ -30,16 +30,6 @@ uint64_t ByteReader::Varint() {
   }
   ok_ = false;
   return 0;
-}
-
-std::string_view ByteReader::Bytes(size_t n) {
-  if (!ok_ || n > rest_.size()) {
-    ok_ = false;
-    return {};
-  }
-  std::string_view b = rest_.substr(0, n);
-  rest_.remove_prefix(n);
-  return b;
 }
 
 std::string_view ByteReader::LengthPrefixed() { return Bytes(Varint()); }

@@ -70,8 +70,17 @@ class ByteReader {
   // For a value that the caller refuses: from now on the reader is not ok().
   void Fail() { ok_ = false; }
   uint8_t Byte();
-  uint64_t Varint();
-  std::string_view Bytes(size_t n);
+  uint64_t Varint() {
+    if (!ok_ || rest_.empty() || static_cast<uint8_t>(rest_[0]) >= 0x80) return LongVarint();
+    return static_cast<uint8_t>(Bytes(1)[0]);
+  }
+  std::string_view Bytes(size_t n) {
+    ok_ = ok_ && n <= rest_.size();
+    if (!ok_) return {};
+    const std::string_view bytes(rest_.data(), n);
+    rest_.remove_prefix(n);
+    return bytes;
+  }
   std::string_view LengthPrefixed();
   template <typename T>
   T Fixed() {
@@ -80,6 +89,8 @@ class ByteReader {
   }
 
  private:
+  uint64_t LongVarint();
+
   std::string_view rest_;
   bool ok_ = true;
 };

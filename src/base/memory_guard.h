@@ -17,7 +17,9 @@ class MemoryGuard {
  public:
   enum class Room : uint8_t {
     kPlenty,
-    kEnough,  // new sessions and subscriptions are refused: they stay, and would crowd out statements
+    // Writes wait for flushes. New sessions and subscriptions are refused: they stay, and would
+    // crowd out statements.
+    kEnough,
     kLittle,  // statements that may take much are refused
     kNone     // all statements are refused
   };
@@ -51,6 +53,10 @@ class MemoryGuard {
   // Whether new sessions and subscriptions are refused. `guard` is null without a budget.
   static bool IsShort(MemoryGuard* guard, const Clock& clock) {
     return guard != nullptr && guard->Check(clock.MonotonicMicros()) != Room::kPlenty;
+  }
+  // The same as of the last Check; it costs nothing.
+  [[nodiscard]] bool was_short() const {
+    return room_.load(std::memory_order_relaxed) != Room::kPlenty;
   }
   static Status Refusal() {
     return {ErrorCode::kUnavailable,

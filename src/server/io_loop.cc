@@ -157,7 +157,10 @@ void IoLoop::Run() {
 
 void IoLoop::Turn() {
   poller_.AnnounceWait();
-  HoldingAnswers([this] { poller_.Wait(MillisToWait()); });
+  HoldingAnswers([this] {
+    poller_.Wait(MillisToWait());
+    GatherAnswers();
+  });
   ContinueReading();
   ContinueHandshake();
   if (woken_.load()) Drain();
@@ -172,6 +175,17 @@ void IoLoop::Turn() {
     FlushDirty();
   }
   ReleaseClosed();
+}
+
+// Each burst of answers may have to wake a client. So under load the loop also serves the requests
+// that have arrived meanwhile. It does not wait for any, and a lone answer leaves at once.
+void IoLoop::GatherAnswers() {
+  constexpr int kMostLooks = 4;
+  size_t held = 1;
+  for (int looks = 0; looks < kMostLooks && held_count_ > held; ++looks) {
+    held = held_count_;
+    poller_.Wait(0);
+  }
 }
 
 void IoLoop::HoldAnswers(Stream* stream) {

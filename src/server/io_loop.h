@@ -132,6 +132,7 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   bool CloseOldest(std::initializer_list<DeadlineClass> classes);
   void Run();
   void Turn();
+  void GatherAnswers();
   // Runs a posted call and catches its exceptions.
   template <typename Step>
   void Guard(const Step& step);

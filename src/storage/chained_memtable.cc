@@ -23,15 +23,10 @@ namespace {
 
 using rocksdb::MemTableRep;
 
-// RocksDB's interface passes two types that its installed headers only name.
-static_assert(
-    ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8,
-    "check SoughtEntry, AllocatorOf and the functions that the linker wraps against this version");
-// A LookupKey begins with a pointer to its key in the form of an entry.
-const char* SoughtEntry(const rocksdb::LookupKey& key) {
-  return *reinterpret_cast<const char* const*>(&key);
-}
-// Allocator is the only base of Arena.
+static_assert(ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8,
+              "check SoughtEntry, AllocatorOf, the private types in file_search.cc and the "
+              "functions that the linker wraps against this version");
+// Allocator is the only base of Arena. RocksDB's installed headers only name both.
 rocksdb::Allocator* AllocatorOf(rocksdb::Arena* arena) {
   return reinterpret_cast<rocksdb::Allocator*>(arena);
 }
@@ -45,14 +40,11 @@ struct Link {
 };
 using Chain = std::atomic<const Link*>;
 
-// All that is placed here consists of pointers. An arena does not align what it gives.
-constexpr size_t kAlignment = alignof(void*);
-constexpr size_t kChainRoom = sizeof(Chain) + kAlignment - 1;
-void* Aligned(const char* at) {
-  return const_cast<char*>(at) + (-reinterpret_cast<uintptr_t>(at) & (kAlignment - 1));
-}
+constexpr size_t kChainRoom = sizeof(Chain) + kArenaAlignment - 1;
 
-Chain* ChainOf(const MemtableEntry& head) { return static_cast<Chain*>(Aligned(head.end())); }
+Chain* ChainOf(const MemtableEntry& head) {
+  return static_cast<Chain*>(AlignedInArena(head.end()));
+}
 
 // Null: no amendment is chained to this entry of the skip list.
 const Link* NewestLink(const char* listed) {
@@ -195,8 +187,8 @@ class ChainedMemtable final : public MemTableRep {
 
   void* AllocateAligned(size_t bytes) {
     char* room = nullptr;
-    MemTableRep::Allocate(bytes + kAlignment - 1, &room);
-    return Aligned(room);
+    MemTableRep::Allocate(bytes + kArenaAlignment - 1, &room);
+    return AlignedInArena(room);
   }
   void MakeSlots() {
     const size_t count = std::max<size_t>(1, hash_bytes_ / sizeof(Slot));

@@ -14,10 +14,10 @@
 #include "base/exception_status.h"
 #include "storage/block.h"
 #include "storage/checkpoint.h"
+#include "storage/file_search.h"
 #include "storage/format_file.h"
 #include "storage/hot_store_impl.h"
 #include "storage/kept_directory.h"
-#include "storage/last_level_filter.h"
 #include "storage/log_scan.h"
 #include "storage/manifest_guard.h"
 #include "storage/read_failures.h"
@@ -160,7 +160,9 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   rocksdb::DBOptions db_options = MakeDbOptions(options);
   ledger = std::make_shared<LogLedger>(GuardManifests(db_options.env->GetFileSystem(), path), path,
                                        health.get());
-  env = rocksdb::NewCompositeEnv(KeepDirectoryOpen(ledger, path));
+  point_reader =
+      std::make_shared<PointReader>(KeepDirectoryOpen(ledger, path), path, IndexBytes(options));
+  env = rocksdb::NewCompositeEnv(point_reader);
   db_options.env = env.get();
   db_options.listeners.push_back(health);
   rocksdb::FileLock* lock = nullptr;
@@ -247,6 +249,8 @@ Result<bool> HotStore::Get(Family family, std::string_view key, const Snapshot* 
   if (impl_->keys.Find(family, key, moment, value)) return true;
   rocksdb::ReadOptions read;
   if (snapshot != nullptr) read.snapshot = snapshot->impl_->snapshot;
+  // The block cache adds little for a value that the key cache keeps.
+  const PointReadScope scope(keep == Keep::kYes ? impl_->point_reader.get() : nullptr);
   const rocksdb::Status s = impl_->db->Get(read, from, ToSlice(key), value);
   if (family == Family::kRows) NoteLookUp(s.ok());
   if (s.IsNotFound()) return false;
@@ -293,6 +297,8 @@ void HotStore::AwaitAnnouncement() const {
   impl_->announcement_ended.wait(lock, [&] { return impl_->unannounced != first; });
 }
 
+void HotStore::set_memory_guard(const MemoryGuard* guard) { impl_->memory_guard = guard; }
+
 DeadRanges& HotStore::dead_ranges() const { return impl_->dead_ranges; }
 
 Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<void()>& announce) {
@@ -307,7 +313,8 @@ Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<v
     if (impl_->health->stopped()) return stopped();
     lock.lock();
   }
-  impl_->flusher->WaitForRoom();
+  const MemoryGuard* const guard = impl_->memory_guard;
+  impl_->flusher->WaitForRoom(guard != nullptr && guard->was_short());
   if (impl_->health->stopped() && !impl_->RecoverIfDue()) return stopped();
   if (!impl_->AddFamilyFor(batch) && !(impl_->Recover() && impl_->AddFamilyFor(batch)))
     return stopped();
@@ -411,6 +418,7 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
   using Properties = rocksdb::DB::Properties;
   std::vector<std::pair<std::string, uint64_t>> stats;
   stats.emplace_back("rocksdb_memtable_bytes", MemtableBytes());
+  stats.emplace_back("rocksdb_log_buffer_bytes", impl_->ledger->buffer_bytes());
   stats.emplace_back("rocksdb_block_cache_capacity_bytes", impl_->cache->GetCapacity());
   stats.emplace_back("rocksdb_block_cache_bytes", impl_->cache->GetUsage());
   stats.emplace_back("rocksdb_block_cache_pinned_bytes", impl_->cache->GetPinnedUsage());
@@ -435,6 +443,8 @@ std::vector<std::pair<std::string, uint64_t>> HotStore::Stats() const {
   stats.emplace_back("key_cache_entries", keys.entries);
   stats.emplace_back("key_cache_hits", keys.hits);
   stats.emplace_back("key_cache_misses", keys.misses);
+  stats.emplace_back("point_reader_bytes", impl_->point_reader->memory_bytes());
+  stats.emplace_back("point_reader_hits", impl_->point_reader->hits());
   stats.emplace_back("known_dead_ranges", impl_->dead_ranges.size());
   static constexpr std::pair<Family, const char*> kKeys[] = {
       {Family::kMeta, "rocksdb_meta_keys"},

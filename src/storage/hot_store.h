@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/logging.h"
+#include "base/memory_guard.h"
 #include "base/status.h"
 #include "base/stop_token.h"
 #include "storage/cold_rows.h"
@@ -132,6 +133,8 @@ class HotStore {
   // Sets the object that completes cold rows for ReadView; Get and iterators return only their
   // headers. Set it before the first cold row is written. May be null.
   void set_cold_rows(ColdRows* cold) { cold_ = cold; }
+  // While `guard` is short of memory, writes wait until all full memtables are in files. May be null.
+  void set_memory_guard(const MemoryGuard* guard);
   // As ColdRows::Has.
   Result<bool> HasColdRows(const Snapshot* snapshot, std::string_view scope) const {
     return cold_ != nullptr ? cold_->Has(snapshot, scope) : Result<bool>(false);
@@ -170,6 +173,11 @@ class HotStore {
   [[nodiscard]] bool IsWorthFlushing() const;
   // Keeps such early flushes from piling up files (small_files.h). Blocks.
   void MergeSmallFiles();
+  // Whether rows with ascending keys have left many files of one memtable each. It looks only once
+  // after each flush of rows, so a merge that fails or gains nothing is not repeated without end.
+  bool IsWorthMergingRowFiles();
+  // Blocks for up to some seconds, or until `stopped` is set.
+  void MergeRowFiles(std::atomic<bool>* stopped);
   void ClearKeyCache();
   // Drops the cached blocks that are not in use, and the heap memory that the thread that writes
   // files keeps; for the quiet step. Blocks.

@@ -18,6 +18,8 @@
 #include "storage/key_cache.h"
 #include "storage/log_ledger.h"
 #include "storage/memtable_flusher.h"
+#include "storage/point_reader.h"
+#include "storage/small_files.h"
 #include "storage/store_health.h"
 
 namespace kalamdb::storage {
@@ -38,6 +40,7 @@ struct HotStore::Impl {
   std::chrono::milliseconds recovery_pause{0};
   std::shared_ptr<StoreHealth> health;
   std::shared_ptr<LogLedger> ledger;
+  std::shared_ptr<PointReader> point_reader;
   std::unique_ptr<rocksdb::Env> env;
   std::shared_ptr<rocksdb::Cache> cache;
   std::unique_ptr<rocksdb::DB> db;
@@ -48,6 +51,8 @@ struct HotStore::Impl {
   std::optional<MemtableFlusher> flusher;  // while the store is open
   DeadRanges dead_ranges;
   KeyCache keys;
+  std::atomic<const MemoryGuard*> memory_guard{nullptr};
+  std::atomic<uint64_t> flushed_at_last_look{0};  // of IsWorthMergingRowFiles
   // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
   static constexpr uint64_t kAllAnnounced = UINT64_MAX;
   std::atomic<uint64_t> unannounced{kAllAnnounced};
@@ -55,7 +60,11 @@ struct HotStore::Impl {
   std::mutex announcement_mutex;
   std::condition_variable announcement_ended;
 
-  explicit Impl(const StoreOptions& options) : keys(options.key_cache_bytes) {}
+  // The point reader's part of the memory for reads by key.
+  static size_t IndexBytes(const StoreOptions& options) { return options.key_cache_bytes / 4; }
+
+  explicit Impl(const StoreOptions& options)
+      : keys(options.key_cache_bytes - IndexBytes(options)) {}
   ~Impl() {
     if (db == nullptr) return;
     families.Close(db.get());
@@ -98,6 +107,9 @@ struct HotStore::Impl {
   // Deletes files that hold nothing but keys of the range.
   Status DropFiles(const KeyRange& range);
   Status Compact(const KeyRange& range, std::atomic<bool>* stopped);
+  [[nodiscard]] std::vector<KeyRange> SmallFiles(Family family, const MergeRule& rule) const;
+  // False: it failed or was stopped.
+  bool Merge(const std::vector<KeyRange>& runs, std::atomic<bool>* stopped);
   [[nodiscard]] uint64_t Sum(const std::string& property) const {
     uint64_t value = 0;
     return db->GetAggregatedIntProperty(property, &value) ? value : 0;

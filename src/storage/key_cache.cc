@@ -8,6 +8,8 @@
 #include <cstring>
 #include <new>
 #include <random>
+#include <utility>
+#include <vector>
 
 namespace kalamdb::storage {
 namespace {
@@ -17,6 +19,7 @@ constexpr size_t kMostRingBytes = UINT32_MAX;  // places in it have 32 bits
 // The index takes up to 21 bytes for an entry. With entries of this size, it needs no more than the
 // quarter of the capacity that the ring leaves.
 constexpr size_t kLeastEntryBytes = 64;
+constexpr size_t kRefusedKeys = 16 << 10;
 constexpr size_t kKeyStripes = 4096, kTableStripes = 64;
 
 struct CachedValue {
@@ -93,6 +96,15 @@ class KeyCache::Entries {
     return std::max(written_[hash % kKeyStripes], range_deleted_[TableStripe(key)]);
   }
 
+  // A full cache takes a key only if that key was offered a short while ago too. May throw
+  // std::bad_alloc.
+  bool Admits(uint32_t hash) {
+    if (size_ < owner_->ring_bytes_ || live_bytes_ <= size_ / 8 * 7) return true;
+    refused_.resize(kRefusedKeys);
+    const auto tag = static_cast<uint16_t>(hash >> 16);
+    return std::exchange(refused_[hash % kRefusedKeys], tag) == tag;
+  }
+
   // Replaces any entry with this hash. May throw std::bad_alloc; the cache then has no such entry.
   void Add(uint32_t hash, Family family, std::string_view key, uint64_t since,
            std::string_view value) {
@@ -136,7 +148,8 @@ class KeyCache::Entries {
 
   [[nodiscard]] size_t size() const { return places_.size(); }
   [[nodiscard]] size_t memory_bytes() const {
-    return sizeof *this + touched_bytes_ + places_.bucket_count() * (2 * sizeof(uint32_t) + 1);
+    return sizeof *this + touched_bytes_ + refused_.size() * sizeof(uint16_t) +
+           places_.bucket_count() * (2 * sizeof(uint32_t) + 1);
   }
 
  private:
@@ -180,6 +193,8 @@ class KeyCache::Entries {
   // The last batch that wrote a key of the stripe, or deleted a range there.
   std::array<uint64_t, kKeyStripes> written_{};
   std::array<uint64_t, kTableStripes> range_deleted_;
+  // For each slot, more bits of the hash of the key that Admits saw last.
+  std::vector<uint16_t> refused_;
 };
 
 KeyCache::KeyCache(size_t capacity_bytes)
@@ -215,6 +230,7 @@ void KeyCache::Add(Family family, std::string_view key, uint64_t moment,
   try {
     if (entries_ == nullptr) entries_ = std::make_unique<Entries>(this, last_batch_);
     empty_.store(false, std::memory_order_relaxed);
+    if (!entries_->Admits(hash)) return;
     const uint64_t since = entries_->LastChange(hash, key);
     if (since <= moment) entries_->Add(hash, family, key, since, value);
   } catch (const std::bad_alloc&) {

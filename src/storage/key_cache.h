@@ -10,7 +10,8 @@
 //      Batches leave their number on one of a few thousand stripes of keys for that.
 //
 // Entries lie one behind the other in a ring, and a new one overwrites the oldest. The ring grows
-// only while more than half of it is in use.
+// only while more than half of it is in use. Once it is full, it takes a key only when that is read
+// again, so that keys which are read once push out nothing.
 //
 //   entry   16 bytes   since, the sizes, the family
 //           key, value, unused bytes

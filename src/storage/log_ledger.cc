@@ -7,6 +7,7 @@
 
 #include "storage/log_padding.h"
 #include "storage/log_scan.h"
+#include "storage/numbered_files.h"
 
 namespace kalamdb::storage {
 namespace {
@@ -17,20 +18,8 @@ using rocksdb::IOStatus;
 
 constexpr std::string_view kLedgerTitle = "kalamdb-logs";
 constexpr char kLedgerName[] = "/WAL_LEDGER";
+constexpr std::string_view kLogExtension = ".log";
 constexpr size_t kMaxLedgerBytes = 64 << 10;
-
-// The number of a write-ahead log of `directory`, 0 for every other file.
-uint64_t LogNumber(std::string_view path, std::string_view directory) {
-  const size_t slash = path.rfind('/');
-  if (slash != std::string_view::npos && path.substr(0, slash) != directory)
-    return 0;  // of a checkpoint
-  path.remove_prefix(slash + 1);
-  if (!path.ends_with(".log")) return 0;
-  path.remove_suffix(4);
-  uint64_t number = 0;
-  const auto [end, error] = std::from_chars(path.data(), path.data() + path.size(), number);
-  return error == std::errc() && end == path.data() + path.size() ? number : 0;
-}
 
 Status ReadError(const std::string& path, const IOStatus& s) {
   return StorageError(fmt::format("read '{}': {}", path, s.ToString()));
@@ -54,6 +43,7 @@ class NoFile final : public rocksdb::FSWritableFile {
 struct LogLedger::Log {
   std::atomic<uint64_t> written{0};
   std::atomic<uint64_t> synced{0};
+  std::atomic<size_t> longest_append{0};
   // A write or a sync failed. Nothing can follow: what is there may end within a record, and Linux
   // forgets the pages of a failed sync, so that a later one that succeeds says nothing about them.
   std::atomic<bool> failed{false};
@@ -120,6 +110,7 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
     const IOStatus s = append();
     if (!s.ok()) return Fail(s);
     log_->written += data.size();
+    if (data.size() > log_->longest_append) log_->longest_append = data.size();
     padding_.Extend(log_->written);
     return s;
   }
@@ -150,13 +141,13 @@ class LogLedger::LogFile final : public rocksdb::FSWritableFileOwnerWrapper {
 };
 
 std::string LogLedger::PathOf(uint64_t number) const {
-  return fmt::format("{}/{:06}.log", directory_, number);
+  return fmt::format("{}/{:06}{}", directory_, number, kLogExtension);
 }
 
 IOStatus LogLedger::NewWritableFile(const std::string& path, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSWritableFile>* result,
                                     IODebugContext* dbg) {
-  const uint64_t number = LogNumber(path, directory_);
+  const uint64_t number = FileNumber(path, directory_, kLogExtension);
   if (number == 0) return target()->NewWritableFile(path, options, result, dbg);
   std::lock_guard lock(mutex_);
   std::unique_ptr<rocksdb::FSWritableFile> file;
@@ -204,6 +195,11 @@ std::map<std::string, uint64_t> LogLedger::Logs() {
   return logs;
 }
 
+size_t LogLedger::buffer_bytes() {
+  std::lock_guard lock(mutex_);
+  return newest_ == nullptr ? 0 : newest_->log().longest_append.load();
+}
+
 bool LogLedger::NewestFailed() {
   std::lock_guard lock(mutex_);
   return newest_ != nullptr && newest_->log().failed;
@@ -216,7 +212,7 @@ void LogLedger::GiveUpWrite() {
 
 IOStatus LogLedger::DeleteFile(const std::string& path, const IOOptions& options,
                                IODebugContext* dbg) {
-  if (const uint64_t number = LogNumber(path, directory_); number != 0) {
+  if (const uint64_t number = FileNumber(path, directory_, kLogExtension); number != 0) {
     std::lock_guard lock(mutex_);
     if (auto log = logs_.extract(number); !log.empty()) {
       IOStatus s = WriteLedger();
@@ -357,7 +353,7 @@ Status LogLedger::CheckAndTrim(Logger* logger) {
   if (!s.ok()) return ReadError(directory_, s);
   std::lock_guard lock(mutex_);
   for (const std::string& name : names) {
-    const uint64_t number = LogNumber(name, directory_);
+    const uint64_t number = FileNumber(name, directory_, kLogExtension);
     if (number == 0) continue;
     // A log that the ledger does not name is older than the ledger, or was never used.
     auto log = std::make_shared<Log>();

@@ -49,6 +49,8 @@ class LogLedger final : public rocksdb::FileSystemWrapper {
   void GiveUpWrite();
   // The name of each log, with a leading slash, and the offset at which its records end.
   std::map<std::string, uint64_t> Logs();
+  // How much of RocksDB's buffer for the newest log has been used.
+  size_t buffer_bytes();
   // Whether the newest log has failed and accepts no more writes.
   bool NewestFailed();
   // A new log may follow a failed one only during recovery: what is in memory goes to files, and

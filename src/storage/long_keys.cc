@@ -17,7 +17,7 @@ class LongKeyPartitioner final : public rocksdb::SstPartitioner {
 
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
     // A file ends when its keys have kMostBytes beyond the first kShortKeyBytes of each.
-    constexpr size_t kShortKeyBytes = 256, kMostBytes = 2 << 20;
+    constexpr size_t kMostBytes = 2 << 20;
     const uint64_t file_bytes = request.current_output_file_size;
     if (file_bytes < std::exchange(file_bytes_, file_bytes)) bytes_ = 0;  // a new file has begun
     bytes_ += std::max(request.current_user_key->size(), kShortKeyBytes) - kShortKeyBytes;

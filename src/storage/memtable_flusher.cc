@@ -22,14 +22,14 @@ uint64_t MemtableFlusher::FullMemtables(rocksdb::ColumnFamilyHandle* family) con
   return full;
 }
 
-void MemtableFlusher::WaitForRoom() {
+void MemtableFlusher::WaitForRoom(bool memory_is_short) {
   while (health_->flushes_due() && !health_->stopped() && !stopping_) {
     const StoreHealth::Events seen = health_->events();
     health_->set_flushes_due(false);
     uint64_t full = 0;
     for (auto* family : families_.All()) full = std::max(full, FullMemtables(family));
     if (full != 0) health_->set_flushes_due(true);
-    if (full <= kMaxFullMemtables) return;
+    if (full <= (memory_is_short ? 0 : kMaxFullMemtables)) return;
     health_->WaitForEvent(seen, kFlushLook);
   }
 }

@@ -25,7 +25,7 @@ class MemtableFlusher {
   Status Flush();
   // Call it before each write. It blocks while too much data waits to be flushed. RocksDB would
   // wait for ever behind a flush that failed. One caller at a time.
-  void WaitForRoom();
+  void WaitForRoom(bool memory_is_short);
   // Returns true if the store accepts writes again; no trace of a failed write is left then. No
   // other thread may write during the call.
   bool Recover() noexcept;

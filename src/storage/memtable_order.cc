@@ -4,6 +4,7 @@
 
 #include "base/bytes.h"
 #include "storage/chained_memtable.h"
+#include "storage/filtered_memtable.h"
 #include "storage/memtable_entry.h"
 
 namespace kalamdb::storage {
@@ -23,7 +24,7 @@ class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
 
  private:
   static int Compare(const rocksdb::Slice& a, const rocksdb::Slice& b) {
-    const size_t common = std::min(a.size(), b.size()) - MemtableEntry::kTrailerBytes;
+    const size_t common = std::min(a.size(), b.size()) - InternalKey::kTrailerBytes;
     for (size_t at = 0; at < common; at += 8) {
       // The last word may reach into the trailer. A difference there does not count.
       const uint64_t x = LoadBigEndian64(a.data() + at), y = LoadBigEndian64(b.data() + at);
@@ -39,7 +40,7 @@ class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
 
 class OrderedSkipLists final : public rocksdb::SkipListFactory {
  public:
-  explicit OrderedSkipLists(size_t hash_bytes) : hash_bytes_(hash_bytes) {}
+  explicit OrderedSkipLists(MemtableExtras extras) : extras_(extras) {}
 
   bool IsInsertConcurrentlySupported() const override { return false; }
   bool CanHandleDuplicatedKey() const override { return false; }
@@ -50,19 +51,23 @@ class OrderedSkipLists final : public rocksdb::SkipListFactory {
                                           rocksdb::Logger* log) override {
     std::unique_ptr<rocksdb::MemTableRep> list(
         SkipListFactory::CreateMemTableRep(order_, allocator, prefixes, log));
-    if (hash_bytes_ == 0) return list.release();
-    return NewChainedMemtable(std::move(list), order_, allocator, hash_bytes_).release();
+    if (extras_.hash_bytes != 0) {
+      list = NewChainedMemtable(std::move(list), order_, allocator, extras_.hash_bytes);
+    } else if (extras_.filter_bytes != 0) {
+      list = NewFilteredMemtable(std::move(list), allocator, extras_.filter_bytes);
+    }
+    return list.release();
   }
 
  private:
-  const size_t hash_bytes_;
+  const MemtableExtras extras_;
   EntryOrder order_;  // RocksDB keeps the factory as long as its memtables
 };
 
 }  // namespace
 
-std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(size_t hash_bytes) {
-  return std::make_shared<OrderedSkipLists>(hash_bytes);
+std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(MemtableExtras extras) {
+  return std::make_shared<OrderedSkipLists>(extras);
 }
 
 }  // namespace kalamdb::storage

@@ -9,8 +9,13 @@
 
 namespace kalamdb::storage {
 
+// What a memtable has beside its skip list: at most one of these.
+struct MemtableExtras {
+  size_t hash_bytes = 0;    // storage/chained_memtable.h, for a family that takes amendments
+  size_t filter_bytes = 0;  // storage/filtered_memtable.h
+};
+
 // Only for column families with the default comparator, and for one writer at a time.
-// `hash_bytes`: for storage/chained_memtable.h; 0 for a family that takes no amendments.
-std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(size_t hash_bytes);
+std::shared_ptr<rocksdb::MemTableRepFactory> NewMemtableFactory(MemtableExtras extras);
 
 }  // namespace kalamdb::storage

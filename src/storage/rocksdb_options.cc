@@ -172,7 +172,9 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
                                                const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::ColumnFamilyOptions cf;
   cf.write_buffer_size = options.write_buffer_bytes[static_cast<int>(family)];
-  cf.memtable_factory = NewMemtableFactory(TakesBlocks(family) ? cf.write_buffer_size / 16 : 0);
+  cf.memtable_factory = NewMemtableFactory(
+      {.hash_bytes = TakesBlocks(family) ? cf.write_buffer_size / 16 : 0,
+       .filter_bytes = family == Family::kRows ? cf.write_buffer_size / 128 : 0});
   // HotStore lets writes wait much earlier. RocksDB refuses a flush while it stops writes itself.
   cf.max_write_buffer_number = 64;
   cf.level0_stop_writes_trigger = 1 << 20;
@@ -198,7 +200,9 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   // Index entries share their prefixes instead of being compressed: they stay small in the cache.
   table.index_block_restart_interval = 8;
   table.enable_index_compression = false;
+  // table_format.h reads this form.
   table.format_version = 5;
+  table.checksum = rocksdb::kXXH3;
   table.block_size = 4 << 10;
   if (family == Family::kSeqs) {
     // A look-up through an index searches every file of level 0, for no filter can tell it which

@@ -1,20 +1,25 @@
 #include "storage/small_files.h"
 
 #include <algorithm>
-#include <utility>
+
+#include "storage/long_keys.h"
 
 namespace kalamdb::storage {
 namespace {
 
-constexpr uint64_t kSmallFileBytes = 256 << 10;
-constexpr size_t kLeastFilesOfRun = 8;
 // Of all runs together.
-constexpr uint64_t kMostBytesOfRuns = 4 << 20;
 constexpr size_t kMostFilesOfRuns = 256;
 
-bool OtherLevelsOverlap(const rocksdb::ColumnFamilyMetaData& family, int own, const FileRun& run) {
+bool IsSmall(const rocksdb::SstFileMetaData& file, const MergeRule& rule) {
+  const bool has_long_keys =
+      std::max(file.smallestkey.size(), file.largestkey.size()) > kShortKeyBytes;
+  return file.size < rule.small_file_bytes && (rule.with_long_keys || !has_long_keys);
+}
+
+bool OtherLevelsOverlap(const rocksdb::ColumnFamilyMetaData& family, int own,
+                        const std::string& first_key, const std::string& last_key) {
   const auto overlaps = [&](const rocksdb::SstFileMetaData& file) {
-    return file.smallestkey <= run.last_key && run.first_key <= file.largestkey;
+    return file.smallestkey <= last_key && first_key <= file.largestkey;
   };
   return std::ranges::any_of(family.levels, [&](const rocksdb::LevelMetaData& level) {
     return level.level != own && std::ranges::any_of(level.files, overlaps);
@@ -23,7 +28,8 @@ bool OtherLevelsOverlap(const rocksdb::ColumnFamilyMetaData& family, int own, co
 
 }  // namespace
 
-std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family) {
+std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family,
+                                      const MergeRule& rule) {
   std::vector<FileRun> runs;
   uint64_t all_bytes = 0;
   size_t all_files = 0;
@@ -33,14 +39,16 @@ std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& famil
       uint64_t bytes = 0;
       for (end = first; end < level.files.size(); bytes += level.files[end++].size) {
         const bool is_full =
-            all_bytes + bytes >= kMostBytesOfRuns || all_files + end - first >= kMostFilesOfRuns;
+            all_bytes + bytes >= rule.most_bytes || all_files + end - first >= kMostFilesOfRuns;
         const rocksdb::SstFileMetaData& file = level.files[end];
-        if (is_full || file.size >= kSmallFileBytes || file.being_compacted) break;
+        if (is_full || !IsSmall(file, rule) || file.being_compacted ||
+            OtherLevelsOverlap(family, level.level, level.files[first].smallestkey,
+                               file.largestkey)) {
+          break;
+        }
       }
-      if (end - first < kLeastFilesOfRun) continue;
-      FileRun run{level.files[first].smallestkey, level.files[end - 1].largestkey};
-      if (OtherLevelsOverlap(family, level.level, run)) continue;
-      runs.push_back(std::move(run));
+      if (end - first < rule.least_files) continue;
+      runs.push_back({level.files[first].smallestkey, level.files[end - 1].largestkey});
       all_bytes += bytes;
       all_files += end - first;
     }

@@ -1,8 +1,8 @@
 // Finds small table files that are worth merging. Internal to this room.
 //
-// A flush before an erasure, or when the server becomes idle, writes a small file. If its keys lie
-// between those of other files, RocksDB moves it down unchanged and never merges it. Each such file
-// would cost a descriptor and memory for good.
+// If the keys of a flushed memtable lie between those of other files, RocksDB moves its file down
+// unchanged and never merges it. Each such file would cost a descriptor and memory for good. Once
+// there are more than may be open, most point reads would open one.
 #pragma once
 
 #include <rocksdb/metadata.h>
@@ -16,8 +16,22 @@ struct FileRun {
   std::string first_key, last_key;
 };
 
-// Long runs of small neighbours, a few MiB together. No file of another level has keys within a run,
-// so its compaction rewrites nothing else.
-std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family);
+struct MergeRule {
+  uint64_t small_file_bytes;
+  // A compaction keeps the files of long keys small (long_keys.h), so they would be merged again and
+  // again.
+  bool with_long_keys;
+  size_t least_files;   // of one run
+  uint64_t most_bytes;  // of all runs together
+};
+// A flush before an erasure, or when the server becomes idle, writes a tiny file.
+inline constexpr MergeRule kTinyFiles{256 << 10, true, 8, 4 << 20};
+// A table whose keys ascend gets a file for each memtable.
+inline constexpr MergeRule kFilesOfMemtables{3 << 20, false, 8, 64 << 20};
+
+// Long runs of small neighbours. No file of another level has keys within a run, so its compaction
+// rewrites nothing else.
+std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family,
+                                      const MergeRule& rule);
 
 }  // namespace kalamdb::storage

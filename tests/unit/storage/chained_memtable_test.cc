@@ -31,7 +31,7 @@ struct MergingStore {
     options.create_if_missing = true;
     options.allow_concurrent_memtable_write = false;
     options.merge_operator = std::make_shared<Concatenation>();
-    if (hash_bytes != 0) options.memtable_factory = NewMemtableFactory(hash_bytes);
+    if (hash_bytes != 0) options.memtable_factory = NewMemtableFactory({.hash_bytes = hash_bytes});
     rocksdb::DB* opened = nullptr;
     EXPECT_TRUE(rocksdb::DB::Open(options, directory.path(), &opened).ok());
     db.reset(opened);

@@ -65,7 +65,10 @@ TEST(KeyCache, ItStaysWithinItsCapacityAndKeepsTheNewestEntries) {
   for (const size_t bytes : {1U, 100U, 2000U}) {
     KeyCache cache(kCapacity);
     const std::string value(bytes, 'v');
-    for (size_t i = 0; i < kAdded; ++i) cache.Add(Family::kRows, CachedKey(1, i), 0, value);
+    for (size_t i = 0; i < 2 * kAdded; ++i) {
+      const std::string key = CachedKey(1, i / 2);  // each is read twice
+      if (Cached(&cache, key, 0) == "none") cache.Add(Family::kRows, key, 0, value);
+    }
     EXPECT_LE(cache.stats().bytes, kCapacity);
     EXPECT_GT(cache.stats().bytes, kCapacity / 2);
     EXPECT_EQ(Cached(&cache, CachedKey(1, 0), 0), "none");
@@ -73,6 +76,15 @@ TEST(KeyCache, ItStaysWithinItsCapacityAndKeepsTheNewestEntries) {
     cache.Clear();
     EXPECT_EQ(cache.stats().bytes, 0U);
   }
+}
+
+TEST(KeyCache, KeysThatAreReadOncePushNothingOutOfAFullCache) {
+  KeyCache cache(1 << 20);
+  for (size_t i = 0; i < 50'000; ++i) cache.Add(Family::kRows, CachedKey(1, i), 0, "row");
+  EXPECT_EQ(Cached(&cache, CachedKey(1, 1000), 0), "row");
+  EXPECT_EQ(Cached(&cache, CachedKey(1, 49'999), 0), "none");
+  cache.Add(Family::kRows, CachedKey(1, 49'999), 0, "row");
+  EXPECT_EQ(Cached(&cache, CachedKey(1, 49'999), 0), "row");
 }
 
 TEST(KeyCache, AFewKeysThatKeepChangingTakeLittleMemory) {
