@@ -93,8 +93,11 @@ system::SystemSources SqlLayer::MakeSystemSources() {
     add("statements", "at_work", runtime_.statement_memory->taken());
     add("requests", "bodies", runtime_.request_memory->taken());
     if (const HttpServer* server = runtime_.serving.load(); server != nullptr) {
-      add("requests", "connections", server->stats().connection_bytes);
+      const ServerStats stats = server->stats();
+      add("requests", "connections", stats.connection_bytes);
+      add("postgres", "sessions", stats.session_bytes);
     }
+    add("history", "files", data_.storages->memory_bytes());
     add("topics", "consumers", services_.broker->memory_bytes());
     add("writes", "queue", data_.executor->stats().queued_bytes);
     if (runtime_.node != nullptr) add("cluster", "log", runtime_.node->memory_bytes());

@@ -71,7 +71,8 @@ Status StartWithHeapProfiles(char** argv) {
 ProfiledHeapUse ReadProfiledHeapUse() {
   uint64_t epoch = 1;
   (void)Set(FindControl(), "epoch", &epoch, sizeof epoch);  // refreshes the figures
-  return {ReadSize("stats.allocated"), ReadSize("stats.resident")};
+  return {ReadSize("stats.allocated"), ReadSize("stats.active"), ReadSize("stats.resident"),
+          ReadSize("stats.retained")};
 }
 
 void PurgeProfiledHeap() { (void)Set(FindControl(), "arena.0.purge", nullptr, 0); }

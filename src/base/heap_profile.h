@@ -17,7 +17,7 @@ bool HasHeapProfiles();
 
 // --- only in a process that was started with jemalloc; any thread
 struct ProfiledHeapUse {
-  uint64_t allocated = 0, resident = 0;  // bytes
+  uint64_t allocated = 0, active = 0, resident = 0, retained = 0;  // bytes
 };
 ProfiledHeapUse ReadProfiledHeapUse();
 // Gives the free pages of that allocator back to the system.

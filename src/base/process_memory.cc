@@ -204,15 +204,24 @@ MemoryMap ReadMemoryMap() {
   return map;
 }
 
-HeapUse ReadHeapUse() {
+HeapUse ReadHeapUse(const MemoryMap& map) {
   if (HasHeapProfiles()) {
     const ProfiledHeapUse use = ReadProfiledHeapUse();
-    return {use.allocated, 0, use.resident - std::min(use.allocated, use.resident)};
+    return {.allocated = use.allocated,
+            .free = use.resident - std::min(use.allocated, use.resident),
+            .active = use.active,
+            .resident = use.resident,
+            .retained = use.retained};
   }
   const struct mallinfo2 info = mallinfo2();
   const SmallHeap::Use small = small_heap.use();
-  return {info.uordblks + small.allocated, info.hblkhd,
-          info.fordblks + small.resident - small.allocated};
+  const uint64_t addresses = info.uordblks + info.fordblks + small.resident;
+  return {.allocated = info.uordblks + small.allocated,
+          .mapped = info.hblkhd,
+          .free = info.fordblks + small.resident - small.allocated,
+          .active = info.uordblks + small.resident + info.hblkhd,
+          .resident = map.heap + info.hblkhd,
+          .retained = addresses - std::min(addresses, map.heap)};
 }
 
 uint64_t ReadAnonymousBytes() {

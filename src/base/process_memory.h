@@ -30,8 +30,12 @@ struct HeapUse {
   uint64_t allocated = 0;  // of the heap
   uint64_t mapped = 0;     // large pieces beside it
   uint64_t free = 0;       // addresses of the heap that nobody has; few of them need be resident
+  // Of heap and large pieces together.
+  uint64_t active = 0;  // pages that hold objects; malloc tells only the bytes of its objects
+  uint64_t resident = 0;
+  uint64_t retained = 0;  // free addresses without pages
 };
-HeapUse ReadHeapUse();
+HeapUse ReadHeapUse(const MemoryMap& map);
 // anonymous_bytes without what is in swap: a few microseconds, so it suits frequent checks. 0 when
 // the system does not tell.
 uint64_t ReadAnonymousBytes();

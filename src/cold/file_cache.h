@@ -23,7 +23,7 @@ using LocalFile = std::shared_ptr<const std::string>;
 // Thread-safe. Outlives the files that it gave out.
 class FileCache {
  public:
-  // Each takes some 250 bytes of memory. Files in use may be more.
+  // Files in use may be more.
   static constexpr size_t kMostFiles = 8192;
 
   // Takes over what an earlier run left in `directory`, when it is first used.
@@ -48,8 +48,15 @@ class FileCache {
   Status RemoveAll(const std::string& directory);
   // All files that nobody reads or fetches, and the directories that become empty.
   Status RemoveUnread();
+  // An estimate, of the list of files.
+  size_t memory_bytes() {
+    const std::lock_guard lock(mutex_);
+    return entries_.size() * kEntryBytes;
+  }
 
  private:
+  static constexpr size_t kEntryBytes = 250;  // with a name of usual length
+
   struct Entry {
     uint64_t bytes = 0;
     uint64_t copy = 0;  // tells this copy from earlier copies of the file

@@ -146,6 +146,12 @@ Result<LocalFile> Storages::Fetch(const Segment& segment, const StopToken* stop)
   return file;
 }
 
+size_t Storages::memory_bytes() {
+  const size_t copies = cache_.memory_bytes();
+  const std::lock_guard lock(mutex_);
+  return copies + checked_.bytes();
+}
+
 void Storages::CheckAgain(const Segment& segment) {
   std::lock_guard lock(mutex_);
   checked_.Remove(CacheName(segment.storage_id, segment.path));

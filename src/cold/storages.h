@@ -106,6 +106,8 @@ class Storages {
   Status DropUnreadCopies() { return cache_.RemoveUnread(); }
   // Deletes the files that an earlier run had begun to write for object stores.
   void DropUnfinishedCopies() { cache_.RemoveUnfinished(); }
+  // Of the lists of checked files and of local copies.
+  size_t memory_bytes();
   // kStorage if the storage has files, and its directory is empty. New files would be hidden
   // when the real directory is mounted again, and deleted ones would come back.
   [[nodiscard]] Status CheckMounted(const catalog::StorageInfo& storage) const;

@@ -223,6 +223,17 @@ std::string Jobs::FindOpen(const std::function<bool(const JobRecord&)>& matches)
   return {};
 }
 
+size_t Jobs::memory_bytes() const {
+  const std::lock_guard lock(impl_->mutex);
+  size_t bytes = 0;
+  for (const auto& [order, entry] : impl_->open) {
+    const JobRecord& job = entry->record;
+    bytes += sizeof *entry + order.size() + job.parameters.size() + job.idempotency_key.size() +
+             job.progress.size() + job.message.size() + job.trace.size();
+  }
+  return bytes;
+}
+
 Result<JobCounts> Jobs::Count() const {
   JobCounts counts;
   KDB_RETURN_IF_ERROR(impl_->book.CountFinished(&counts));

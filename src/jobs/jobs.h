@@ -127,6 +127,8 @@ class Jobs {
   // there is none. `matches` must not call this object.
   std::string FindOpen(const std::function<bool(const JobRecord&)>& matches) const;
   [[nodiscard]] Result<JobCounts> Count() const;
+  // Of the records of open jobs. What a job takes while it runs is not counted.
+  [[nodiscard]] size_t memory_bytes() const;
 
   // The time that was asked for has come. Does not block.
   void OnTimer();

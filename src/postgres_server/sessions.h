@@ -33,6 +33,7 @@ class PostgresSessions final : public SessionPort,
   // --- SessionPort
   void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded) override;
   [[nodiscard]] size_t size() const override { return size_.load(std::memory_order_relaxed); }
+  [[nodiscard]] uint64_t memory_bytes() const override { return memory_->taken(); }
   void OnRightsChanged(std::string_view user) override;
 
   // Sets account->memory. Nothing: there are `most` sessions, or the account has its part of them.

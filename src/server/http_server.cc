@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <future>
+
 #include "server/file_budget.h"
 #include "server/http_connection.h"
 #include "server/io_loop.h"
@@ -287,6 +289,7 @@ ServerStats HttpServer::stats() const {
   s.connection_bytes =
       (s.connections - std::min(s.connections, s.websockets)) * sizeof(HttpConnection) +
       s.websockets * sizeof(WsConnection);
+  if (c.deps.postgres != nullptr) s.session_bytes = c.deps.postgres->memory_bytes();
   return s;
 }
 
@@ -295,7 +298,14 @@ void HttpServer::ReleaseMemory() {
   impl_->context.sql_limiter.Trim(now);
   impl_->context.auth_limiter.Trim(now);
   impl_->context.guard.Trim(now);
-  for (const auto& loop : impl_->loops) loop->Post([l = loop.get()] { l->ReleaseMemory(); });
+  // The last owner breaks the promise, which ends the wait.
+  auto released = std::make_shared<std::promise<void>>();
+  const std::future<void> all_released = released->get_future();
+  for (const auto& loop : impl_->loops)
+    loop->Post([l = loop.get(), released] { l->ReleaseMemory(); });
+  released.reset();
+  constexpr std::chrono::milliseconds kPatience{50};
+  all_released.wait_for(kPatience);
 }
 
 }  // namespace kalamdb::server

@@ -74,6 +74,7 @@ struct ServerStats {
   int64_t certificate_expires_seconds = 0;  // Unix time; 0: there is none
   LatencyHistogram::Counts live_delays;     // see IoLoop::live_delays
   size_t connection_bytes = 0;  // of connections themselves, without what they are about to send
+  size_t session_bytes = 0;     // SessionPort::memory_bytes
 };
 
 class HttpServer {
@@ -97,7 +98,8 @@ class HttpServer {
   [[nodiscard]] uint16_t port() const;
   live::Loop* loop(int index);
   [[nodiscard]] ServerStats stats() const;
-  // Gives back what idle connections and empty tables hold; the quiet step.
+  // Gives back what idle connections and empty tables hold; the quiet step. It waits briefly for the
+  // I/O threads, so that the caller can return their pages to the system.
   void ReleaseMemory();
 
  private:

@@ -22,6 +22,8 @@ class SessionPort {
                      bool crowded) = 0;
   // The sessions that have logged in. They share one limit with WebSockets.
   [[nodiscard]] virtual size_t size() const = 0;
+  // Of what the sessions keep: prepared statements, portals and their rows.
+  [[nodiscard]] virtual uint64_t memory_bytes() const = 0;
   // Ends the sessions that the account no longer admits. Does not wait.
   virtual void OnRightsChanged(std::string_view user) = 0;
 };
