@@ -150,7 +150,8 @@ class Server(Address):
     """
 
     def __init__(self, extra=GENEROUS, env=None, directory=None, limits="", bcrypt_cost=4, under=(), options=(), tls=TLS,
-                 host="127.0.0.1", performance="", top=""):
+                 host="127.0.0.1", performance="", top="", binaries=BINARIES):
+        self.binaries = binaries
         self.directory = directory or tempfile.mkdtemp(prefix="kalamdb-test-")
         self.own_directory = directory is None
         super().__init__(free_port(), host=host)
@@ -181,7 +182,7 @@ class Server(Address):
         os.mkfifo(ready)
         fd = os.open(ready, os.O_RDWR | os.O_NONBLOCK)
         env = {**{k: v for k, v in os.environ.items() if k not in OF_TESTS}, "KALAMDB_ROOT_PASSWORD": PASSWORD, **self.env}
-        self.process = subprocess.Popen(self.under + [os.path.join(BINARIES, "kalamdb-server"), "--ready-file", ready,
+        self.process = subprocess.Popen(self.under + [os.path.join(self.binaries, "kalamdb-server"), "--ready-file", ready,
                                                       *self.options, self.config],
                                         env=env, stderr=subprocess.PIPE, text=True, cwd=self.directory)
         try:

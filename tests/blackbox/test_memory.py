@@ -1,18 +1,24 @@
 """What the server takes of memory, in short forms of the loads that docs/benchmarks.md has: each test prints its figure."""
+import contextlib
+import glob
+import http.client
 import json
-import os
-import socket
 import time
 import unittest
 
+import psycopg2
+
 from clusters import Cluster
-from kalamdb import GENEROUS, PASSWORD, Server
-from wsloop import raise_file_limit
+from kalamdb import GENEROUS, PASSWORD, Server, free_port, sized
+from wsloop import Loop, Socket, raise_file_limit
 
 WAITS = True
 MIB = 1 << 20
-ROWS = int(os.environ.get("MEMORY_ROWS", "200000"))
+ROWS = sized(200_000, 1_000_000)
 DISCONNECTS = TABLES = 10_000
+WITH_POSTGRES = "[postgres]\nport = %d\n"
+# Every I/O thread has a stack, and their number follows the machine.
+ONE_LOOP = {"KALAMDB_SERVER_WORKERS": "1"}
 
 
 def status(server, *names):
@@ -36,10 +42,35 @@ def settled(server, most, figure="RssAnon", seconds=60):
             return last
 
 
+def wakeups(server):
+    count = 0
+    for path in glob.glob("/proc/%d/task/*/status" % server.process.pid):
+        with open(path) as f:
+            count += sum(int(line.split()[1]) for line in f if line.startswith("voluntary_ctxt_switches"))
+    return count
+
+
 def fill(client, rows, table="m.rows"):
     for first in range(0, rows, 1000):
         client.sql("INSERT INTO %s (id, room, body) VALUES " % table +
                    ", ".join("(%d, 'room-%d', 'a message of ordinary length, number %d')" % (i, i % 31, i) for i in range(first, first + 1000)))
+
+
+class Subscriber:
+    """One connection with one subscription."""
+
+    def __init__(self, loop, port, token):
+        self.ready = False
+        self.socket = Socket(loop, port, token, self)
+
+    def on_open(self):
+        self.socket.send({"type": "subscribe", "subscription": {"id": "s", "sql": "SELECT * FROM m.silent WHERE room = 'room-1'"}})
+
+    def on_message(self, message):
+        self.ready |= message["type"] == "subscription_ack"
+
+    def on_closed(self, _):
+        pass
 
 
 class MemoryTest(unittest.TestCase):
@@ -52,6 +83,16 @@ class MemoryTest(unittest.TestCase):
         root.sql("CREATE TABLE m.rows (id BIGINT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED')")
         return server, root
 
+    def subscribe(self, server, root, count):
+        root.sql("CREATE TABLE IF NOT EXISTS m.silent (id BIGINT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED')")
+        raise_file_limit(2 * count + 500)
+        loop, subscribers = Loop(), []
+        for _ in range(count):
+            subscribers.append(Subscriber(loop, server.port, root.token))
+            self.addCleanup(subscribers[-1].socket.socket.close)
+            loop.until(lambda: subscribers[-1].ready, 60, "the subscription")
+        return subscribers
+
     def say(self, what, figure, most):
         print("       %s: %.2f MiB (at most %.1f)" % (what, figure, most))
         self.assertLessEqual(figure, most, what)
@@ -59,11 +100,15 @@ class MemoryTest(unittest.TestCase):
 
 class TestMemory(MemoryTest):
     def test_a_fresh_server(self):
-        # Every I/O thread has a stack, and their number follows the machine.
-        with Server(env={"KALAMDB_SERVER_WORKERS": "1"}) as server:
-            # Which pages of the program are resident depends on how they lie in the page cache.
-            self.say("resident when fresh", settled(server, 6, "VmRSS"), 6)
-            self.say("of it anonymous", settled(server, 1.7), 1.7)
+        with Server(GENEROUS + WITH_POSTGRES % free_port(), env=ONE_LOOP) as server:
+            self.say("anonymous memory when fresh", settled(server, 1.7), 1.7)
+            self.say("resident", settled(server, 4, "VmRSS"), 4)
+            # The timer of RocksDB would wake a thread every ten seconds. The first period may hold the last quiet step.
+            counts = [wakeups(server)]
+            while len(counts) < 4 and len(set(counts)) == len(counts):
+                time.sleep(11)
+                counts.append(wakeups(server))
+            self.assertEqual(counts[-1] - counts[-2], 0, "wake-ups in 11 seconds")
 
     def test_empty_tables(self):
         server, root = self.start()
@@ -75,7 +120,8 @@ class TestMemory(MemoryTest):
 
     def test_at_rest_after_work(self):
         server, root = self.start()
-        self.say("resident at rest", settled(server, 6, "VmRSS"), 6)
+        resident = settled(server, 4, "VmRSS")
+        self.say("resident at rest", resident, 4)
         self.say("of it anonymous", status(server, "RssAnon")[0], 1.9)
         before = status(server, "RssAnon")[0]
         fill(root, ROWS)
@@ -83,11 +129,10 @@ class TestMemory(MemoryTest):
         self.say("peak of %d inserted rows" % ROWS, peak, 32)
         root.sql("SELECT room, COUNT(*) FROM m.rows GROUP BY room")
         root.sql("STORAGE FLUSH TABLE m.rows")
-        raise_file_limit(DISCONNECTS + 500)
-        sockets = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(DISCONNECTS)]
-        for s in sockets:
-            s.close()
-        self.say("more at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
+        for subscriber in self.subscribe(server, root, DISCONNECTS):
+            subscriber.socket.abort()
+        self.say("more anonymous memory at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
+        self.say("more resident", settled(server, resident + 2, "VmRSS") - resident, 2)
 
     def test_the_nodes_of_a_cluster_at_rest_after_work(self):
         with Cluster(3) as cluster:
@@ -101,17 +146,16 @@ class TestMemory(MemoryTest):
         fill(root, ROWS)
         time.sleep(1)
         before = anonymous(server)
-        body = json.dumps({"sql": "SELECT * FROM m.rows"})
-        s = socket.create_connection(("127.0.0.1", server.port))
-        s.sendall(("POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer %s\r\nContent-Type: application/json\r\n"
-                   "Content-Length: %d\r\n\r\n%s" % (root.token, len(body), body)).encode())
-        most = received = 0
-        for _ in range(100):
-            received += len(s.recv(20000))
+        connection = http.client.HTTPConnection("127.0.0.1", server.port)
+        self.addCleanup(connection.close)
+        connection.request("POST", "/v1/api/sql", json.dumps({"sql": "SELECT * FROM m.rows"}),
+                           {"Authorization": "Bearer " + root.token, "Content-Type": "application/json"})
+        answer, pieces, most = connection.getresponse(), [], 0
+        while piece := answer.read(50_000):  # 5 MB a second: far less than the server makes
+            pieces.append(piece)
             most = max(most, anonymous(server) - before)
             time.sleep(0.01)
-        s.close()
-        self.assertGreater(received, 100_000)
+        self.assertEqual(len(json.loads(b"".join(pieces))["results"][0]["rows"]), ROWS)
         self.say("more for a slow client of %d rows" % ROWS, most, 8)
 
     def test_rows_that_are_read_by_key_are_kept_until_the_server_is_quiet(self):
@@ -127,6 +171,15 @@ class TestMemory(MemoryTest):
         settled(server, 6, "VmRSS")
         self.assertEqual(kept(), 0)
 
+    def test_the_report_has_the_sessions_of_postgresql(self):
+        port = free_port()
+        _, root = self.start(WITH_POSTGRES % port)
+        with contextlib.closing(psycopg2.connect(host="127.0.0.1", port=port, user="root", password=PASSWORD, dbname="kalam")) as session:
+            kept = lambda: int(root.value("SELECT bytes FROM system.memory WHERE subsystem = 'postgres'"))  # noqa: E731
+            before = kept()
+            session.cursor().execute("PREPARE p AS SELECT '%s'" % ("x" * 100_000))
+            self.assertGreater(kept() - before, 100_000)
+
     def test_the_report_explains_the_process(self):
         server, root = self.start()
         fill(root, 20000)
@@ -138,6 +191,11 @@ class TestMemory(MemoryTest):
         self.assertLess(abs(report["unexplained"]), 6 * MIB)
         rows = {(row[0], row[1]): int(row[2]) for row in root.rows("SELECT subsystem, part, bytes FROM system.memory")}
         self.assertGreater(rows["storage", "memtables"], MIB)
+        self.assertGreater(rows["storage", "log"], 50_000)
+        self.assertEqual({(of["name"], part["name"]) for of in report["parts"] for part in of["parts"]}, {key for key in rows if key[0] != "process"})
+        self.assertEqual(rows["process", "sum"], sum(figure for key, figure in rows.items() if key[0] != "process"))
+        self.assertEqual({key[1] for key in rows if key[1].startswith("allocator_")}, {"allocator_" + name for name in report["allocator"]})
+        self.assertLessEqual(report["allocator"]["allocated"], report["allocator"]["active"])
         root.sql("CREATE USER 'ann' WITH PASSWORD '%s' ROLE user" % PASSWORD)
         ask = lambda **headers: server.request("GET", "/metrics/memory", headers=headers)[0]  # noqa: E731
         self.assertEqual(ask(Authorization="Bearer " + server.login("ann").token), 403)

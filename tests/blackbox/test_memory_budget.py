@@ -1,4 +1,4 @@
-"""[memory] budget under all kinds of load at once. MEMORY_SECONDS: for how long (12)."""
+"""[memory] budget under all kinds of load at once. bench/budget.py has the loads of the benchmarks."""
 import contextlib
 import glob
 import json
@@ -11,7 +11,7 @@ import unittest
 
 import uploads
 from consumers import Consumer, TopicError
-from kalamdb import PASSWORD, Live, SqlError
+from kalamdb import PASSWORD, Live, SqlError, sized
 from test_history import flush
 from test_jobs import wait_for
 from test_memory import MemoryTest, anonymous, fill, status
@@ -19,7 +19,7 @@ from wsloop import raise_file_limit
 
 MEASURES = True
 
-SECONDS = int(os.environ.get("MEMORY_SECONDS", "12"))
+SECONDS = sized(12, 600)
 BUDGET = 32
 WITH_BUDGET = "[memory]\nbudget = \"%dMiB\"\n" % BUDGET
 WORDS = " ".join("w%d" % i for i in range(128))
