@@ -9,6 +9,7 @@ import statistics
 
 from harness import ROOT, Server, commit, kload, mib, options, save, table, thousands
 
+TABLE = "CREATE TABLE bench.message (id INT PRIMARY KEY, owner TEXT, room TEXT, data TEXT)"
 INSERT = ('{"sql": "INSERT INTO bench.message (id, owner, room, data) VALUES ($1, $2, $3, $4)", '
           '"params": [{i}, "user-7", "room-1", "a message {i}"]}')
 READ = '{"sql": "SELECT id, owner, room, data FROM bench.message WHERE id = $1", "params": [{i}]}'
@@ -19,7 +20,7 @@ def one_round(phases):
     server = Server()
     try:
         server.login()
-        server.sql("CREATE NAMESPACE bench; CREATE TABLE bench.message (id INT PRIMARY KEY, owner TEXT, room TEXT, data TEXT)")
+        server.sql("CREATE NAMESPACE bench; " + TABLE)
         return [kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-t", server.token, "-c", 16, "-n", count, *more)
                 for _, count, *more in phases], server.memory()[0]
     finally:
@@ -34,11 +35,11 @@ def main():
     rounds, memory = zip(*(one_round(phases) for _ in range(given.rounds)))
     rows = []
     for (name, count, *_), runs in zip(phases, zip(*rounds)):
-        rate, p50, p99 = (statistics.median(run[key] for run in runs) for key in ("per_second", "p50_ms", "p99_ms"))
-        rows.append([name % thousands(count), "%.2f s" % (count / rate), thousands(rate), "%.2f ms" % p50, "%.2f ms" % p99])
+        rate, *latencies = (statistics.median(run[key] for run in runs) for key in ("per_second", "p50_ms", "p95_ms", "p99_ms"))
+        rows.append([name % thousands(count), "%.2f s" % (count / rate), thousands(rate), *("%.2f ms" % ms for ms in latencies)])
     text = ("# Chat messages\n\n`bench/chat.py`, %s, commit %s, %d cores. One request a row, 16 in flight, inserts synced, default caches; medians of %d rounds.\n\n"
             "%s\n\nRSS right after the load: %s.\n" % (datetime.date.today(), commit(), os.cpu_count(), given.rounds,
-                                                       table(["phase", "time", "per second", "p50", "p99"], rows), mib(statistics.median(memory))))
+                                                       table(["phase", "time", "per second", "p50", "p95", "p99"], rows), mib(statistics.median(memory))))
     print(text)
     if not given.only_print:
         save({os.path.join(ROOT, "docs", "benchmarks-chat.md"): text})

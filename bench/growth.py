@@ -27,15 +27,17 @@ TABLES = (0, 1_000, 10_000)
 BATCH = 5000
 IN_FLIGHT = 16
 STARTS = 5
+INSERT_BODY = json.dumps({"sql": "INSERT INTO bench.mine (body) VALUES ($1)", "params": ["a message of ordinary length"]})
 
 
 def tokens_file(server):
     return os.path.join(server.directory, "tokens")
 
 
-def token_of(user, now):
+def token_of(user):
     """As a login gives it, without bcrypt."""
     encode = lambda data: base64.urlsafe_b64encode(data).rstrip(b"=")  # noqa: E731
+    now = int(time.time())
     claims = {"iss": "kalamdb", "sub": user, "role": "user", "token_type": "access", "iat": now, "exp": now + 86_400}
     text = b".".join(encode(json.dumps(part).encode()) for part in ({"typ": "JWT", "alg": "HS256"}, claims))
     return (text + b"." + encode(hmac.digest(JWT_SECRET.encode(), text, "sha256"))).decode()
@@ -47,31 +49,32 @@ def fill_users(server, users):
     for first in range(0, users, 500):
         server.sql("; ".join("CREATE USER 'u%d' WITH OAUTH '{\"provider\":\"https://bench.test\",\"subject\":\"%d\"}' ROLE user" % (i, i)
                              for i in range(first, min(first + 500, users))))
-    now = int(time.time())
     with open(tokens_file(server), "w") as f:
-        f.writelines(token_of("u%d" % i, now) + "\n" for i in range(users))
+        f.writelines(token_of("u%d" % i) + "\n" for i in range(users))
 
 
-def fill(server, name, rows):
+def fill(server, name, rows, batch=BATCH):
     server.sql("CREATE TABLE %s (id BIGINT PRIMARY KEY, owner TEXT, body TEXT) WITH (TYPE = 'SHARED')" % name)
-    for first in range(0, rows, BATCH):
+    for first in range(0, rows, batch):
         server.sql("INSERT INTO %s (id, owner, body) VALUES " % name + ", ".join(
-            "(%d, 'user-%d', 'a message of ordinary length')" % (i, i % 97) for i in range(first, min(first + BATCH, rows))))
+            "(%d, 'user-%d', 'a message of ordinary length')" % (i, i % 97) for i in range(first, min(first + batch, rows))))
 
 
 def rate(server, body, n, among, seed, *who):
     return kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-c", IN_FLIGHT, "-n", n, *who,
-                 "-b", json.dumps(body).replace('"{i}"', "{i}"), "--random", 0, among, "--seed", seed)["per_second"]
+                 "-b", body, "--random", 0, among, "--seed", seed)["per_second"]
 
 
 def insert(server, users, n, seed):
-    return rate(server, {"sql": "INSERT INTO bench.mine (body) VALUES ($1)", "params": ["a message of ordinary length"]}, n, users, seed,
-                "--tokens", tokens_file(server))
+    return rate(server, INSERT_BODY, n, users, seed, "--tokens", tokens_file(server))
+
+
+def read_body(rows):
+    return '{"sql": "SELECT id, owner, body FROM bench.rows_%d WHERE id = $1", "params": [{i}]}' % rows
 
 
 def read(server, rows, n, seed):
-    return rate(server, {"sql": "SELECT id, owner, body FROM bench.rows_%d WHERE id = $1" % rows, "params": ["{i}"]}, n, rows, seed,
-                "-t", server.token)
+    return rate(server, read_body(rows), n, rows, seed, "-t", server.token)
 
 
 def compare(server, measure, sizes, n, rounds):
@@ -86,20 +89,30 @@ def compare(server, measure, sizes, n, rounds):
             for size, of in rates.items()}
 
 
+def create_tables(server, begin, end):
+    for first in range(begin, end, 250):
+        server.sql("; ".join("CREATE TABLE many.t%d (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'USER')" % i for i in range(first, first + 250)))
+
+
+def first_answer(server):
+    """Starts the server. Milliseconds until it has answered a query of a table."""
+    begin = time.perf_counter()
+    server.start()
+    server.sql("SELECT * FROM bench.first")
+    return (time.perf_counter() - begin) * 1000
+
+
 def starts(server, sizes):
     """Milliseconds to the first answer, on data that is there."""
     found, made = {}, 0
     for size in sizes:
-        while made < size:
-            server.sql("; ".join("CREATE TABLE many.t%d (id BIGINT PRIMARY KEY, body TEXT) WITH (TYPE = 'USER')" % i
-                                 for i in range(made, made + 250)))
-            made += 250
+        create_tables(server, made, size)
+        made = size
         taken = []
         for _ in range(STARTS):
             server.disconnect()
             server.end()
-            server.start()
-            taken.append(server.start_ms)
+            taken.append(first_answer(server))
         found["%s tables" % thousands(size)] = statistics.median(taken)
     return found
 
@@ -118,8 +131,7 @@ def start_after_kill(server, write, rows):
         server.disconnect()
         server.end(signal.SIGKILL)
         logs.append(sum(map(os.path.getsize, glob.glob(server.directory + "/data/rocksdb/*.log"))) / 2**20)
-        server.start()
-        taken.append(server.start_ms)
+        taken.append(first_answer(server))
     return {"a kill, with %.0f MiB of log" % statistics.median(logs): statistics.median(taken)}
 
 
@@ -127,7 +139,7 @@ def measure(rounds, scale):
     server = Server(extra="[execution]\nmax_write_bytes = %d\nmemory_limit = %d\n" % (256 << 20, 256 << 20))
     try:
         server.login()
-        server.sql("CREATE NAMESPACE bench; CREATE NAMESPACE many")
+        server.sql("CREATE NAMESPACE bench; CREATE NAMESPACE many; CREATE TABLE bench.first (id INT PRIMARY KEY)")
         start = starts(server, [n // scale // 250 * 250 for n in TABLES])
         start.update(start_after_kill(server, fill, 50_000))
         users, rows = ([n // scale for n in sizes] for sizes in (USERS, ROWS))

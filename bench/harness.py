@@ -201,9 +201,10 @@ class Bare:
         self.process.wait()
 
 
-def kload(*args):
+def kload(*args, refusals=False):
+    """`refusals`: answers with an error are only counted."""
     r = subprocess.run([binary("bench", "kload"), *map(str, args)], capture_output=True, text=True)
-    if r.returncode != 0:
+    if r.returncode != 0 and not (refusals and r.stdout):
         sys.exit("kload %s: %s" % (" ".join(map(str, args))[:200], r.stderr or r.stdout))
     return json.loads(r.stdout.splitlines()[-1])
 

@@ -1,14 +1,9 @@
 #!/usr/bin/python3
-"""What history costs: flushing, aggregates over Parquet against DuckDB on the same files, single cold rows.
+"""What history costs: flushing, the memory of a large aggregate, single cold rows. bench/analytics.py has the speed of aggregates.
 
   history.py [--rows 1000000] [--users 10000] [--parts scan,point,users]
-
-DuckDB itself is asked in this process, through the same library that the server uses: others are compiled differently, which
-alone makes up to a fifth.
 """
 import argparse
-import ctypes
-import glob
 import os
 import random
 import statistics
@@ -17,29 +12,10 @@ import threading
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "tests", "blackbox"))
-from kalamdb import BINARIES, GENEROUS, Server  # noqa: E402
+from kalamdb import GENEROUS, Server  # noqa: E402
 from test_jobs import ended, job_of  # noqa: E402
 
 CONFIG = GENEROUS + "[flush]\nmax_segments = 0\n"
-QUERIES = ["SELECT g, COUNT(*), SUM(id) FROM {t} GROUP BY g ORDER BY g", "SELECT SUM(id) FROM {t}"]
-
-
-class DuckDb:
-    """The library without a server, with the server's threads and memory."""
-
-    def __init__(self):
-        self.library = ctypes.CDLL(os.path.join(BINARIES, "libduckdb.so"))
-        config, database, self.connection, error = ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_void_p(), ctypes.c_char_p()
-        self.library.duckdb_create_config(ctypes.byref(config))
-        for name, value in ((b"threads", b"2"), (b"memory_limit", b"112MiB")):
-            self.library.duckdb_set_config(config, name, value)
-        assert self.library.duckdb_open_ext(None, ctypes.byref(database), config, ctypes.byref(error)) == 0, error.value
-        assert self.library.duckdb_connect(database, ctypes.byref(self.connection)) == 0
-
-    def run(self, sql):
-        result = ctypes.create_string_buffer(64)  # a duckdb_result has 48 bytes
-        assert self.library.duckdb_query(self.connection, sql.encode(), result) == 0, sql
-        self.library.duckdb_destroy_result(result)
 
 
 def flush(client, table):
@@ -71,26 +47,6 @@ def scans(server, root, rows):
     loaded = time.perf_counter()
     flush(root, "default.big")
     print("%d rows: inserted in %.1f s, flushed in %.1f s, peak %d MiB" % (rows, loaded - begin, time.perf_counter() - loaded, peak(server)))
-    files = "read_parquet(%r)" % sorted(glob.glob(server.directory + "/data/storage/default/big/*/*.parquet"))
-    duckdb = DuckDb()
-
-    def compare(what, limit):
-        for query in QUERIES:
-            ours, direct = [], []
-            for _ in range(31):  # in turns: the machine is not equally fast all the time
-                ours.append(median(lambda q=query: root.rows(q.format(t="big")), 1))
-                direct.append(median(lambda q=query: duckdb.run(q.format(t=files)), 1))
-            ours, direct = statistics.median(ours), statistics.median(direct)
-            print("  %-34s %-60s %7.1f ms = %.2f times DuckDB's %.1f ms (limit %s)" % (
-                what, query, ours, ours / direct, direct, limit), flush=True)
-
-    compare("all cold", 1.3)
-    fill(root, "big", 10000, rows)
-    compare("10 000 hot rows beside", 2)
-    flush(root, "default.big")
-    root.sql("UPDATE big SET g = g + 1 WHERE id % 1000 = 0")
-    flush(root, "default.big")
-    compare("one in a thousand superseded", 4)
     before = server.memory()[0]
     print("  COUNT(DISTINCT body): %.0f ms" % median(lambda: root.rows("SELECT COUNT(DISTINCT body) FROM big"), 1))
     root.connection.close()

@@ -7,6 +7,12 @@ from harness import Bare, Server, Subscribers, each_bytes, kload, thousands
 
 # The quiet step comes some ten seconds after the last work.
 QUIET_SECONDS = 20
+TABLE = "CREATE TABLE bench.feed (id BIGINT PRIMARY KEY, room TEXT, t BIGINT, body TEXT) WITH (TYPE = 'SHARED')"
+
+
+def insert_body(room):
+    return json.dumps({"sql": "INSERT INTO bench.feed (id, room, t, body) VALUES ($1, '%s', 0, $2)" % room,
+                       "params": ["{i}", "x" * 60]}).replace('"{i}"', "{i}")
 
 
 def subscription(where="", options="null"):
@@ -30,16 +36,13 @@ class LiveBench:
         server = Server()
         server.login()
         server.sql("CREATE NAMESPACE bench")
-        server.sql("CREATE TABLE bench.feed (id BIGINT PRIMARY KEY, room TEXT, t BIGINT, body TEXT) "
-                   "WITH (TYPE = 'SHARED')")
+        server.sql(TABLE)
         return server
 
     def insert(self, server, n, in_flight, room="room-1", rate=0):
         first, self.next_key = self.next_key, self.next_key + n
-        body = json.dumps({"sql": "INSERT INTO bench.feed (id, room, t, body) VALUES ($1, '%s', 0, $2)" % room,
-                           "params": ["{i}", "x" * 60]}).replace('"{i}"', "{i}")
         return kload("http", "127.0.0.1:%d" % server.port, "/v1/api/sql", "-c", in_flight, "-n", n, "-t", server.token,
-                     "-b", body, "--from", first, "--rate", rate)
+                     "-b", insert_body(room), "--from", first, "--rate", rate)
 
     def settle(self, server):
         server.disconnect()

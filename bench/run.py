@@ -5,7 +5,7 @@
 
 Starts servers of its own in temporary directories, with rate limits out of the way and everything else as it comes
 (synced writes included). Throughput is measured in alternating rounds with `bare`, an event loop that answers without
-parsing, and quoted as a share of it too: medians of the rounds. --quick takes less of everything, to try the script;
+parsing, and quoted as a share of it too: medians of the rounds' ratios. --quick takes less of everything, to try the script;
 --print leaves the document alone.
 """
 import datetime
@@ -47,7 +47,7 @@ class Bench:
         wakeups = self.server.wakeups() - before
         self.memory_rows += [("fresh server, idle for 30 s", mib(rss), mib(anonymous)),
                              ("its threads; wake-ups in 10 s", str(self.server.threads()), str(wakeups)),
-                             ("start to the first answer", "%.0f ms" % self.server.start_ms, "")]
+                             ("the very first start, which hashes the password of root", "%.0f ms" % self.server.start_ms, "")]
         self.say("idle: %s, %s anonymous, %d wake-ups in 10 s" % (mib(rss), mib(anonymous), wakeups))
 
     def tables(self):
@@ -115,7 +115,7 @@ class Bench:
             rate = statistics.median(r["per_second"] for r in own)
             p50 = statistics.median(r["p50_ms"] for r in own)
             p99 = statistics.median(r["p99_ms"] for r in own)
-            share = rate / statistics.median(limit)
+            share = statistics.median(r["per_second"] / most for r, most in zip(own, limit))
             self.load_rows.append((name, str(in_flight), thousands(rate), "%.0f %%" % (share * 100), "%.2f ms" % p50,
                                    "%.2f ms" % p99, thousands(statistics.median(limit))))
             self.say("%s, %d in flight: %s/s, %.0f %% of bare" % (name, in_flight, thousands(rate), share * 100))
@@ -140,7 +140,7 @@ class Bench:
 
 
 def main():
-    chosen = options(__doc__, 3)
+    chosen = options(__doc__, 7)
     bench = Bench(chosen.rounds, chosen.quick)
     try:
         bench.idle()

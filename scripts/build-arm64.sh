@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # Builds the server and the shell for arm64 on another machine, into build/arm64, and starts them in an emulator: one query.
-# Needs Debian's g++-aarch64-linux-gnu and qemu-user-static.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+scripts/install.sh arm64
 deps=$PWD/build/deps/arm64
 if [ ! -e "$deps/complete" ]; then
   # The libraries of scripts/packages.txt in their arm64 form, unpacked beside this machine's own: some cannot be installed

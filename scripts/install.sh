@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Installs the Debian packages that are missing. install.sh build | install.sh test (build's and more).
+# Installs the Debian packages that are missing. install.sh build | test | bench | arm64: those of a build, and those of
+# that kind in packages.txt. The benchmarks need those of the tests too.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 want=${1:-build}
 missing=()
 while read -r kind package; do
   case "$kind" in '#'*|'') continue ;; esac
-  [ "$kind" = build ] || [ "$want" = test ] || continue
+  [ "$kind" = build ] || [ "$kind" = "$want" ] || [ "$kind $want" = "test bench" ] || continue
   # A tool that is there under another package's name will do.
   case "$package" in
     npm|cmake|curl) command -v "$package" >/dev/null && continue ;;
