@@ -47,25 +47,37 @@ const sql::Expr* PassedColumn(const sql::Expr& e) {
   return e.else_ == nullptr ? nullptr : PassedColumn(*e.else_);
 }
 
+// The most digits before the point; 0 for what is no exact number.
+int WholeDigits(const sql::Expr& ast, const Fragment& arg) {
+  if (arg.Is(TypeKind::kDecimal)) return arg.type->precision - arg.type->scale;
+  if (const std::optional<int64_t> literal = ast.whole_number())
+    return static_cast<int>(fmt::format_int(*literal).size()) - (*literal <= 0 ? 1 : 0);
+  return arg.Is(TypeKind::kBigInt)     ? 19
+         : arg.Is(TypeKind::kInt)      ? 10
+         : arg.Is(TypeKind::kSmallInt) ? 5
+                                       : 0;
+}
+
 // Whether the operands of a comparison have more digits together than DuckDB's numbers.
-bool TooManyDigits(const std::vector<Fragment>& args) {
+bool TooManyDigits(const std::vector<const sql::Expr*>& asts, const std::vector<Fragment>& args) {
   int whole = 0, fraction = 0;
   bool decimals = false;
-  for (const Fragment& arg : args) {
-    if (!arg.Is(TypeKind::kDecimal)) continue;
+  for (size_t i = 0; i < args.size(); ++i) {
+    whole = std::max(whole, WholeDigits(*asts[i], args[i]));
+    if (!args[i].Is(TypeKind::kDecimal)) continue;
     decimals = true;
-    whole = std::max(whole, arg.type->precision - arg.type->scale);
-    fraction = std::max<int>(fraction, arg.type->scale);
+    fraction = std::max<int>(fraction, args[i].type->scale);
   }
   return decimals && whole + fraction > kMaxDecimalPrecision;
 }
 
 // Whether DuckDB would compare the operands otherwise than the row engine does. It merges two
 // bounds into a BETWEEN, which fails or finds nothing among embeddings.
-bool ComparesOtherwise(std::string_view op, const std::vector<Fragment>& args) {
+bool ComparesOtherwise(std::string_view op, const std::vector<const sql::Expr*>& asts,
+                       const std::vector<Fragment>& args) {
   const auto is_embedding = [](const Fragment& arg) { return arg.Is(TypeKind::kEmbedding); };
   const bool orders = IsOneOf(op, {"<", "<=", ">", ">=", "between"});
-  return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(args);
+  return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(asts, args);
 }
 
 // DuckDB 1.4.4 loses pairs in a join by ranges if one of its conditions compares arrays with NULLs.
@@ -369,7 +381,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
   }
   if (op == "in" && n >= 2) {
     KDB_RETURN_IF_ERROR(Align("=", asts, &args));
-    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     // DuckDB makes a comparison for each element.
     RepeatedOperands operands(e, scope);
     if (IsVolatile(*asts[0])) {
@@ -403,7 +415,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
         args[1].type->kind != args[2].type->kind)
       return WriteEvaluated(op, asts, args);
     KDB_RETURN_IF_ERROR(Align(">=", asts, &args));
-    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     return Fragment::Of(
         NoRangeJoin(fmt::format("({} BETWEEN {} AND {})", args[0].sql, args[1].sql, args[2].sql),
                     args),
@@ -418,7 +430,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
        {"=", "<>", "<", "<=", ">", ">=", "is distinct from", "is not distinct from"}) {
     if (op != comparison) continue;
     KDB_RETURN_IF_ERROR(Align(op, asts, &args));
-    if (ComparesOtherwise(op, args)) return WriteEvaluated(op, asts, args);
+    if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     if (op == "is distinct from") {
       // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
       // others: a column that is null everywhere.

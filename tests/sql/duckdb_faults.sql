@@ -226,3 +226,13 @@ WITH t AS (SELECT i AS id, i % 10 AS k, nullif(i % 7, 0) AS n FROM generate_seri
 SELECT count(*) FROM t x JOIN t y ON x.id >= y.id AND x.id < y.id + 20 AND ARRAY[x.k, x.n] > ARRAY[y.k, y.n]
 ----
 10461
+
+# A DECIMAL with few digits before its point is compared with larger integers.
+statement ok
+CREATE TABLE fine (id INT PRIMARY KEY, n BIGINT, d DECIMAL(38,30)); INSERT INTO fine VALUES (1, 5000000000, 1), (2, 0, 2)
+
+query
+SELECT id, bool_or(d > 1000000000), bool_or(d < n), bool_or(d IN (2, 1000000000)), bool_or(d BETWEEN -1000000000 AND 1) FROM fine GROUP BY id ORDER BY id
+----
+1|false|true|false|true
+2|false|false|true|false
