@@ -327,7 +327,7 @@ void LiveSession::AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding
     counted_ = hub_->CountSessionIn(identity_.user);
     if (!counted_) return End(ws::kTryAgainLater, "Too many connections of this account");
   }
-  ends_seconds_ = check.expires_seconds;
+  ends_seconds_ = static_cast<uint32_t>(std::clamp<int64_t>(check.expires_seconds, 0, UINT32_MAX));
   phase_ = Phase::kAuthenticated;
   frames_.Negotiate(encoding);
   request_.reset();

@@ -173,8 +173,9 @@ class LiveSession final : public Session {
   LoopHub* const hub_;
   FrameWriter frames_;
   Delivery delivery_;
-  std::shared_ptr<LiveSession*> self_;  // for its links; null until the first
-  auth::Identity identity_;
+  std::shared_ptr<LiveSession*> self_;             // for its links; null until the first
+  [[no_unique_address]] auth::Identity identity_;  // ends_seconds_ fits into its padding
+  uint32_t ends_seconds_ = UINT32_MAX;             // with the token, Unix time
   std::array<char, 16> connection_id_;
   std::unique_ptr<SessionRequest> request_;  // until authenticated
   // Set while the session waits for the token's issuer, the cluster, or a worker that binds.
@@ -185,7 +186,6 @@ class LiveSession final : public Session {
   Phase phase_ = Phase::kAnonymous;
   bool counted_ = false;                          // among the sessions of its account
   std::atomic<int64_t> last_activity_millis_{0};  // read by threads that list
-  int64_t ends_seconds_ = INT64_MAX;              // with the token, Unix time
   SubscriptionList subscriptions_;
 };
 

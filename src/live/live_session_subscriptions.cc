@@ -52,7 +52,7 @@ SubscriptionPtr NewSubscription(SubscribeRequest request, Binding binding) {
   }
   s->id = request.id;
   s->sql = std::make_shared<const std::string>(std::move(request.sql));
-  if (request.options) s->options = std::make_unique<SnapshotOptions>(*request.options);
+  if (request.options) s->options = KeepOptions(*request.options);
   return s;
 }
 

@@ -14,17 +14,29 @@ namespace kalamdb::live {
 
 class LiveSession;
 
+// Many clients send `"options": {}`. Their subscriptions share one object.
+inline constexpr SnapshotOptions kEmptyOptions;
+struct FreeOptions {
+  void operator()(const SnapshotOptions* options) const {
+    if (options != &kEmptyOptions) delete options;
+  }
+};
+using KeptOptions = std::unique_ptr<const SnapshotOptions, FreeOptions>;
+inline KeptOptions KeepOptions(const SnapshotOptions& options) {
+  return KeptOptions(options == kEmptyOptions ? &kEmptyOptions : new SnapshotOptions(options));
+}
+
 struct Subscription {
   enum class Kind : uint8_t { kRows, kAnswer };
 
   // False once it was removed or replaced, or its session has closed.
   [[nodiscard]] bool attached() const { return session != nullptr; }
 
-  std::string id;                            // the client's, verbatim
-  SharedBytes sql;                           // as received; equal ones of a shape are one
-  std::unique_ptr<SnapshotOptions> options;  // null: none were given
-  LiveSession* session = nullptr;            // null once removed
-  HeldChanges held;                          // while they may not be sent
+  std::string id;                  // the client's, verbatim
+  SharedBytes sql;                 // as received; equal ones of a shape are one
+  KeptOptions options;             // null: none were given
+  LiveSession* session = nullptr;  // null once removed
+  HeldChanges held;                // while they may not be sent
 
   // For system.live.
   int64_t created_millis = 0;

@@ -31,6 +31,7 @@ struct SnapshotOptions {
   std::optional<uint32_t> last_rows;
   std::optional<int64_t> from;
 
+  bool operator==(const SnapshotOptions&) const = default;
   // A client may ask for more than any page can have.
   void SetBatchSize(uint64_t rows) {
     batch_size = static_cast<uint32_t>(std::min<uint64_t>(rows, UINT32_MAX));
