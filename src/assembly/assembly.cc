@@ -49,7 +49,6 @@ struct Assembly::Impl final : shard::CommitObserver {
   // dba.stats is written while the server works, not while it is idle: snapshots of idleness would
   // be its only activity.
   int64_t next_stats_micros = 0;
-  std::weak_ptr<const bool> merge_of_row_files;  // its task owns it
 };
 
 Status Assembly::Impl::Open(Succession* before) {
@@ -171,11 +170,12 @@ void Assembly::Impl::RecordStatsIfDue(int64_t now) {
 
 // Each node of a cluster has files of its own, so this is no job.
 void Assembly::Impl::MergeRowFilesIfDue() {
-  if (!merge_of_row_files.expired() || !data.store->IsWorthMergingRowFiles()) return;
-  const auto merge = std::make_shared<const bool>();
-  merge_of_row_files = merge;
-  (void)runtime.workers->jobs.TryRun(
-      "row files", [this, merge] { data.store->MergeRowFiles(&runtime.stopping); });
+  if (!data.store->IsWorthMergingRowFiles()) return;
+  (void)runtime.workers->jobs.TryRun("row files", [this] {
+    constexpr int kMostRuns = 4;  // jobs may wait for this thread
+    for (int run = 0; run < kMostRuns && data.store->IsWorthMergingRowFiles(); ++run)
+      data.store->MergeRowFiles(&runtime.stopping);
+  });
 }
 
 bool Assembly::Tick() {

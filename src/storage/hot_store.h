@@ -173,10 +173,10 @@ class HotStore {
   [[nodiscard]] bool IsWorthFlushing() const;
   // Keeps such early flushes from piling up files (small_files.h). Blocks.
   void MergeSmallFiles();
-  // Whether rows with ascending keys have left many files of one memtable each. It looks only once
-  // after each flush of rows, so a merge that fails or gains nothing is not repeated without end.
+  // Whether rows with ascending keys have left many files of one memtable each. False during a
+  // merge. After a merge that failed, and after a look in vain, it is false until rows are flushed.
   bool IsWorthMergingRowFiles();
-  // Blocks for up to some seconds, or until `stopped` is set.
+  // Merges one run of them. Blocks for up to some seconds, or until `stopped` is set.
   void MergeRowFiles(std::atomic<bool>* stopped);
   void ClearKeyCache();
   // Drops the cached blocks that are not in use, and the heap memory that the thread that writes

@@ -11,6 +11,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <thread>
 
 #include "storage/families.h"
@@ -52,7 +53,12 @@ struct HotStore::Impl {
   DeadRanges dead_ranges;
   KeyCache keys;
   std::atomic<const MemoryGuard*> memory_guard{nullptr};
-  std::atomic<uint64_t> flushed_at_last_look{0};  // of IsWorthMergingRowFiles
+  std::mutex merging;  // held while files of rows are merged; guards the next two
+  // Small files that a merge has written. A compaction keeps the files of long keys small
+  // (long_keys.h), so they would be merged again and again.
+  std::set<uint64_t> merged_files;
+  // RowsFlushedUpTo when there was nothing to merge, or a merge failed.
+  std::optional<uint64_t> no_merge_until_flush;
   // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
   static constexpr uint64_t kAllAnnounced = UINT64_MAX;
   std::atomic<uint64_t> unannounced{kAllAnnounced};
@@ -107,9 +113,10 @@ struct HotStore::Impl {
   // Deletes files that hold nothing but keys of the range.
   Status DropFiles(const KeyRange& range);
   Status Compact(const KeyRange& range, std::atomic<bool>* stopped);
-  [[nodiscard]] std::vector<KeyRange> SmallFiles(Family family, const MergeRule& rule) const;
-  // False: it failed or was stopped.
-  bool Merge(const std::vector<KeyRange>& runs, std::atomic<bool>* stopped);
+  [[nodiscard]] rocksdb::ColumnFamilyMetaData FilesOf(Family family) const;
+  [[nodiscard]] uint64_t RowsFlushedUpTo() const;
+  // Under `merging`.
+  [[nodiscard]] std::optional<FileRun> RowFilesToMerge() const;
   [[nodiscard]] uint64_t Sum(const std::string& property) const {
     uint64_t value = 0;
     return db->GetAggregatedIntProperty(property, &value) ? value : 0;

@@ -131,39 +131,6 @@ Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
   return Reclaimed{false, before > after ? before - after : 0};
 }
 
-std::vector<KeyRange> HotStore::Impl::SmallFiles(Family family, const MergeRule& rule) const {
-  rocksdb::ColumnFamilyMetaData files;
-  db->GetColumnFamilyMetaData(families.Find(family), &files);
-  std::vector<KeyRange> ranges;
-  for (FileRun& run : RunsOfSmallFiles(files, rule))
-    ranges.push_back({family, std::move(run.first_key), std::move(run.last_key)});
-  return ranges;
-}
-
-// Not with RocksDB's CompactFiles: after a failed write of the MANIFEST, that deletes a file which
-// the MANIFEST may name.
-bool HotStore::Impl::Merge(const std::vector<KeyRange>& runs, std::atomic<bool>* stopped) {
-  // StoreHealth hears of a failure, and a later call tries again.
-  return std::ranges::all_of(runs, [&](const KeyRange& run) { return Compact(run, stopped).ok(); });
-}
-
-void HotStore::MergeSmallFiles() {
-  for (size_t i = 0; i < impl_->families.size(); ++i) {
-    if (!impl_->Merge(impl_->SmallFiles(static_cast<Family>(i), kTinyFiles), nullptr)) return;
-  }
-}
-
-bool HotStore::IsWorthMergingRowFiles() {
-  const uint64_t flushed =
-      impl_->health->flushed_up_to(impl_->families.Find(Family::kRows)->GetID());
-  return impl_->flushed_at_last_look.exchange(flushed) != flushed && !impl_->health->stopped() &&
-         !impl_->SmallFiles(Family::kRows, kFilesOfMemtables).empty();
-}
-
-void HotStore::MergeRowFiles(std::atomic<bool>* stopped) {
-  impl_->Merge(impl_->SmallFiles(Family::kRows, kFilesOfMemtables), stopped);
-}
-
 bool HotStore::IsWorthFlushing() const { return MemtableBytes() > kFlushWorthBytes; }
 
 void HotStore::ClearKeyCache() {

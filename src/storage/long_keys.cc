@@ -16,11 +16,15 @@ class LongKeyPartitioner final : public rocksdb::SstPartitioner {
   bool CanDoTrivialMove(const rocksdb::Slice&, const rocksdb::Slice&) override { return true; }
 
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
-    // A file ends when its keys have kMostBytes beyond the first kShortKeyBytes of each.
-    constexpr size_t kMostBytes = 2 << 20;
+    // A file ends when its keys have kMostBytes. The first kShortKeyBytes count only for one key of
+    // each block, which the index holds.
+    constexpr size_t kShortKeyBytes = 256, kMostBytes = 2 << 20;
     const uint64_t file_bytes = request.current_output_file_size;
-    if (file_bytes < std::exchange(file_bytes_, file_bytes)) bytes_ = 0;  // a new file has begun
-    bytes_ += std::max(request.current_user_key->size(), kShortKeyBytes) - kShortKeyBytes;
+    const uint64_t before = std::exchange(file_bytes_, file_bytes);
+    if (file_bytes < before) bytes_ = 0;  // a new file has begun
+    const size_t key_bytes = request.current_user_key->size();
+    const bool ends_block = file_bytes > before;
+    bytes_ += ends_block ? key_bytes : std::max(key_bytes, kShortKeyBytes) - kShortKeyBytes;
     if (bytes_ < kMostBytes) return rocksdb::kNotRequired;
     bytes_ = 0;
     return rocksdb::kRequired;

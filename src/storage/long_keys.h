@@ -8,8 +8,6 @@
 
 namespace kalamdb::storage {
 
-inline constexpr size_t kShortKeyBytes = 256;
-
 // Ends the files of a compaction early. RocksDB keeps the index of a file in memory until the file
 // ends, and ends a file by its compressed size. Long keys that compress well would make that index
 // hundreds of megabytes.

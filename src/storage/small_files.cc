@@ -2,19 +2,12 @@
 
 #include <algorithm>
 
-#include "storage/long_keys.h"
-
 namespace kalamdb::storage {
 namespace {
 
+constexpr size_t kLeastFilesOfRun = 8;
 // Of all runs together.
 constexpr size_t kMostFilesOfRuns = 256;
-
-bool IsSmall(const rocksdb::SstFileMetaData& file, const MergeRule& rule) {
-  const bool has_long_keys =
-      std::max(file.smallestkey.size(), file.largestkey.size()) > kShortKeyBytes;
-  return file.size < rule.small_file_bytes && (rule.with_long_keys || !has_long_keys);
-}
 
 bool OtherLevelsOverlap(const rocksdb::ColumnFamilyMetaData& family, int own,
                         const std::string& first_key, const std::string& last_key) {
@@ -29,7 +22,7 @@ bool OtherLevelsOverlap(const rocksdb::ColumnFamilyMetaData& family, int own,
 }  // namespace
 
 std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family,
-                                      const MergeRule& rule) {
+                                      const MergeRule& rule, const std::set<uint64_t>& left_alone) {
   std::vector<FileRun> runs;
   uint64_t all_bytes = 0;
   size_t all_files = 0;
@@ -41,13 +34,14 @@ std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& famil
         const bool is_full =
             all_bytes + bytes >= rule.most_bytes || all_files + end - first >= kMostFilesOfRuns;
         const rocksdb::SstFileMetaData& file = level.files[end];
-        if (is_full || !IsSmall(file, rule) || file.being_compacted ||
+        if (is_full || file.size >= rule.small_file_bytes ||
+            left_alone.contains(file.file_number) || file.being_compacted ||
             OtherLevelsOverlap(family, level.level, level.files[first].smallestkey,
                                file.largestkey)) {
           break;
         }
       }
-      if (end - first < rule.least_files) continue;
+      if (end - first < kLeastFilesOfRun || bytes < rule.least_bytes) continue;
       runs.push_back({level.files[first].smallestkey, level.files[end - 1].largestkey});
       all_bytes += bytes;
       all_files += end - first;

@@ -7,6 +7,7 @@
 
 #include <rocksdb/metadata.h>
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,20 +19,17 @@ struct FileRun {
 
 struct MergeRule {
   uint64_t small_file_bytes;
-  // A compaction keeps the files of long keys small (long_keys.h), so they would be merged again and
-  // again.
-  bool with_long_keys;
-  size_t least_files;   // of one run
-  uint64_t most_bytes;  // of all runs together
+  uint64_t least_bytes;  // of one run
+  uint64_t most_bytes;   // of all runs together
 };
 // A flush before an erasure, or when the server becomes idle, writes a tiny file.
-inline constexpr MergeRule kTinyFiles{256 << 10, true, 8, 4 << 20};
+inline constexpr MergeRule kTinyFiles{256 << 10, 0, 4 << 20};
 // A table whose keys ascend gets a file for each memtable.
-inline constexpr MergeRule kFilesOfMemtables{3 << 20, false, 8, 64 << 20};
+inline constexpr MergeRule kFilesOfMemtables{3 << 20, 1 << 20, 64 << 20};
 
 // Long runs of small neighbours. No file of another level has keys within a run, so its compaction
-// rewrites nothing else.
+// rewrites nothing else. `left_alone`: numbers of files that no run may have.
 std::vector<FileRun> RunsOfSmallFiles(const rocksdb::ColumnFamilyMetaData& family,
-                                      const MergeRule& rule);
+                                      const MergeRule& rule, const std::set<uint64_t>& left_alone);
 
 }  // namespace kalamdb::storage

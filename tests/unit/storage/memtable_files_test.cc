@@ -5,6 +5,7 @@
 
 #include <filesystem>
 #include <future>
+#include <random>
 
 #include "storage/hot_store.h"
 #include "temp_dir.h"
@@ -14,7 +15,7 @@ namespace {
 
 constexpr size_t kMemtableBytes = 64 << 10;
 
-// Creates no table file before it is opened.
+// Creates no table file while it is closed, and reports the free space that a test sets.
 class GatedFiles final : public rocksdb::FileSystemWrapper {
  public:
   GatedFiles() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
@@ -25,10 +26,18 @@ class GatedFiles final : public rocksdb::FileSystemWrapper {
     if (path.ends_with(".sst")) open_.wait(false);
     return target()->NewWritableFile(path, options, result, dbg);
   }
+  rocksdb::IOStatus GetFreeSpace(const std::string&, const rocksdb::IOOptions&, uint64_t* bytes,
+                                 rocksdb::IODebugContext*) override {
+    *bytes = free_bytes;
+    return {};
+  }
   void Open() {
     open_ = true;
     open_.notify_all();
   }
+  void Close() { open_ = false; }
+
+  uint64_t free_bytes = UINT64_MAX;
 
  private:
   std::atomic<bool> open_{false};
@@ -49,12 +58,28 @@ class MemtableFiles : public ::testing::Test {
     batch.Put(Family::kRows, fmt::format("{:05}", key), std::string(bytes, 'v'));
     return store_->Write(batch, false).ok();
   }
+  // Each has one row, which does not compress.
   void WriteFiles(int first, int count) {
     gate_->Open();
-    for (int key = first; key < first + count; ++key)
-      ASSERT_TRUE(Put(key, 100) && store_->FlushMemtables().ok());
+    std::mt19937_64 random(1);
+    std::string row(60'000, '\0');
+    for (char& c : row) c = static_cast<char>(random());
+    for (int key = first; key < first + count; ++key) {
+      WriteBatch batch;
+      batch.Put(Family::kRows, fmt::format("{:05}", key), row);
+      ASSERT_TRUE(store_->Write(batch, false).ok() && store_->FlushMemtables().ok());
+    }
+  }
+  void MergeAll() {
+    for (int merges = 0; store_->IsWorthMergingRowFiles(); ++merges) {
+      ASSERT_LT(merges, 10) << "the same files are merged again and again";
+      store_->MergeRowFiles(nullptr);
+    }
   }
   [[nodiscard]] auto TableFiles() const {
+    ReclaimRequest await_deletions;  // a thread of RocksDB deletes old files
+    await_deletions.thorough = true;
+    EXPECT_TRUE(store_->Reclaim(await_deletions).ok());
     return std::ranges::count(std::filesystem::directory_iterator(dir_.path()), ".sst",
                               [](const auto& entry) { return entry.path().extension(); });
   }
@@ -77,25 +102,60 @@ TEST_F(MemtableFiles, WritesWaitForAFlushOnlyWhileMemoryIsShort) {
   EXPECT_TRUE(slowed.get());
 }
 
+TEST_F(MemtableFiles, AMergeWaitsForNoFlush) {
+  WriteFiles(0, 40);
+  gate_->Close();
+  std::atomic<bool> stopped{false};
+  for (const bool deletes : {true, false}) {
+    WriteBatch batch;
+    deletes ? batch.Delete(Family::kRows, "00003") : batch.Put(Family::kRows, "00003", "new");
+    ASSERT_TRUE(store_->Write(batch, false).ok());
+    auto merge = std::async(std::launch::async, [&] { store_->MergeRowFiles(&stopped); });
+    const bool ended = merge.wait_for(std::chrono::seconds(20)) == std::future_status::ready;
+    if (!ended) gate_->Open();
+    ASSERT_TRUE(ended);
+  }
+}
+
 TEST_F(MemtableFiles, FilesOfAscendingKeysAreMerged) {
   WriteFiles(0, 5);
   EXPECT_FALSE(store_->IsWorthMergingRowFiles());
   WriteFiles(5, 35);
   ASSERT_TRUE(store_->IsWorthMergingRowFiles());
-  EXPECT_FALSE(store_->IsWorthMergingRowFiles()) << "nothing was flushed since";
   std::atomic<bool> stopped{true};
   store_->MergeRowFiles(&stopped);
-  EXPECT_EQ(TableFiles(), 40);
-  stopped = false;
-  store_->MergeRowFiles(&stopped);
-  // A thread of RocksDB deletes the old files.
-  ReclaimRequest wait_for_it;
-  wait_for_it.thorough = true;
-  ASSERT_TRUE(store_->Reclaim(wait_for_it).ok());
+  EXPECT_FALSE(store_->IsWorthMergingRowFiles()) << "a merge that failed waits for a flush";
+  WriteFiles(40, 1);
+  MergeAll();
   EXPECT_LT(TableFiles(), 10);
   std::string row;
-  for (int key = 0; key < 40; ++key)
+  for (int key = 0; key <= 40; ++key)
     EXPECT_TRUE(*store_->Get(Family::kRows, fmt::format("{:05}", key), nullptr, &row));
+}
+
+TEST_F(MemtableFiles, ANearlyFullDiskIsLeftToWrites) {
+  WriteFiles(0, 40);
+  gate_->free_bytes = 100 << 20;
+  EXPECT_FALSE(store_->IsWorthMergingRowFiles());
+}
+
+// A compaction holds the index of its file in memory. These rows compress to almost nothing, and each
+// block needs a whole key in the index.
+TEST_F(MemtableFiles, ALargeIndexEndsItsFileAndThatIsMergedOnlyOnce) {
+  gate_->Open();
+  for (int file = 0; file < 80; ++file) {
+    WriteBatch batch;
+    for (int i = 1000 * file; i < 1000 * (file + 1); ++i) {
+      batch.Put(Family::kRows, fmt::format("{:k<240}0", 1'000'000 + i), std::string(4000, 'v'));
+      batch.Put(Family::kRows, fmt::format("{:k<240}1", 1'000'000 + i), "v");
+    }
+    ASSERT_TRUE(store_->Write(batch, false).ok());
+  }
+  ASSERT_TRUE(store_->FlushMemtables().ok());
+  MergeAll();
+  EXPECT_LT(TableFiles(), 30);
+  for (const auto& entry : std::filesystem::directory_iterator(dir_.path()))
+    EXPECT_LT(entry.file_size(), 3U << 20) << entry.path();
 }
 
 }  // namespace
