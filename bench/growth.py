@@ -144,7 +144,8 @@ def measure(rounds, scale):
         start.update(start_after_kill(server, fill, 50_000))
         users, rows = ([n // scale for n in sizes] for sizes in (USERS, ROWS))
         fill_users(server, users[-1])
-        inserts = compare(server, insert, users, 20_000 // scale, rounds)
+        # A round spans several memtables. Shorter ones differ by whether a flush falls into them.
+        inserts = compare(server, insert, users, 100_000 // scale, rounds)
         print(inserts, flush=True)
         for n in rows:
             fill(server, "bench.rows_%d" % n, n)
