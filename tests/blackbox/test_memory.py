@@ -85,7 +85,7 @@ class MemoryTest(unittest.TestCase):
 
     def subscribe(self, server, root, count):
         root.sql("CREATE TABLE IF NOT EXISTS m.silent (id BIGINT PRIMARY KEY, room TEXT, body TEXT) WITH (TYPE = 'SHARED')")
-        raise_file_limit(2 * count + 500)
+        raise_file_limit(DISCONNECTS + 500)  # no test has more sockets
         loop, subscribers = Loop(), []
         for _ in range(count):
             subscribers.append(Subscriber(loop, server.port, root.token))
