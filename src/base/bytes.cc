@@ -1,5 +1,7 @@
 #include "base/bytes.h"
 
+#include <array>
+
 namespace kalamdb {
 
 void AppendVarint(std::string* out, uint64_t v) {

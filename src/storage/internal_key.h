@@ -4,12 +4,29 @@
 //   8 bytes   sequence number << 8 | kind of write, little-endian
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
 #include "base/bytes.h"
 
 namespace kalamdb::storage {
+
+// As std::string_view::compare. Keys are short, so a call of memcmp would cost more than the work.
+inline int CompareKeys(std::string_view a, std::string_view b) {
+  constexpr size_t kWordBytes = sizeof(uint64_t);
+  const size_t common = std::min(a.size(), b.size());
+  if (common < kWordBytes) return a.compare(b);
+  const size_t last = common - kWordBytes;  // this word may overlap the one before it
+  size_t at = 0;
+  while (at < last && LoadFixed<uint64_t>(a.data() + at) == LoadFixed<uint64_t>(b.data() + at)) {
+    at += kWordBytes;
+  }
+  at = std::min(at, last);
+  const uint64_t x = LoadBigEndian64(a.data() + at), y = LoadBigEndian64(b.data() + at);
+  if (x != y) return (x > y) - (x < y);
+  return (a.size() > b.size()) - (a.size() < b.size());
+}
 
 class InternalKey {
  public:

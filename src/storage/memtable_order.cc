@@ -1,10 +1,8 @@
 #include "storage/memtable_order.h"
 
-#include <algorithm>
-
-#include "base/bytes.h"
 #include "storage/chained_memtable.h"
 #include "storage/filtered_memtable.h"
+#include "storage/internal_key.h"
 #include "storage/memtable_entry.h"
 
 namespace kalamdb::storage {
@@ -24,16 +22,9 @@ class EntryOrder final : public rocksdb::MemTableRep::KeyComparator {
 
  private:
   static int Compare(const rocksdb::Slice& a, const rocksdb::Slice& b) {
-    const size_t common = std::min(a.size(), b.size()) - InternalKey::kTrailerBytes;
-    for (size_t at = 0; at < common; at += 8) {
-      // The last word may reach into the trailer. A difference there does not count.
-      const uint64_t x = LoadBigEndian64(a.data() + at), y = LoadBigEndian64(b.data() + at);
-      if (x == y) continue;
-      if (at + static_cast<size_t>(__builtin_clzll(x ^ y)) / 8 < common) return x < y ? -1 : 1;
-    }
-    if (a.size() != b.size()) return a.size() < b.size() ? -1 : 1;
-    const uint64_t x = LoadFixed<uint64_t>(a.data() + common) >> 8;
-    const uint64_t y = LoadFixed<uint64_t>(b.data() + common) >> 8;
+    const InternalKey first(a.ToStringView()), second(b.ToStringView());
+    if (const int order = CompareKeys(first.key(), second.key()); order != 0) return order;
+    const uint64_t x = first.sequence(), y = second.sequence();
     return x > y ? -1 : x < y;
   }
 };

@@ -55,10 +55,9 @@ class BlockCursor {
   bool Seek(const IsBefore& is_before) {
     if (restarts_ == 0) return false;
     size_t low = 0;
-    for (size_t high = restarts_; high - low > 1;) {
-      const size_t middle = low + (high - low) / 2;
-      if (!Restart(middle)) return false;
-      (is_before(key_) ? low : high) = middle;
+    for (size_t left = restarts_; left > 1; left -= left / 2) {
+      // A product instead of a branch, which the processor would guess wrong half of the time.
+      low += left / 2 * size_t{is_before(RestartKey(low + left / 2))};
     }
     for (bool valid = Restart(low); valid; valid = Next()) {
       if (!is_before(key_)) return true;
@@ -71,10 +70,22 @@ class BlockCursor {
   [[nodiscard]] BlockHandle handle() const { return handle_; }
 
  private:
-  bool Restart(size_t number) {
+  // From a restart entry to the end of all entries.
+  [[nodiscard]] std::string_view FromRestart(size_t number) const {
     const auto offset = LoadFixed<uint32_t>(entries_.end() + number * sizeof(uint32_t));
-    if (offset > entries_.size()) return false;
-    rest_ = entries_.substr(offset);
+    return entries_.substr(std::min<size_t>(offset, entries_.size()));
+  }
+
+  [[nodiscard]] std::string_view RestartKey(size_t number) const {
+    ByteReader reader(FromRestart(number));
+    reader.Varint();
+    const uint64_t key_bytes = reader.Varint();
+    if (!kIndex) reader.Varint();
+    return reader.Bytes(key_bytes);
+  }
+
+  bool Restart(size_t number) {
+    rest_ = FromRestart(number);
     key_ = {};
     return Next();
   }
@@ -176,7 +187,7 @@ std::optional<BlockHandle> FindInIndex(std::string_view index, std::string_view 
   constexpr size_t kCacheLineBytes = 64;
   for (size_t at = 0; at < index.size(); at += kCacheLineBytes) __builtin_prefetch(&index[at]);
   BlockCursor<true> cursor(index);
-  if (!cursor.Seek([key](std::string_view last) { return last < key; })) return {};
+  if (!cursor.Seek([key](std::string_view last) { return CompareKeys(last, key) < 0; })) return {};
   return cursor.handle();
 }
 
@@ -185,7 +196,7 @@ std::optional<StoredValue> FindInDataBlock(std::string_view block, std::string_v
   const auto is_before = [&](std::string_view bytes) {
     if (bytes.size() < InternalKey::kTrailerBytes) return false;
     const InternalKey stored(bytes);
-    const int order = stored.key().compare(key);
+    const int order = CompareKeys(stored.key(), key);
     return order != 0 ? order < 0 : stored.sequence() > sequence;
   };
   BlockCursor<false> cursor(block);
