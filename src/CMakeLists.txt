@@ -34,7 +34,7 @@ set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan que
 
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
-set_source_files_properties(base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(base/sha1.cc base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
 kdb_room(workers DEPS config SELDOM workers)
 kdb_room(types DEPS base LINK libboost_json.a)

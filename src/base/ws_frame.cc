@@ -8,6 +8,7 @@
 
 #include "base/characters.h"
 #include "base/json_text.h"
+#include "base/sha1.h"
 
 namespace kalamdb::ws {
 
@@ -265,13 +266,10 @@ int MessageReader::FinishFrame(State* s, std::string_view payload, MessageSink* 
 std::string AcceptOf(std::string_view key) {
   std::string text(key);
   text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned digest_size = 0;
-  if (EVP_Digest(text.data(), text.size(), digest, &digest_size, EVP_sha1(), nullptr) != 1)
-    return {};
+  const auto digest = Sha1(text);
   char base64[64];
-  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64), digest,
-                                static_cast<int>(digest_size));
+  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64), digest.data(),
+                                static_cast<int>(digest.size()));
   return {base64, static_cast<size_t>(n)};
 }
 
