@@ -192,8 +192,7 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
   return OpeningStatus(s, path);
 }
 
-Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
-                             rocksdb::WriteBatch* writes) const {
+Status HotStore::Impl::Build(const WriteBatch& batch, bool sync, rocksdb::WriteBatch* writes) {
   *writes = rocksdb::WriteBatch(batch.bytes() + 64);
   rocksdb::Status added;
   if (!sync) added = writes->PutLogData(ToSlice(kUnsyncedMark));
@@ -213,6 +212,7 @@ Status HotStore::Impl::Build(const WriteBatch& batch, bool sync,
         added = writes->Delete(to, ToSlice(w.key));
         break;
       case WriteKind::kDeleteRange:
+        if (w.family == Family::kRows) rows_range_deleted_at = db->GetLatestSequenceNumber() + 1;
         added = writes->DeleteRange(to, ToSlice(w.key), ToSlice(w.value));
         break;
       case WriteKind::kAmend:

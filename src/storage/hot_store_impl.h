@@ -54,11 +54,13 @@ struct HotStore::Impl {
   KeyCache keys;
   std::atomic<const MemoryGuard*> memory_guard{nullptr};
   std::mutex merging;  // held while files of rows are merged; guards the next two
-  // Small files that a merge has written. A compaction keeps the files of long keys small
-  // (long_keys.h), so they would be merged again and again.
-  std::set<uint64_t> merged_files;
+  // Small files that a merge has written, or could not make larger. A compaction keeps the files of
+  // long keys small (long_keys.h), so they would be merged again and again.
+  std::set<uint64_t> left_alone;
   // RowsFlushedUpTo when there was nothing to merge, or a merge failed.
   std::optional<uint64_t> no_merge_until_flush;
+  // RocksDB's first sequence number of the latest batch that deletes a range of rows.
+  std::atomic<uint64_t> rows_range_deleted_at{0};
   // RocksDB's first sequence number of a batch that is not announced yet, and who writes it.
   static constexpr uint64_t kAllAnnounced = UINT64_MAX;
   std::atomic<uint64_t> unannounced{kAllAnnounced};
@@ -78,7 +80,7 @@ struct HotStore::Impl {
     ledger->Close();
   }
   Status Open(const std::string& path, const StoreOptions& options);
-  Status Build(const WriteBatch& batch, bool sync, rocksdb::WriteBatch* writes) const;
+  Status Build(const WriteBatch& batch, bool sync, rocksdb::WriteBatch* writes);
   // RocksDB is not safe against exceptions: one that leaves it ends the process, and the next start
   // reads the log.
   // `announced`: after a success the caller has to call EndAnnouncement.

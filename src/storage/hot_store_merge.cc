@@ -5,6 +5,7 @@
 #include <rocksdb/perf_context.h>
 
 #include "storage/hot_store_impl.h"
+#include "storage/long_keys.h"
 #include "storage/small_files.h"
 
 namespace kalamdb::storage {
@@ -13,7 +14,7 @@ namespace {
 // A merge needs room for a copy of its files, and the rest of a disk belongs to writes.
 constexpr uint64_t kLeastFreeBytesToMerge = 4 * kFilesOfMemtables.most_bytes;
 
-// Deletions count too.
+// Deletions of single keys count too.
 bool MemtablesHaveKeysOf(const FileRun& run, rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family) {
   const std::string behind = run.last_key + '\0';
   const rocksdb::Slice upper = ToSlice(behind);
@@ -25,6 +26,19 @@ bool MemtablesHaveKeysOf(const FileRun& run, rocksdb::DB* db, rocksdb::ColumnFam
   const uint64_t deletions = counts.internal_delete_skipped_count;
   keys->Seek(run.first_key);
   return keys->Valid() || counts.internal_delete_skipped_count != deletions;
+}
+
+// Adds the numbers of the run's files that no merge can make larger. False: that adds none.
+bool AddFullFiles(const FileRun& run, rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
+                  std::set<uint64_t>* numbers) {
+  const rocksdb::Range keys(ToSlice(run.first_key), ToSlice(run.last_key));
+  rocksdb::TablePropertiesCollection files;
+  if (!db->GetPropertiesOfTablesInRange(family, &keys, 1, &files).ok()) return false;
+  const size_t before = numbers->size();
+  for (const auto& [path, file] : files) {
+    if (IsFullOfKeys(*file)) numbers->insert(file->orig_file_number);
+  }
+  return numbers->size() != before;
 }
 
 }  // namespace
@@ -50,14 +64,16 @@ uint64_t HotStore::Impl::RowsFlushedUpTo() const {
 }
 
 std::optional<FileRun> HotStore::Impl::RowFilesToMerge() const {
+  // RocksDB would flush a memtable that overlaps the run, and nothing ends its wait for a flush that
+  // fails.
+  if (rows_range_deleted_at > RowsFlushedUpTo()) return {};
   uint64_t free_bytes = 0;
   if (health->stopped() || !env->GetFreeSpace(db->GetName(), &free_bytes).ok() ||
       free_bytes < kLeastFreeBytesToMerge) {
     return {};
   }
-  for (FileRun& run : RunsOfSmallFiles(FilesOf(Family::kRows), kFilesOfMemtables, merged_files)) {
-    // RocksDB would flush first, and nothing ends its wait for a flush that fails. Rows that change
-    // get compacted anyway.
+  for (FileRun& run : RunsOfSmallFiles(FilesOf(Family::kRows), kFilesOfMemtables, left_alone)) {
+    // Rows that change get compacted anyway.
     if (!MemtablesHaveKeysOf(run, db.get(), families.Find(Family::kRows))) return std::move(run);
   }
   return {};
@@ -75,22 +91,24 @@ bool HotStore::IsWorthMergingRowFiles() {
 void HotStore::MergeRowFiles(std::atomic<bool>* stopped) {
   const std::lock_guard lock(impl_->merging);
   const std::optional<FileRun> run = impl_->RowFilesToMerge();
-  if (!run) return;
+  if (!run ||
+      AddFullFiles(*run, impl_->db.get(), impl_->families.Find(Family::kRows), &impl_->left_alone))
+    return;
   if (!impl_->Compact({Family::kRows, run->first_key, run->last_key}, stopped).ok()) {
     impl_->no_merge_until_flush = impl_->RowsFlushedUpTo();
     return;
   }
-  std::set<uint64_t> merged;  // forgets the files that are gone
+  std::set<uint64_t> kept;  // forgets the files that are gone
   for (const rocksdb::LevelMetaData& level : impl_->FilesOf(Family::kRows).levels) {
     for (const rocksdb::SstFileMetaData& file : level.files) {
       const bool is_result = run->first_key <= file.smallestkey && file.largestkey <= run->last_key;
       if (is_result ? file.size < kFilesOfMemtables.small_file_bytes
-                    : impl_->merged_files.contains(file.file_number)) {
-        merged.insert(file.file_number);
+                    : impl_->left_alone.contains(file.file_number)) {
+        kept.insert(file.file_number);
       }
     }
   }
-  impl_->merged_files = std::move(merged);
+  impl_->left_alone = std::move(kept);
 }
 
 }  // namespace kalamdb::storage

@@ -9,6 +9,9 @@ namespace kalamdb::storage {
 namespace {
 
 constexpr char kPartitionerName[] = "kalamdb.long_keys";
+// A file ends when its keys have kMostBytes. The first kShortKeyBytes count only for one key of
+// each block, which the index holds.
+constexpr size_t kShortKeyBytes = 256, kMostBytes = 2 << 20;
 
 class LongKeyPartitioner final : public rocksdb::SstPartitioner {
  public:
@@ -16,9 +19,6 @@ class LongKeyPartitioner final : public rocksdb::SstPartitioner {
   bool CanDoTrivialMove(const rocksdb::Slice&, const rocksdb::Slice&) override { return true; }
 
   rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
-    // A file ends when its keys have kMostBytes. The first kShortKeyBytes count only for one key of
-    // each block, which the index holds.
-    constexpr size_t kShortKeyBytes = 256, kMostBytes = 2 << 20;
     const uint64_t file_bytes = request.current_output_file_size;
     const uint64_t before = std::exchange(file_bytes_, file_bytes);
     if (file_bytes < before) bytes_ = 0;  // a new file has begun
@@ -87,6 +87,13 @@ class TablesWithBoundedPins final : public rocksdb::TableFactory {
 
 std::shared_ptr<rocksdb::SstPartitionerFactory> NewLongKeyPartitioning() {
   return std::make_shared<LongKeyPartitioning>();
+}
+
+bool IsFullOfKeys(const rocksdb::TableProperties& file) {
+  const uint64_t key_bytes = file.raw_key_size / std::max<uint64_t>(file.num_entries, 1);
+  const uint64_t short_part = std::min<uint64_t>(key_bytes, kShortKeyBytes);
+  return file.num_data_blocks * short_part + file.num_entries * (key_bytes - short_part) >
+         kMostBytes / 2;
 }
 
 std::shared_ptr<rocksdb::TableFactory> NewTablesWithBoundedPins(

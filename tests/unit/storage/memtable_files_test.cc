@@ -45,14 +45,16 @@ class GatedFiles final : public rocksdb::FileSystemWrapper {
 
 class MemtableFiles : public ::testing::Test {
  protected:
-  MemtableFiles() {
+  MemtableFiles() { Reopen(); }
+  ~MemtableFiles() override { gate_->Open(); }
+
+  void Reopen() {
+    store_.reset();
     StoreOptions options;
     options.write_buffer_bytes[static_cast<int>(Family::kRows)] = kMemtableBytes;
     options.env = env_.get();
     store_ = HotStore::Open(dir_.path(), options).Take();
   }
-  ~MemtableFiles() override { gate_->Open(); }
-
   bool Put(int key, size_t bytes) {
     WriteBatch batch;
     batch.Put(Family::kRows, fmt::format("{:05}", key), std::string(bytes, 'v'));
@@ -117,6 +119,16 @@ TEST_F(MemtableFiles, AMergeWaitsForNoFlush) {
   }
 }
 
+TEST_F(MemtableFiles, NoMergeBeginsUntilADeletedRangeIsFlushed) {
+  WriteFiles(0, 80);
+  WriteBatch batch;
+  batch.DeleteRange(Family::kRows, "00003", "00004");
+  ASSERT_TRUE(store_->Write(batch, false).ok());
+  EXPECT_FALSE(store_->IsWorthMergingRowFiles());
+  ASSERT_TRUE(store_->FlushMemtables().ok());
+  EXPECT_TRUE(store_->IsWorthMergingRowFiles());
+}
+
 TEST_F(MemtableFiles, FilesOfAscendingKeysAreMerged) {
   WriteFiles(0, 5);
   EXPECT_FALSE(store_->IsWorthMergingRowFiles());
@@ -156,6 +168,19 @@ TEST_F(MemtableFiles, ALargeIndexEndsItsFileAndThatIsMergedOnlyOnce) {
   EXPECT_LT(TableFiles(), 30);
   for (const auto& entry : std::filesystem::directory_iterator(dir_.path()))
     EXPECT_LT(entry.file_size(), 3U << 20) << entry.path();
+
+  const auto newest_file = [this] {
+    std::string newest;
+    for (const auto& entry : std::filesystem::directory_iterator(dir_.path())) {
+      if (entry.path().extension() == ".sst") newest = std::max(newest, entry.path().string());
+    }
+    return newest;
+  };
+  Reopen();
+  const std::string before = newest_file();
+  ASSERT_TRUE(store_->IsWorthMergingRowFiles()) << "the files look small";
+  MergeAll();
+  EXPECT_EQ(newest_file(), before);
 }
 
 }  // namespace
