@@ -13,6 +13,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <mutex>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -51,20 +52,49 @@ void EndThreadHeap(void*) {
   small_heap.Flush(&thread_heap.cache);
 }
 
-// Drops the resident pages of one loaded object's read-only segments. A segment without PF_W is
-// backed by its file alone: RELRO data lies in a writable segment (only its protection changes
-// later), so relocations are never lost.
-int DropCodePages(dl_phdr_info* info, size_t, void*) {
-  const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  for (int i = 0; i < info->dlpi_phnum; ++i) {
-    const ElfW(Phdr)& segment = info->dlpi_phdr[i];
-    if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
-    const uintptr_t begin = (info->dlpi_addr + segment.p_vaddr) & ~(page - 1);
-    const uintptr_t end =
-        (info->dlpi_addr + segment.p_vaddr + segment.p_memsz + page - 1) & ~(page - 1);
-    madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
+// The read-only segments of the loaded objects. A segment without PF_W is backed by its file alone:
+// RELRO data lies in a writable segment (only its protection changes later), so relocations are
+// never lost.
+class CodeSegments {
+ public:
+  void Add(const dl_phdr_info& object) {
+    const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
+    for (const ElfW(Phdr) & segment : std::span(object.dlpi_phdr, object.dlpi_phnum)) {
+      if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
+      if (count_ == ranges_.size()) DropPages();
+      const uintptr_t begin = object.dlpi_addr + segment.p_vaddr;
+      ranges_[count_++] = {begin & ~(page - 1), (begin + segment.p_memsz + page - 1) & ~(page - 1)};
+    }
   }
-  return 0;
+
+  void DropPages() {
+    for (const auto& [begin, end] : std::span(ranges_).first(std::exchange(count_, 0))) {
+      madvise(reinterpret_cast<void*>(begin), end - begin, MADV_DONTNEED);
+    }
+  }
+
+ private:
+  std::array<std::pair<uintptr_t, uintptr_t>, 128> ranges_;
+  size_t count_ = 0;
+};
+
+// Lists the segments before it drops any: listing reads the objects' headers and runs the loader's
+// code, which would bring those pages and their neighbours back. The outer iteration only holds the
+// loader's lock, so that no object is unloaded between the two steps.
+void DropCodePages() {
+  dl_iterate_phdr(
+      [](dl_phdr_info*, size_t, void*) {
+        CodeSegments segments;
+        dl_iterate_phdr(
+            [](dl_phdr_info* object, size_t, void* listed) {
+              static_cast<CodeSegments*>(listed)->Add(*object);
+              return 0;
+            },
+            &segments);
+        segments.DropPages();
+        return 1;
+      },
+      nullptr);
 }
 
 // The lowest address of this thread's stack; null: it is not known. Allocates.
@@ -274,7 +304,7 @@ void ReleaseThreadMemory() {
 
 void ReleaseIdleMemory() {
   ReturnFreeHeap();
-  dl_iterate_phdr(DropCodePages, nullptr);
+  DropCodePages();
 }
 
 uint64_t RaiseOpenFileLimit() {

@@ -132,8 +132,7 @@ class TestMemory(MemoryTest):
         for subscriber in self.subscribe(server, root, DISCONNECTS):
             subscriber.socket.abort()
         self.say("more anonymous memory at rest after inserts, analytics, flush and disconnects", settled(server, before + 2) - before, 2)
-        # How many pages of the program are resident depends on how they lie in the page cache.
-        self.say("more resident", settled(server, resident + 3, "VmRSS") - resident, 3)
+        self.say("more resident", settled(server, resident + 2, "VmRSS") - resident, 2)
 
     def test_the_nodes_of_a_cluster_at_rest_after_work(self):
         with Cluster(3) as cluster:
