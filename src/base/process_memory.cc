@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
@@ -57,9 +58,18 @@ void EndThreadHeap(void*) {
 // never lost.
 class CodeSegments {
  public:
+  // `inside`: an address of the only object that counts; null: all count.
+  explicit CodeSegments(const void* inside) : inside_(reinterpret_cast<uintptr_t>(inside)) {}
+
   void Add(const dl_phdr_info& object) {
+    const std::span segments(object.dlpi_phdr, object.dlpi_phnum);
+    const auto has_address = [&](const ElfW(Phdr) & segment) {
+      const uintptr_t begin = object.dlpi_addr + segment.p_vaddr;
+      return segment.p_type == PT_LOAD && inside_ >= begin && inside_ < begin + segment.p_memsz;
+    };
+    if (inside_ != 0 && std::ranges::none_of(segments, has_address)) return;
     const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-    for (const ElfW(Phdr) & segment : std::span(object.dlpi_phdr, object.dlpi_phnum)) {
+    for (const ElfW(Phdr) & segment : segments) {
       if (segment.p_type != PT_LOAD || (segment.p_flags & PF_W) != 0) continue;
       if (count_ == ranges_.size()) DropPages();
       const uintptr_t begin = object.dlpi_addr + segment.p_vaddr;
@@ -74,28 +84,10 @@ class CodeSegments {
   }
 
  private:
+  const uintptr_t inside_;
   std::array<std::pair<uintptr_t, uintptr_t>, 128> ranges_;
   size_t count_ = 0;
 };
-
-// Lists the segments before it drops any: listing reads the objects' headers and runs the loader's
-// code, which would bring those pages and their neighbours back. The outer iteration only holds the
-// loader's lock, so that no object is unloaded between the two steps.
-void DropCodePages() {
-  dl_iterate_phdr(
-      [](dl_phdr_info*, size_t, void*) {
-        CodeSegments segments;
-        dl_iterate_phdr(
-            [](dl_phdr_info* object, size_t, void* listed) {
-              static_cast<CodeSegments*>(listed)->Add(*object);
-              return 0;
-            },
-            &segments);
-        segments.DropPages();
-        return 1;
-      },
-      nullptr);
-}
 
 // The lowest address of this thread's stack; null: it is not known. Allocates.
 void* StackLimit() {
@@ -302,9 +294,28 @@ void ReleaseThreadMemory() {
   if (stack_limit != nullptr) ReleaseUnusedStack(stack_limit);
 }
 
+// Lists the segments before it drops any: listing reads the objects' headers and runs the loader's
+// code, which would bring those pages and their neighbours back. The outer iteration only holds the
+// loader's lock, so that no object is unloaded between the two steps.
+void DropCodePages(const void* inside) {
+  CodeSegments segments(inside);
+  dl_iterate_phdr(
+      [](dl_phdr_info*, size_t, void* listed) {
+        dl_iterate_phdr(
+            [](dl_phdr_info* object, size_t, void* to) {
+              static_cast<CodeSegments*>(to)->Add(*object);
+              return 0;
+            },
+            listed);
+        static_cast<CodeSegments*>(listed)->DropPages();
+        return 1;
+      },
+      &segments);
+}
+
 void ReleaseIdleMemory() {
   ReturnFreeHeap();
-  DropCodePages();
+  DropCodePages(nullptr);
 }
 
 uint64_t RaiseOpenFileLimit() {

@@ -79,6 +79,9 @@ void ReleaseThreadMemory();
 // come back by a minor fault when used. Pages that hold relocations or data are left alone.
 void ReleaseIdleMemory();
 
+// Unmaps the code pages of the program or library that holds the address `inside`; null: of all.
+void DropCodePages(const void* inside);
+
 // Raises the soft limit of open files to the hard limit. Returns the limit in effect.
 uint64_t RaiseOpenFileLimit();
 

@@ -1,11 +1,10 @@
 // The frame codec.
 #include "base/ws_frame.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <cstring>
 
+#include "base/bytes.h"
 #include "base/characters.h"
 #include "base/json_text.h"
 #include "base/sha1.h"
@@ -267,10 +266,7 @@ std::string AcceptOf(std::string_view key) {
   std::string text(key);
   text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   const auto digest = Sha1(text);
-  char base64[64];
-  const int n = EVP_EncodeBlock(reinterpret_cast<unsigned char*>(base64), digest.data(),
-                                static_cast<int>(digest.size()));
-  return {base64, static_cast<size_t>(n)};
+  return Base64Encode({reinterpret_cast<const char*>(digest.data()), digest.size()});
 }
 
 }  // namespace kalamdb::ws

@@ -3,14 +3,13 @@
 
 #include <cxxabi.h>
 #include <dlfcn.h>
-#include <link.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/process_memory.h"
 #include "libduckdb/planning_guard.h"
 #include "libduckdb/replaced_functions.h"
 
@@ -33,29 +32,6 @@ std::vector<std::string> Candidates(const std::string& path) {
   }
   candidates.emplace_back(kFileName);
   return candidates;
-}
-
-struct Mappings {
-  const void* inside;  // an address of the library
-  std::vector<std::pair<uintptr_t, size_t>> read_only;
-};
-
-int CollectMappings(dl_phdr_info* info, size_t, void* arg) {
-  auto* wanted = static_cast<Mappings*>(arg);
-  const auto inside = reinterpret_cast<uintptr_t>(wanted->inside);
-  std::vector<std::pair<uintptr_t, size_t>> read_only;
-  bool ours = false;
-  for (int i = 0; i < info->dlpi_phnum; ++i) {
-    const ElfW(Phdr)& segment = info->dlpi_phdr[i];
-    if (segment.p_type != PT_LOAD) continue;
-    const uintptr_t begin = info->dlpi_addr + segment.p_vaddr;
-    if (inside >= begin && inside < begin + segment.p_memsz) ours = true;
-    // RELRO parts lie in segments with PF_W: their relocations exist nowhere else and stay.
-    if ((segment.p_flags & PF_W) == 0) read_only.emplace_back(begin, segment.p_memsz);
-  }
-  if (!ours) return 0;
-  wanted->read_only = std::move(read_only);
-  return 1;
 }
 
 // Written once, before any callback exists.
@@ -155,14 +131,7 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
 
 void DuckDbLibrary::ReleasePages() const {
   const decltype(&duckdb_connect) inside = api_.connect;
-  Mappings mappings{reinterpret_cast<const void*>(inside), {}};
-  dl_iterate_phdr(CollectMappings, &mappings);
-  const auto page = static_cast<uintptr_t>(sysconf(_SC_PAGESIZE));
-  for (const auto& [begin, size] : mappings.read_only) {
-    const uintptr_t first = begin & ~(page - 1);
-    const uintptr_t end = (begin + size + page - 1) & ~(page - 1);
-    madvise(reinterpret_cast<void*>(first), end - first, MADV_DONTNEED);
-  }
+  DropCodePages(reinterpret_cast<const void*>(inside));
 }
 
 }  // namespace kalamdb::analytics
