@@ -14,30 +14,34 @@ size_t BytesOfNews(const AnswerNews& news) {
 
 bool Inbox::Push(Item item) {
   std::lock_guard lock(mutex_);
+  size_t bytes = 0;
   if (const auto* set = std::get_if<shard::ChangeSetPtr>(&item)) {
-    const size_t bytes = BytesOf(**set);
+    bytes = BytesOf(**set);
     if (bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       item = Lost{FeedKey{(*set)->table->id, (*set)->owner}};
-    } else {
-      bytes_ += bytes;
+      bytes = 0;
     }
   } else if (auto* news = std::get_if<AnswerNewsPtr>(&item)) {
-    const size_t bytes = BytesOfNews(**news);
+    bytes = BytesOfNews(**news);
     if (bytes > 0 && bytes_ + bytes > max_bytes_ && bytes_ > 0) {
       *news = std::make_shared<const AnswerNews>(
           AnswerNews{(*news)->answer, AnswerNews::Kind::kAnew, (*news)->number});
-    } else {
-      bytes_ += bytes;
+      bytes = 0;
     }
   }
-  // A pending mark also covers this loss, because the subscribers will read storage later.
-  const auto* const lost = std::get_if<Lost>(&item);
-  if (lost != nullptr && !lost_.insert(lost->feed).second) return false;
-  if (std::holds_alternative<RightsChange>(item)) {
+  // Any allocation may fail. So an item is counted and marked only after it is in the queue.
+  if (const auto* const lost = std::get_if<Lost>(&item)) {
+    // A pending mark also covers this loss, because the subscribers will read storage later.
+    if (!lost_.contains(lost->feed)) {
+      items_.push_back(*lost);
+      lost_.insert(lost->feed);
+    }
+  } else if (std::holds_alternative<RightsChange>(item)) {
     items_.push_front(std::move(item));
   } else {
     items_.push_back(std::move(item));
   }
+  bytes_ += bytes;
   return std::exchange(reader_waits_, false);
 }
 

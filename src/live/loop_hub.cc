@@ -40,7 +40,13 @@ LoopHub::LoopHub(Hub* hub, Loop* loop)
       flush_at_bytes_(std::min(kBytesBeforeFlush, memory().limit() / kBurstShare)) {}
 
 void LoopHub::Enqueue(Inbox::Item item) {
-  if (inbox_.Push(std::move(item))) loop_->PostLater([this] { Drain(); });
+  if (!inbox_.Push(std::move(item))) return;
+  try {
+    loop_->PostLater([this] { Drain(); });
+  } catch (const std::exception&) {
+    inbox_.WakeAtNextPush();  // or no later item would wake the loop
+    throw;
+  }
 }
 
 void LoopHub::AddInterest(const FeedKey& feed) {

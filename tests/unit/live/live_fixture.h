@@ -20,7 +20,11 @@ class ManualLoop final : public Loop {
     std::lock_guard lock(mutex_);
     posted_.push_back(std::move(f));
   }
-  void PostLater(std::function<void()> f) override { Post(std::move(f)); }
+  void PostLater(std::function<void()> f) override {
+    if (fails_once.exchange(false)) throw std::bad_alloc();
+    Post(std::move(f));
+  }
+  std::atomic<bool> fails_once = false;
   void PostFlushed(std::function<void()> f) override { Post(std::move(f)); }
   void PostAfter(int64_t, std::function<void()> f) override { delayed_.push_back(std::move(f)); }
   void DropSlowReaders() override { ++drops; }

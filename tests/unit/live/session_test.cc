@@ -531,6 +531,14 @@ TEST_F(LiveTest, AnExceptionInTheDeliveryEndsTheSessionsAndNotTheDelivery) {
   EXPECT_EQ(Changes(), std::vector<std::string>{"insert 2"});
 }
 
+TEST_F(LiveTest, AWakeUpThatFailsIsRepeated) {
+  Subscribe("s", "SELECT * FROM app.t");
+  loop_.fails_once = true;
+  Change("INSERT INTO t (id) VALUES (1)");
+  EXPECT_FALSE(loop_.fails_once);
+  EXPECT_EQ(Changes(), std::vector<std::string>{"insert 1"});
+}
+
 TEST_F(LiveTest, AnIdentityThatWasRevokedSinceItsCheckIsRefused) {
   session_->OnClosed();
   ASSERT_TRUE(authenticator_->LogOutEverywhere("user").ok());
