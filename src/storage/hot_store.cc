@@ -342,9 +342,11 @@ Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<v
 
 Status HotStore::Impl::WriteOrRecover(const rocksdb::WriteOptions& options,
                                       rocksdb::WriteBatch* batch, bool announced) {
+  const bool deletes_range_of_rows = rows_range_deleted_at > db->GetLatestSequenceNumber();
   rocksdb::Status written = Write(options, batch, announced);
   if (written.ok()) return {};
   if (Recover()) {
+    if (deletes_range_of_rows) rows_range_deleted_at = db->GetLatestSequenceNumber() + 1;
     written = Write(options, batch, announced);
     if (written.ok()) return {};
     if (Recover()) return ToStatus(written, "write");
