@@ -2,7 +2,8 @@
 // and operator in the result was looked up in our own tables first; all names are quoted, all
 // values are literals written here or bound. Internal to the analytical engine.
 //
-//   write_select.cc     SELECT, VALUES, set operations, GROUP BY, ORDER BY, LIMIT
+//   write_select.cc     SELECT, VALUES, set operations, GROUP BY, ORDER BY
+//   write_limit.cc      LIMIT and OFFSET
 //   write_with.cc       WITH
 //   write_outputs.cc    the select list
 //   write_keys.cc       what primary keys add to GROUP BY and ORDER BY

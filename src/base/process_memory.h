@@ -75,8 +75,8 @@ class DenseAllocation {
 // Starts a thread for a moment.
 void ReleaseThreadMemory();
 
-// Likewise, and unmaps the pages of program code that are resident: they stay in the page cache and
-// come back by a minor fault when used. Pages that hold relocations or data are left alone.
+// Gives the free heap back, and unmaps the resident pages of program code: they stay in the page
+// cache and come back by a minor fault. Pages that hold relocations or data are left alone.
 void ReleaseIdleMemory();
 
 // Unmaps the code pages of the program or library that holds the address `inside`; null: of all.

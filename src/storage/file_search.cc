@@ -1,6 +1,6 @@
-// RocksDB has no interface for either decision. So the linker routes its search of one file through
-// SearchFile below (--wrap in cmake/library-hooks.cmake). The symbols spell all parameter types:
-// with a RocksDB that has others, the program does not link.
+// RocksDB has no interface for what file_search.h changes. So the linker routes its search of one
+// file through SearchFile below (--wrap in cmake/library-hooks.cmake). The symbols spell all
+// parameter types: with a RocksDB that has others, the program does not link.
 #include "storage/file_search.h"
 
 #include <rocksdb/status.h>
