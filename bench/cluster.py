@@ -180,7 +180,8 @@ def catch_up(away, load, writes, empty):
         back, meanwhile = pool.submit(come_back), []
         while not back.done():
             meanwhile.append(others())
-    return back.result() - begin, statistics.median(meanwhile), statistics.median(others() for _ in range(7))
+    wait_until_idle(load.nodes)
+    return back.result() - begin, statistics.median(meanwhile), statistics.median(others() for _ in range(21))
 
 
 @contextlib.contextmanager
@@ -278,8 +279,9 @@ Each insert is decided, stored and applied three times here. On three machines t
 
 %s
 
-The others insert 1 000 rows a second; their figures are medians over half seconds. A node that catches up uses a core and the disk
-fully, and here the others need the same ones. So the last two rows give it a core of its own and keep its files in memory: they show
+The others insert 1 000 rows a second; their figures are medians over half seconds. "Afterwards" is measured once the nodes have ended their compactions.
+The leader [paces](decisions/088-a-returning-node-is-paced.md) a node that catches up. That node still uses a core and the disk, and here
+the others need the same ones. So the last two rows give it a core of its own and keep its files in memory: they show
 what the other machines of a cluster would notice.
 """ % (time.strftime("%Y-%m-%d"), commit(), os.cpu_count(), rounds,
        table(["per second", "alone", "cluster", "of it", "of it per second of processor time, all nodes together"], rows),

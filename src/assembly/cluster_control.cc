@@ -18,6 +18,7 @@ cluster::NodeOptions NodeOptionsOf(const ServerConfig& config) {
   o.program = kVersion;
   o.zone = config.cluster.zone;
   o.voters = config.cluster.voters;
+  o.catch_up_bytes_per_second = uint64_t{config.cluster.catch_up_mb_per_sec} << 20;
   o.log_cache_bytes = config.memory.log_cache_bytes;
   o.data = storage::DataDirectory(config.storage.data_path);
   return o;

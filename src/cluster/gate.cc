@@ -33,22 +33,29 @@ Gate::Gate(const NodeOptions* options, uint64_t history, const Clock* clock, Wak
 
 bool Gate::HoldsLeaderLease() const {
   const std::lock_guard lock(mutex_);
-  return HasLease();
+  return HasLease(Now());
 }
 
-bool Gate::HasLease() const {
+bool Gate::HasLease(int64_t now) const {
   // No node that accepted this leader at that time votes for another one so soon. The margin of a
   // tenth is for clocks that run at different speeds.
-  return published_.leads &&
-         Now() < contacts_.QuorumContact(Now()) + options_.election_millis * 9 / 10;
+  return published_.leads && now < contacts_.QuorumContact(now) + options_.election_millis * 9 / 10;
 }
 
 bool Gate::Admit(const std::optional<Ticket>& ticket) {
+  constexpr int64_t kLatelyMillis = 1000;
   const std::lock_guard lock(mutex_);
-  if (!HasLease() || (ticket && ticket->term != published_.term)) return false;
+  const int64_t now = Now();
+  if (!HasLease(now) || (ticket && ticket->term != published_.term)) return false;
   if (ticket) marks_.Take(*ticket);
   ++admitted_;
+  serves_until_ = now + kLatelyMillis;
   return true;
+}
+
+uint64_t Gate::CatchUpRate() const {
+  const std::lock_guard lock(mutex_);
+  return Now() < serves_until_ ? options_.catch_up_bytes_per_second : 0;
 }
 
 void Gate::Release() {
@@ -199,7 +206,8 @@ std::string Gate::Wrap(uint64_t to, std::vector<std::string> messages) {
     envelope.reached = envelope.follows() ? published_.applied : published_.committed;
     envelope.stamp = Now();
     // A leader without a lease may not know all commits.
-    if (published_.leader != options_.id || HasLease()) envelope.confirms = contacts_[to].stamp;
+    if (published_.leader != options_.id || HasLease(Now()))
+      envelope.confirms = contacts_[to].stamp;
   }
   return EncodeEnvelope(envelope);
 }

@@ -85,6 +85,10 @@ class Gate {
   // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
 
+  // The bytes per second that a node which catches up may get from this one. 0: no limit, because
+  // this node has not served a client lately.
+  [[nodiscard]] uint64_t CatchUpRate() const;
+
   // --- the node's links
   // The body of a request to node `to`, or of an answer to it.
   std::string Wrap(uint64_t to, std::vector<std::string> messages);
@@ -122,7 +126,7 @@ class Gate {
   // The caller holds mutex_.
   Status LetJoin(const Peer& peer);
   Status Enqueue(std::string_view body, Reply reply);
-  [[nodiscard]] bool HasLease() const;  // the caller holds mutex_
+  [[nodiscard]] bool HasLease(int64_t now) const;  // the caller holds mutex_
   [[nodiscard]] int64_t Now() const { return clock_->MonotonicMicros() / 1000; }
 
   const NodeOptions& options_;
@@ -140,7 +144,8 @@ class Gate {
   NodeStatus published_;  // see Publish for what it lacks
   Contacts contacts_;
   std::vector<Arrival> arrived_;
-  size_t admitted_ = 0;  // requests between Admit and Release
+  size_t admitted_ = 0;       // requests between Admit and Release
+  int64_t serves_until_ = 0;  // a moment after the last Admit
   TicketMarks marks_;
   CatchUp catch_up_;
   bool caught_up_ = false;  // with what the leader has told

@@ -114,6 +114,7 @@ bool Node::Handle(const Gate::Arrival& arrival, int64_t now) {
   const bool kept = KeepRunningAfter(replica_->Receive(from, arrival.envelope.messages, now));
   if (PeerLink* const link = links_.Find(from); link != nullptr) {
     link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
+    link->SetCatchUpRate(CatchUpRateOf(from, now), proposed_bytes_);
   }
   gate_.OnHandled(arrival.envelope, committed_, replica_->match(from),
                   replica_->election_timer_start(), now);

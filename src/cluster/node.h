@@ -176,6 +176,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Proposes the change. An error of the log ends the node; a refusal does not.
   Status ChangeMembers(const std::vector<Member>& members, int64_t now);
   std::vector<Replica> Replicas(int64_t now);
+  // For PeerLink::SetCatchUpRate.
+  uint64_t CatchUpRateOf(uint64_t id, int64_t now);
   uint64_t Successor(uint64_t least = 0);
   // On the leader: hands the lead over if its store hangs. Returns whether it has begun to.
   bool YieldIfHung(int64_t now);
@@ -208,8 +210,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Membership membership_;
   LogRetention retention_;  // Hold, IsHeld and wants_sync need no lock
   uint64_t committed_ = 0;
-  uint64_t applied_ = 0;    // by the server that follows
-  uint64_t answering_ = 0;  // whose request is being answered, with `answer_`
+  uint64_t applied_ = 0;         // by the server that follows
+  uint64_t proposed_bytes_ = 0;  // of all records since the start
+  uint64_t answering_ = 0;       // whose request is being answered, with `answer_`
   std::vector<std::string> answer_;
   int64_t announce_at_ = kNever;  // when the others hear of the last commit
   uint64_t greeted_in_ = 0;       // the term whose leader was asked for its traits

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/catch_up.h"
 #include "cluster/node.h"
 
 namespace kalamdb::cluster {
@@ -33,6 +34,14 @@ void LogChanges(const std::vector<Member>& before, const std::vector<Member>& af
 std::vector<Replica> Node::Replicas(int64_t now) {
   return gate_.WithContacts(
       [&](Contacts& contacts) { return membership_.Judge(*replica_, committed_, &contacts, now); });
+}
+
+uint64_t Node::CatchUpRateOf(uint64_t id, int64_t now) {
+  // The node stores an entry and applies it too, which costs far more than a piece of a copied file.
+  constexpr uint64_t kCostOfEntries = 4;
+  if (!Leads() || HasLog(replica_->match(id), committed_) || !HasReadyMajority(Replicas(now)))
+    return 0;
+  return gate_.CatchUpRate() / kCostOfEntries;
 }
 
 void Node::UpdateMembers(int64_t now) {

@@ -99,6 +99,7 @@ Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
   if (!duties_.MayPropose(term)) {
     return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
   }
+  proposed_bytes_ += data.size();
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
   if (!KeepRunningAfter(index.status())) {

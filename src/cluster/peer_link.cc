@@ -56,6 +56,7 @@ PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
       on_answer_(std::move(on_answer)),
       log_(log),
       interrupt_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      pace_(kWindowBytes),
       thread_([this] {
         Run();
         ended_ = true;
@@ -89,7 +90,8 @@ void PeerLink::Send(std::string message) {
 
 size_t PeerLink::Room() {
   const std::lock_guard lock(mutex_);
-  return reachable_ ? kWindowBytes - std::min(kWindowBytes, waiting_bytes_ + sent_bytes_) : 0;
+  const size_t window = pace_.piece_bytes();
+  return reachable_ ? window - std::min(window, waiting_bytes_ + sent_bytes_) : 0;
 }
 
 bool PeerLink::IsUnreached() {
@@ -111,15 +113,23 @@ void PeerLink::SetTrailing(bool trailing) {
   wake_.notify_one();
 }
 
+void PeerLink::SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed) {
+  const std::lock_guard lock(mutex_);
+  pace_.Allow(proposed - std::exchange(proposed_, proposed));
+  pace_.SetRate(bytes_per_second);
+}
+
 void PeerLink::Run() {
   pthread_setname_np(pthread_self(), "kdb-peer");
   client::HttpClient http(endpoint_, LinkTimeouts());
   http.SetInterrupt(interrupt_);
+  std::chrono::microseconds pause{0};
   for (;;) {
     std::vector<std::string> messages;
     {
       std::unique_lock lock(mutex_);
-      if (!reachable_) wake_.wait_for(lock, kPause, [this] { return stopping_; });
+      if (!reachable_) pause = kPause;
+      if (pause.count() != 0) wake_.wait_for(lock, pause, [this] { return stopping_; });
       wake_.wait_for(lock, kTrailingPause, [this] { return stopping_ || !trailing_; });
       idle_ = waiting_.empty();
       wake_.wait(lock, [this] { return stopping_ || !idle_; });
@@ -140,6 +150,7 @@ void PeerLink::Run() {
     bool reachable = false;
     {
       const std::lock_guard lock(mutex_);
+      pause = pace_.Spend(sent_bytes_, std::chrono::steady_clock::now());
       if (std::exchange(sent_bytes_, 0) >= kLargeBytes) {
         large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
       }

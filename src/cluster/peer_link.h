@@ -12,6 +12,7 @@
 
 #include "base/logging.h"
 #include "client/endpoint.h"
+#include "cluster/catch_up_pace.h"
 
 namespace kalamdb::cluster {
 
@@ -56,6 +57,9 @@ class PeerLink {
   [[nodiscard]] bool IsHeldUp(std::chrono::milliseconds time);
   // A trailing node (catch_up.h) gets fewer and larger requests.
   void SetTrailing(bool trailing);
+  // Limits how fast the node gains on the log; 0: no limit. `proposed`: the bytes of all entries
+  // that the leader has added so far.
+  void SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed);
 
  private:
   void Run();
@@ -76,6 +80,8 @@ class PeerLink {
   size_t waiting_bytes_ = 0;
   size_t sent_bytes_ = 0;  // of the request that is not answered yet
   std::chrono::steady_clock::time_point sent_at_;
+  CatchUpPace pace_;
+  uint64_t proposed_ = 0;   // as of the last SetCatchUpRate
   int large_failures_ = 0;  // of requests, in a row
   bool reachable_ = true;   // the last request was answered
   bool idle_ = false;       // the thread waits for a message

@@ -40,4 +40,10 @@ uint64_t NextVoteChange(std::span<const Replica> replicas, uint64_t leader, size
   return spreads ? standby->id : 0;
 }
 
+bool HasReadyMajority(std::span<const Replica> replicas) {
+  const auto ready = std::ranges::count_if(
+      replicas, [](const Replica& r) { return r.votes && r.state == Replica::State::kReady; });
+  return 2 * ready > std::ranges::count(replicas, true, &Replica::votes);
+}
+
 }  // namespace kalamdb::cluster

@@ -24,4 +24,7 @@ struct Replica {
 // its vote.
 uint64_t NextVoteChange(std::span<const Replica> replicas, uint64_t leader, size_t wanted);
 
+// Whether a majority of the voters is ready, so that no write waits for one that is not.
+bool HasReadyMajority(std::span<const Replica> replicas);
+
 }  // namespace kalamdb::cluster

@@ -396,6 +396,17 @@ Result<bool> CopySource::RemoveAll() {
   return kept_.RemoveAllUnless([this] { return deps_.node->HoldsLog(); });
 }
 
+size_t CopySource::AwaitPiece(uint64_t left) {
+  const uint64_t rate = deps_.node->gate().CatchUpRate();
+  std::unique_lock lock(pace_mutex_);
+  pace_.SetRate(rate);
+  const size_t bytes = std::min<uint64_t>(left, pace_.piece_bytes());
+  const auto pause = pace_.Spend(bytes, std::chrono::steady_clock::now());
+  lock.unlock();
+  std::this_thread::sleep_for(pause);
+  return bytes;
+}
+
 Result<std::string> CopySource::Read(std::string_view name, uint64_t from) {
   if (!IsInside(name)) return NotFound("no such file");
   const bool current = name.starts_with(kCurrentFiles);
@@ -409,7 +420,8 @@ Result<std::string> CopySource::Read(std::string_view name, uint64_t from) {
               : (kept_.directory() / name).string();
   const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return NotFound("no such file");
-  std::string piece(kMaxCopiedPiece, '\0');
+  const auto size = static_cast<uint64_t>(std::max<off_t>(0, lseek(fd, 0, SEEK_END)));
+  std::string piece(AwaitPiece(size - std::min(size, from)), '\0');
   const ssize_t n = pread(fd, piece.data(), piece.size(), static_cast<off_t>(from));
   close(fd);
   if (n < 0) return StorageError(fmt::format("read '{}': {}", path, std::strerror(errno)));

@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/status.h"
+#include "cluster/catch_up_pace.h"
 #include "cluster/kept_copies.h"
 #include "cluster/node_options.h"
 #include "cluster/replica_log.h"
@@ -62,10 +64,13 @@ class CopySource {
   Result<bool> RemoveAll();
   // At most kMaxCopiedPiece bytes of a file of a copy, or of "current/storage/<path>", with which
   // another node repairs its copy (cluster/copy_repair.h). kNotFound: there is no such file.
+  // It pauses first, so that all readers together keep to Gate::CatchUpRate.
   Result<std::string> Read(std::string_view name, uint64_t from);
 
  private:
   Status MakeCopy(const storage::DataDirectory& copy);
+  // Waits until the next piece may go, of a file that has `left` more bytes. Returns its size.
+  size_t AwaitPiece(uint64_t left);
   // Deletes abandoned copies after that time, and again until no copy is left.
   void SweepAfter(int64_t millis);
   void Sweep();
@@ -73,6 +78,8 @@ class CopySource {
   const CopySourceDeps deps_;
   StopToken stop_;
   KeptCopies kept_;
+  std::mutex pace_mutex_;
+  CatchUpPace pace_{kMaxCopiedPiece};
   std::atomic<bool> sweep_scheduled_{false};
 };
 

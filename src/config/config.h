@@ -251,6 +251,7 @@ struct ClusterSection {
   uint32_t heartbeat_interval_ms = 100;
   uint32_t voters = 3;
   uint32_t erasure_delay_secs = 600;
+  uint32_t catch_up_mb_per_sec = 32;
   std::string zone;
   bool shared_directories = false;
 };

@@ -48,6 +48,8 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
       {"cluster.allow_http", &c.cluster.allow_http,
        "Whether nodes on other machines may have http:// addresses"},
       {"cluster.erasure_delay_secs", &c.cluster.erasure_delay_secs, "How long the log keeps the entries of an erased account"},
+      {"cluster.catch_up_mb_per_sec", &c.cluster.catch_up_mb_per_sec,
+       "How fast a leader that serves clients brings another node up to date", {.least = 16, .most = 100'000}},
       {"cluster.voters", &c.cluster.voters, "Nodes that vote", {.least = 3, .most = 7}},
       {"cluster.zone", &c.cluster.zone, "Nodes that can fail together have the same one"},
       {"cluster.shared_directories", &c.cluster.shared_directories,

@@ -1,8 +1,10 @@
 """Large rows, slow links and a follower that does not keep up cost a cluster neither its memory nor its leader."""
 import base64
 import os
+import shutil
 import signal
 import socket
+import time
 import unittest
 
 from clusters import REACHED, Cluster, health, log_of, until
@@ -39,6 +41,23 @@ class TestLoad(ClusterTest):
             paused.process.send_signal(signal.SIGCONT)
         until(lambda: self.root.rows("SELECT replication_lag FROM system.cluster") == [["0"]] * 3, "it catches up")
         self.assertLess(status(self.leader, "VmHWM")[0], BUDGET_MIB)
+
+    def test_beside_clients_a_node_gets_its_copy_no_faster_than_the_rate(self):
+        rate, mib = 16, 48
+        leader, away, _ = self.serve(settings=["catch_up_mb_per_sec = %d\n" % rate] * 3)
+        self.cluster.hand_to(leader)
+        root = self.at(leader)
+        root.sql("CREATE TABLE large (id INT PRIMARY KEY, v TEXT)")
+        for key in range(4 * mib):
+            root.sql("INSERT INTO large VALUES ($1, $2)", [key, base64.b64encode(os.urandom(1 << 18)).decode()])
+        away.kill()
+        shutil.rmtree(away.directory + "/data")
+        counters = self.count_at([leader])
+        begin = time.monotonic()
+        away.start()
+        took = time.monotonic() - begin
+        self.assert_unnoticed(counters)
+        self.assertGreater(took, 2 * mib / rate * 0.9)  # the log and the store both have the rows
 
     def test_a_short_statement_makes_no_long_entry_out_of_old_rows(self):
         self.serve_large_rows()

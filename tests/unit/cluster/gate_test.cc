@@ -31,7 +31,7 @@ class GateTest : public testing::Test {
     ASSERT_TRUE(Receive(From(2, 1)).ok());
   }
 
-  const NodeOptions options_{.id = 1, .address = "node1"};
+  const NodeOptions options_{.id = 1, .address = "node1", .catch_up_bytes_per_second = 99};
   ManualClock clock_{1};
   Wakeup wakeup_;
   ReadBarrier barrier_;
@@ -60,6 +60,16 @@ TEST_F(GateTest, AdmitsTicketsOfItsTermUntilItIsClosed) {
   gate_.Close();
   EXPECT_FALSE(gate_.Admit(std::nullopt));
   EXPECT_EQ(gate_.LeaderAddress(), "");
+}
+
+TEST_F(GateTest, ANodeThatCatchesUpIsPacedOnlyBesideClients) {
+  Lead();
+  EXPECT_EQ(gate_.CatchUpRate(), 0U);
+  ASSERT_TRUE(gate_.Admit(std::nullopt));
+  EXPECT_EQ(gate_.CatchUpRate(), 99U);
+  Pass(1000);
+  ASSERT_FALSE(gate_.Admit(std::nullopt));
+  EXPECT_EQ(gate_.CatchUpRate(), 0U) << "clients that wait for a majority need that node soon";
 }
 
 TEST_F(GateTest, ALeaderConfirmsOnlyWhatItHasHandledAndOnlyWithTheLease) {

@@ -21,6 +21,16 @@ int Place(std::vector<Replica>* nodes, size_t wanted) {
   return steps;
 }
 
+TEST(Placement, OnlyReadyVotersMakeAMajority) {
+  std::vector<Replica> nodes = {{1, "", true}, {2, "", true}, {3, "", true}, {4, "", false}};
+  nodes[2].state = Replica::State::kLate;
+  EXPECT_TRUE(HasReadyMajority(nodes));
+  nodes[1].state = Replica::State::kLate;
+  EXPECT_FALSE(HasReadyMajority(nodes));
+  nodes[3].votes = true;
+  EXPECT_FALSE(HasReadyMajority(nodes)) << "two of four";
+}
+
 TEST(Placement, SpreadsTheVotersAndMovesOnlyTheVoteOfALostNode) {
   for (unsigned seed = 0; seed < 300; ++seed) {
     SCOPED_TRACE(seed);
