@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""What a cluster of three costs on one machine, and how long writes wait when its leader ends: docs/benchmarks-cluster.md.
+"""What a cluster costs on one machine, and how long writes wait when its leader ends: docs/benchmarks-cluster.md.
 
   bench/cluster.py [--rounds N] [--quick] [--print]
 """
@@ -29,13 +29,15 @@ SECTION = '\n[cluster]\ncluster_id = "bench"\nnode_id = %d\n'
 PEER = '[[cluster.peers]]\nnode_id = %d\napi_addr = "http://127.0.0.1:%d"\n'
 
 
+def start_node(i, ports):
+    """`ports`: of the first nodes, which every configuration names."""
+    peers = "".join(PEER % (j + 1, port) for j, port in enumerate(ports) if j != i)
+    return Server(port=ports[i] if i < len(ports) else None, extra=SECTION % (i + 1) + peers, options=["--first-node"] if i == 0 else [])
+
+
 def start_cluster():
     ports = [free_port() for _ in range(NODES)]
-    nodes = []
-    for i in range(NODES):
-        peers = "".join(PEER % (j + 1, ports[j]) for j in range(NODES) if j != i)
-        nodes.append(Server(port=ports[i], extra=SECTION % (i + 1) + peers, options=["--first-node"] if i == 0 else []))
-    return nodes
+    return [start_node(i, ports) for i in range(NODES)]
 
 
 def health(node):
@@ -48,14 +50,14 @@ def health(node):
 
 
 def leader_of(nodes):
-    """Once every node votes."""
+    """Once every node takes part."""
     while True:
         for node in nodes:
             try:
                 found = health(node)
             except (OSError, http.client.HTTPException):
                 continue
-            if found["is_leader"] and sum(n["status"] == "active" for n in found["nodes"]) == NODES:
+            if found["is_leader"] and sum(n["status"] == "active" for n in found["nodes"]) == len(nodes):
                 return node
         time.sleep(0.05)
 
@@ -225,6 +227,37 @@ def takes_live_queries(node):
         connection.close()
 
 
+def idle_shares(nodes, seconds):
+    """Per cent of a core, for each node."""
+    before = [node.busy() for node in nodes]
+    time.sleep(seconds)
+    return [(node.busy() - b) / seconds * 100 for node, b in zip(nodes, before)]
+
+
+def growth(sizes, rounds):
+    """Rows of a table: what further nodes cost the leader."""
+    nodes, rows = start_cluster(), []
+    try:
+        leader = leader_of(nodes)
+        fill(leader)
+        load = Load(leader, [leader])
+        for size in sizes:
+            while len(nodes) < size:
+                nodes.append(start_node(len(nodes), [node.port for node in nodes[:NODES]]))
+            load.server = load.nodes[0] = leader_of(nodes)
+            load.server.token = leader.token
+            time.sleep(5)  # for the compactions of the copies; so many nodes are never idle together
+            row = [str(size), "%.1f %%" % idle_shares(load.nodes, 5)[0]]
+            for in_flight, requests in ((1, 500), (64, 10_000)):
+                found = [load.run("insert", in_flight, requests) for _ in range(rounds)]
+                row += [thousands(statistics.median(rate for rate, _ in found)), "%.0f µs" % statistics.median(1e6 / rate for _, rate in found)]
+            rows.append(row)
+    finally:
+        for node in nodes:
+            node.stop()
+    return rows
+
+
 def main():
     chosen = options(__doc__, 7)
     rounds, requests = (1, 5_000) if chosen.quick else (chosen.rounds, 40_000)
@@ -233,9 +266,7 @@ def main():
     try:
         leader = leader_of(nodes)
         time.sleep(SETTLING_SECONDS)
-        before = [node.busy() for node in nodes]
-        time.sleep(IDLE_SECONDS)
-        idle = [(node.busy() - b) / IDLE_SECONDS * 100 for node, b in zip(nodes, before)]
+        idle = idle_shares(nodes, IDLE_SECONDS)
         memory = [node.memory() for node in nodes]
         fill(alone)
         fill(leader)
@@ -265,6 +296,7 @@ def main():
     finally:
         for server in [alone, *nodes]:
             server.stop()
+    grown = growth((3, 5) if chosen.quick else (3, 10, 30), min(rounds, 3))
     text = """# What a cluster costs
 
 `bench/cluster.py`, %s, commit %s, %d cores. Three nodes on one machine beside a server without a cluster; medians of %d alternating rounds.
@@ -283,6 +315,11 @@ The others insert 1 000 rows a second; their figures are medians over half secon
 The leader [paces](decisions/088-a-returning-node-is-paced.md) a node that catches up. That node still uses a core and the disk, and here
 the others need the same ones. So the last two rows give it a core of its own and keep its files in memory: they show
 what the other machines of a cluster would notice.
+
+%s
+
+Three nodes vote, and the others are standbys. All of them share this machine, so the rates say little about separate machines; the leader's
+processor time does. [cluster.md](cluster.md#how-far-it-grows) draws the conclusions.
 """ % (time.strftime("%Y-%m-%d"), commit(), os.cpu_count(), rounds,
        table(["per second", "alone", "cluster", "of it", "of it per second of processor time, all nodes together"], rows),
        table(["a node without requests", "RSS", "of it anonymous", "of a core"],
@@ -291,7 +328,8 @@ what the other machines of a cluster would notice.
              [[name, "%.0f ms" % (1000 * statistics.median(pauses[how])), "%.0f ms" % (1000 * pauses[how][-1])]
               for how, name in ((None, "goes on"), (signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
        table(["a node returns", "its core and disk", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
-             [[name, where, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, where, took, during, after in returns]))
+             [[name, where, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, where, took, during, after in returns]),
+       table(["nodes", "the idle leader, of a core", "inserts a second, 1 in flight", "the leader's time for one", "64 in flight", "the leader's time for one"], grown))
     print(text)
     if not chosen.only_print:
         save({os.path.join(ROOT, "docs", "benchmarks-cluster.md"): text})

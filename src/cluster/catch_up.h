@@ -1,18 +1,37 @@
 // Judges how far a follower is behind its leader.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <span>
 
 #include "cluster/consensus.h"
 #include "cluster/progress.h"
 
 namespace kalamdb::cluster {
 
-// On the leader: whether an answer of a follower, which moved its match from `before` to `after`,
-// named only entries that were committed without it. Such a follower can wait for larger requests
-// (docs/decisions/054), unless it is so far behind that they are full.
-inline bool IsTrailing(uint64_t before, uint64_t after, uint64_t committed) {
-  return before < after && after <= committed && committed - after < Consensus::kMaxInFlight;
+// An answer of a follower moved its match from `before` to `after`. `committed`: without it.
+struct Confirmation {
+  uint64_t before = 0, after = 0, committed = 0;
+};
+
+// On the leader: how long the next request to node `id` waits for further entries. A node that no
+// commit has needed gets fewer and larger requests (docs/decisions/054), unless it is so far
+// behind that they are full.
+inline std::chrono::milliseconds PauseAfterAnswer(std::span<const Member> members, uint64_t id,
+                                                  const Confirmation& got) {
+  // A commit waits this much longer at most, when the voter that answered first slows down.
+  constexpr int64_t kVoterMillis = 2;
+  // All standbys together get a request each millisecond, but heartbeats must not wait long.
+  constexpr int64_t kMostStandbyMillis = 50;
+  if (got.after <= got.before || got.after + Consensus::kMaxInFlight <= got.committed) return {};
+  const auto member = std::ranges::find(members, id, &Member::id);
+  if (member == members.end() || member->votes) {
+    return std::chrono::milliseconds(got.after <= got.committed ? kVoterMillis : 0);
+  }
+  const int64_t standbys = std::ranges::count(members, false, &Member::votes);
+  return std::chrono::milliseconds(std::clamp(standbys, kVoterMillis, kMostStandbyMillis));
 }
 
 // On the leader: whether a follower is near enough to vote. A match of 0 means that it is still

@@ -254,10 +254,7 @@ Result<std::vector<LogEntry>> Consensus::TakeEntries(const raft_message& message
 }
 
 Status Consensus::Receive(uint64_t from, std::span<const std::string> messages, int64_t now) {
-  std::string address;
-  for (const Member& member : members()) {
-    if (member.id == from) address = member.address;
-  }
+  const std::string address = AddressOf(from);
   std::vector<ReceivedMessage> joined;
   for (const std::string& message : messages) {
     KDB_ASSIGN_OR_RETURN(ReceivedMessage next, DecodeMessage(from, address.c_str(), message));
@@ -442,6 +439,17 @@ uint64_t Consensus::leader() const {
 }
 
 std::vector<Member> Consensus::members() const { return ToMembers(raft_->configuration); }
+
+std::string Consensus::AddressOf(uint64_t member) const {
+  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
+  const auto found = std::ranges::find(servers, member, &raft_server::id);
+  return found == servers.end() ? std::string() : found->address;
+}
+
+bool Consensus::HasMemberAt(std::string_view address) const {
+  const std::span servers(raft_->configuration.servers, raft_->configuration.n);
+  return std::ranges::any_of(servers, [&](const raft_server& s) { return s.address == address; });
+}
 
 uint64_t Consensus::match(uint64_t member) const {
   raft_index index = 0;

@@ -92,6 +92,9 @@ class Consensus {
   [[nodiscard]] uint64_t committed() const;
   [[nodiscard]] uint64_t last() const;  // index of the newest entry
   [[nodiscard]] std::vector<Member> members() const;
+  // These two copy no list, so they may be called for each message. Empty: it is no member.
+  [[nodiscard]] std::string AddressOf(uint64_t member) const;
+  [[nodiscard]] bool HasMemberAt(std::string_view address) const;
   // As of the last change that was committed, for LogBase.
   [[nodiscard]] Result<LogBase> BaseAt(uint64_t index) const;
   // The entry of that change: the log cannot be cut before it.

@@ -43,6 +43,7 @@ Result<std::string> EncodeConfiguration(const raft_configuration& configuration)
 
 std::vector<Member> ToMembers(const raft_configuration& configuration) {
   std::vector<Member> out;
+  out.reserve(configuration.n);
   for (unsigned i = 0; i < configuration.n; ++i) {
     const raft_server& server = configuration.servers[i];
     out.push_back({server.id, server.address, server.role == RAFT_VOTER});

@@ -113,7 +113,9 @@ bool Node::Handle(const Gate::Arrival& arrival, int64_t now) {
   const uint64_t committed = committed_, match = replica_->match(from);
   const bool kept = KeepRunningAfter(replica_->Receive(from, arrival.envelope.messages, now));
   if (PeerLink* const link = links_.Find(from); link != nullptr) {
-    link->SetTrailing(IsTrailing(match, replica_->match(from), committed));
+    link->SetPause(gate_.WithContacts([&](const Contacts& contacts) {
+      return PauseAfterAnswer(contacts.members(), from, {match, replica_->match(from), committed});
+    }));
     link->SetCatchUpRate(CatchUpRateOf(from, now), proposed_bytes_);
   }
   gate_.OnHandled(arrival.envelope, committed_, replica_->match(from),
@@ -225,11 +227,8 @@ PeerLink* Node::LinkTo(uint64_t id) {
   }
   // The log knows of moves since the configuration was written. But when a majority has moved at
   // once, only the configuration can tell where to.
-  bool is_taken = false;
-  for (const Member& member : replica_->members()) {
-    if (member.id == id) addresses.usual = member.address;
-    is_taken = is_taken || member.address == addresses.other;
-  }
+  addresses.usual = replica_->AddressOf(id);
+  const bool is_taken = !addresses.other.empty() && replica_->HasMemberAt(addresses.other);
   if (addresses.usual.empty()) std::swap(addresses.usual, addresses.other);
   if (is_taken) addresses.other.clear();
   addresses.search = replica_->leader() == 0;

@@ -27,9 +27,8 @@ constexpr size_t kLargeBytes = 32 << 10;
 constexpr int kMostLargeFailures = 2;
 // After a failure nothing is tried for this long.
 constexpr milliseconds kPause{100};
-// Between an answer of a trailing node and the next request. A commit waits at most this much
-// longer when the node that answered first slows down.
-constexpr milliseconds kTrailingPause{2};
+// A request with so many messages, or half a window, gains nothing by waiting for more.
+constexpr size_t kFullRequestMessages = 32;
 
 client::Timeouts LinkTimeouts() {
   client::Timeouts t;
@@ -77,13 +76,19 @@ void PeerLink::Stop() {
   (void)eventfd_write(interrupt_, 1);
 }
 
+bool PeerLink::Gathers() const {
+  return gathers_for_.count() != 0 && waiting_.size() < kFullRequestMessages &&
+         waiting_bytes_ < kWindowBytes / 2;
+}
+
 void PeerLink::Send(std::string message) {
   {
     const std::lock_guard lock(mutex_);
     if (waiting_.size() >= kMaxWaitingMessages) return;
+    const bool gathered = Gathers();
     waiting_bytes_ += message.size();
     waiting_.push_back(std::move(message));
-    if (!std::exchange(idle_, false)) return;
+    if (!std::exchange(idle_, false) && gathered == Gathers()) return;
   }
   wake_.notify_one();
 }
@@ -105,10 +110,10 @@ bool PeerLink::IsHeldUp(milliseconds time) {
          std::chrono::steady_clock::now() >= sent_at_ + time;
 }
 
-void PeerLink::SetTrailing(bool trailing) {
+void PeerLink::SetPause(milliseconds pause) {
   {
     const std::lock_guard lock(mutex_);
-    if (!std::exchange(trailing_, trailing) || trailing) return;
+    if (std::exchange(gathers_for_, pause).count() == 0 || pause.count() != 0) return;
   }
   wake_.notify_one();
 }
@@ -130,7 +135,7 @@ void PeerLink::Run() {
       std::unique_lock lock(mutex_);
       if (!reachable_) pause = kPause;
       if (pause.count() != 0) wake_.wait_for(lock, pause, [this] { return stopping_; });
-      wake_.wait_for(lock, kTrailingPause, [this] { return stopping_ || !trailing_; });
+      wake_.wait_for(lock, gathers_for_, [this] { return stopping_ || !Gathers(); });
       idle_ = waiting_.empty();
       wake_.wait(lock, [this] { return stopping_ || !idle_; });
       if (stopping_) return;

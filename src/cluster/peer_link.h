@@ -55,14 +55,16 @@ class PeerLink {
   // Whether a large request has held up all other messages for this long. False while large
   // requests keep failing, so that a leader whose entries do not arrive loses the lead.
   [[nodiscard]] bool IsHeldUp(std::chrono::milliseconds time);
-  // A trailing node (catch_up.h) gets fewer and larger requests.
-  void SetTrailing(bool trailing);
+  // The next request waits this long for further messages (PauseAfterAnswer), or until it is full.
+  void SetPause(std::chrono::milliseconds pause);
   // Limits how fast the node gains on the log; 0: no limit. `proposed`: the bytes of all entries
   // that the leader has added so far.
   void SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed);
 
  private:
   void Run();
+  // Whether the next request waits for further messages. The caller holds mutex_.
+  [[nodiscard]] bool Gathers() const;
 
   const client::Endpoint endpoint_;
   const std::string key_;
@@ -81,11 +83,11 @@ class PeerLink {
   size_t sent_bytes_ = 0;  // of the request that is not answered yet
   std::chrono::steady_clock::time_point sent_at_;
   CatchUpPace pace_;
-  uint64_t proposed_ = 0;   // as of the last SetCatchUpRate
-  int large_failures_ = 0;  // of requests, in a row
-  bool reachable_ = true;   // the last request was answered
-  bool idle_ = false;       // the thread waits for a message
-  bool trailing_ = false;
+  uint64_t proposed_ = 0;                     // as of the last SetCatchUpRate
+  int large_failures_ = 0;                    // of requests, in a row
+  bool reachable_ = true;                     // the last request was answered
+  bool idle_ = false;                         // the thread waits for a message
+  std::chrono::milliseconds gathers_for_{0};  // see SetPause
   bool stopping_ = false;
 
   std::thread thread_;

@@ -5,11 +5,27 @@
 namespace kalamdb::cluster {
 namespace {
 
-TEST(IsTrailing, HoldsOnlyForAFollowerThatIsALittleLate) {
-  EXPECT_TRUE(IsTrailing(/*before=*/999, /*after=*/1000, /*committed=*/1000));
-  EXPECT_FALSE(IsTrailing(1000, 1001, 1000)) << "the commit needs it";
-  EXPECT_FALSE(IsTrailing(1000, 1000, 1000)) << "it answers a heartbeat";
-  EXPECT_FALSE(IsTrailing(100, 164, 1000)) << "it catches up";
+// Of node `id`, in a cluster whose first three nodes vote.
+int64_t PauseMillis(uint64_t nodes, uint64_t id, const Confirmation& got) {
+  std::vector<Member> members;
+  for (uint64_t i = 1; i <= nodes; ++i) members.push_back({i, "", i <= 3});
+  return PauseAfterAnswer(members, id, got).count();
+}
+
+TEST(PauseAfterAnswer, IsOnlyForAVoterThatIsALittleLate) {
+  EXPECT_EQ(PauseMillis(30, 2, {.before = 999, .after = 1000, .committed = 1000}), 2);
+  EXPECT_EQ(PauseMillis(30, 2, {1000, 1001, 1000}), 0) << "the commit needs it";
+  EXPECT_EQ(PauseMillis(30, 2, {1000, 1000, 1000}), 0) << "it answers a heartbeat";
+  EXPECT_EQ(PauseMillis(30, 2, {100, 164, 1000}), 0) << "it catches up";
+}
+
+TEST(PauseAfterAnswer, GrowsWithTheNumberOfStandbys) {
+  EXPECT_EQ(PauseMillis(4, 4, {999, 1000, 1000}), 2);
+  EXPECT_EQ(PauseMillis(30, 4, {999, 1000, 1000}), 27);
+  EXPECT_EQ(PauseMillis(300, 4, {999, 1000, 1000}), 50);
+  EXPECT_EQ(PauseMillis(30, 4, {1000, 1001, 1000}), 27) << "no commit needs a standby";
+  EXPECT_EQ(PauseMillis(30, 4, {1000, 1000, 1000}), 0) << "the next change of a quiet cluster";
+  EXPECT_EQ(PauseMillis(30, 4, {100, 164, 1000}), 0) << "it catches up";
 }
 
 TEST(CatchUp, EndsWhileWritesGoOnWithoutAPause) {
