@@ -102,6 +102,22 @@ Status CheckIsLabel(const sql::NamedType& known, const std::string& type,
   return InvalidSql(fmt::format("Invalid DEFAULT: the enum {} has no such label", type));
 }
 
+// Binds the condition of a domain to a table that has only its value. So the definition is refused,
+// instead of each table that uses it, and it cannot read the other columns of such a table.
+Status CheckBinds(const Deps& deps, const catalog::TypeInfo& type, const sql::NamedType& known) {
+  if (known.condition.empty()) return {};
+  Column value;
+  value.id = 1;
+  value.name = "value";
+  value.type = known.column.type;
+  catalog::TableInfo table;
+  table.ns = type.ns;
+  table.name = type.name;
+  table.schema = std::make_shared<const Schema>(1, std::vector{value});
+  table.checks.push_back({type.name, known.condition, type.ns + "." + type.name, value.name});
+  return query::RowRules::Compile(deps.sources, table, nullptr).status();
+}
+
 }  // namespace
 
 Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::CreateType& s) {
@@ -121,6 +137,7 @@ Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::Creat
   KDB_RETURN_IF_ERROR(CheckLength(type.definition));
   KDB_ASSIGN_OR_RETURN(const sql::NamedType known, sql::ParseNamedType(type.definition));
   KDB_RETURN_IF_ERROR(CheckNewCondition(known.condition));
+  KDB_RETURN_IF_ERROR(CheckBinds(deps, type, known));
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto ns, catalog.FindNamespace(type.ns));

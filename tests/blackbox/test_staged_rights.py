@@ -31,8 +31,8 @@ class TestStagedRights(unittest.TestCase):
         self.shared("messages", "id INT PRIMARY KEY, room TEXT", "room IN (SELECT room FROM members WHERE who = CURRENT_USER)")
 
     def test_a_check_reads_no_system_column(self):
-        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY); CREATE DOMAIN early AS BIGINT CHECK (VALUE < _seq)")
-        for sql in ("ALTER TABLE t ADD e early", "ALTER TABLE t ADD CHECK (_seq > 0)", "ALTER TABLE t ADD n INT CHECK (n < _seq)", "CREATE TABLE u (id INT, CHECK (NOT _deleted))"):
+        self.root.sql("CREATE TABLE t (id INT PRIMARY KEY)")
+        for sql in ("ALTER TABLE t ADD CHECK (_seq > 0)", "ALTER TABLE t ADD n INT CHECK (n < _seq)", "CREATE TABLE u (id INT, CHECK (NOT _deleted))"):
             self.assertIn("is over a system column", self.root.error(sql).message)
 
     def test_a_row_without_its_parent_passes_no_policy(self):

@@ -24,6 +24,21 @@ CREATE TYPE pair AS (a INT, b INT)
 statement error keys are for tables
 CREATE DOMAIN bad AS INT PRIMARY KEY
 
+statement error other
+CREATE DOMAIN bad AS INT CHECK (VALUE > other)
+
+statement error _seq
+CREATE DOMAIN bad AS BIGINT CHECK (VALUE < _seq)
+
+statement error nosuch
+CREATE DOMAIN bad AS INT CHECK (nosuch(VALUE))
+
+statement error CHECK
+CREATE DOMAIN bad AS INT CHECK (VALUE + 1)
+
+statement error CHECK
+CREATE DOMAIN bad AS INT CHECK (VALUE > (SELECT 1))
+
 statement ok
 CREATE TABLE people (id BIGINT PRIMARY KEY, feels mood DEFAULT 'calm', years {ns}.age, letters code NOT NULL DEFAULT 'ABC', tags mood[]) WITH (TYPE = 'SHARED')
 
