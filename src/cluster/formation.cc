@@ -58,6 +58,24 @@ Status MarkAsMember(const storage::DataDirectory& data, uint64_t history) {
   return ChangeMember(data, std::to_string(history));
 }
 
+// The log holds what its node has acknowledged, and for whom it has voted. Under the id of another
+// member, the cluster would lose what that one has promised. Earlier versions wrote no id.
+Status CheckNodeId(const NodeOptions& options) {
+  KDB_ASSIGN_OR_RETURN(const auto id, ReadFirstLine(options.data.Path(part::kNodeId)));
+  if (!id || *id == std::to_string(options.id)) return {};
+  return InvalidOperation(
+      fmt::format("{0} has the data of node {1}, and cluster.node_id is {2}. Correct the "
+                  "configuration, or empty {0} so that node {2} copies the data of the others",
+                  options.data.root(), *id, options.id));
+}
+
+Status RecordNodeId(const NodeOptions& options) {
+  const std::string path = options.data.Path(part::kNodeId), id = std::to_string(options.id);
+  KDB_ASSIGN_OR_RETURN(const auto before, ReadFirstLine(path));
+  if (before == id) return {};
+  return WriteFileDurably(path, id, 0644);
+}
+
 uint64_t DrawHistory() {
   std::random_device random;
   return std::uniform_int_distribution<uint64_t>(1, INT64_MAX)(random);
@@ -128,6 +146,7 @@ Result<std::unique_ptr<Node>> Open(const NodeOptions& options, const Clock* cloc
     }
   }
   KDB_RETURN_IF_ERROR(MarkAsMember(options.data, stored->state().history));
+  KDB_RETURN_IF_ERROR(RecordNodeId(options));
   return Node::Start(options, std::move(stored), clock, log);
 }
 
@@ -140,6 +159,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   KDB_ASSIGN_OR_RETURN(const bool was_member, FileExists(data.Path(part::kMember)));
   KDB_ASSIGN_OR_RETURN(const bool has_log, HasStoredLog(data));
   if (has_log) {
+    KDB_RETURN_IF_ERROR(CheckNodeId(options));
     if (first && was_member) {
       log->Warn("cluster",
                 "--first-node is ignored: {} makes this node a member of a cluster already",

@@ -39,6 +39,8 @@ inline constexpr DataPart kOwner{"OWNER", false, true};
 inline constexpr DataPart kExports{"exports", false, true};
 // Marks the directory of a node of a cluster, and names its log (cluster/formation.cc).
 inline constexpr DataPart kMember{"MEMBER"};
+// The `node_id` under which that log was written.
+inline constexpr DataPart kNodeId{"NODE_ID"};
 // Clients may have seen writes that this data lacks. The next start that leads makes their live
 // queries load again, and deletes the file. An operator may create it too.
 inline constexpr DataPart kRewound{"REWOUND"};
@@ -56,10 +58,10 @@ inline constexpr DataPart kStagedCopy{"copy"};
 inline constexpr DataPart kTemporary{"tmp"};
 
 // Parts are put in place in this order. FORMAT comes first: see backup::AdoptRestored.
-inline constexpr DataPart kAll[] = {kFormat,        kLog,          kStore,     kLocalStorage,
-                                    kRestoredFiles, kFirstSegment, kOwner,     kExports,
-                                    kMember,        kSigningKey,   kCache,     kMounts,
-                                    kStagedRestore, kStagedCopy,   kTemporary, kRewound};
+inline constexpr DataPart kAll[] = {
+    kFormat,        kLog,        kStore,     kLocalStorage, kRestoredFiles, kFirstSegment,
+    kOwner,         kExports,    kMember,    kSigningKey,   kCache,         kMounts,
+    kStagedRestore, kStagedCopy, kTemporary, kRewound,      kNodeId};
 
 // Those of kAll that have `flag`.
 inline std::vector<DataPart> AllWith(bool DataPart::*flag) {

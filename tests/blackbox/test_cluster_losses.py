@@ -209,6 +209,19 @@ class TestLosses(ClusterTest):
         job = ended(client, job_of(client.sql("STORAGE COMPACT TABLE default.t")))
         self.assertEqual(int(job["node_id"]), 2)
 
+    def test_a_member_with_the_disk_of_another_is_refused(self):
+        _, second, third = self.serve()
+        second.stop()
+        third.stop()
+        os.rename(third.directory + "/data", third.directory + "/own")
+        os.rename(second.directory + "/data", third.directory + "/data")
+        self.assertRaisesRegex(RuntimeError, "has the data of node 2, and cluster.node_id is 3", third.start)
+        os.rename(third.directory + "/data", second.directory + "/data")
+        os.rename(third.directory + "/own", third.directory + "/data")
+        second.start()
+        third.start()
+        self.cluster.settle()
+
     def test_a_member_without_its_files_is_refused_and_copies_them_to_its_other_disk(self):
         first, second, _ = self.serve()
         flush(self.root, "default.t")
