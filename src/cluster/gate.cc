@@ -43,19 +43,26 @@ bool Gate::HasLease(int64_t now) const {
 }
 
 bool Gate::Admit(const std::optional<Ticket>& ticket) {
-  constexpr int64_t kLatelyMillis = 1000;
   const std::lock_guard lock(mutex_);
   const int64_t now = Now();
   if (!HasLease(now) || (ticket && ticket->term != published_.term)) return false;
   if (ticket) marks_.Take(*ticket);
   ++admitted_;
-  serves_until_ = now + kLatelyMillis;
+  NoteRequest(now);
   return true;
 }
 
-uint64_t Gate::CatchUpRate() const {
+// Ten requests within a second make the node busy for the next two.
+void Gate::NoteRequest(int64_t now) {
+  constexpr uint64_t kRequests = 10;
+  constexpr int64_t kWithinMillis = 1000, kBusyMillis = 2000;
+  if (++requests_ % kRequests != 0) return;
+  if (now <= std::exchange(counted_since_, now) + kWithinMillis) busy_until_ = now + kBusyMillis;
+}
+
+bool Gate::IsBusy() const {
   const std::lock_guard lock(mutex_);
-  return Now() < serves_until_ ? options_.catch_up_bytes_per_second : 0;
+  return Now() < busy_until_;
 }
 
 void Gate::Release() {

@@ -63,6 +63,8 @@ class Gate {
   // Whether this node may answer a request as the leader. If so, Release follows the answer.
   [[nodiscard]] bool Admit(const std::optional<Ticket>& ticket);
   void Release();
+  // Whether it has lately admitted more requests than somebody sends who only watches the cluster.
+  [[nodiscard]] bool IsBusy() const;
   // Whether this node receives changes and has all earlier ones, so that its live queries are at
   // most a few heartbeats old.
   [[nodiscard]] bool IsCurrent() const;
@@ -84,10 +86,6 @@ class Gate {
   Status Receive(std::string_view body, Reply reply);
   // On the leader: adds a node. Its vote counts once it has the log.
   Status Join(const Peer& peer);
-
-  // The bytes per second that a node which catches up may get from this one. 0: no limit, because
-  // this node has not served a client lately.
-  [[nodiscard]] uint64_t CatchUpRate() const;
 
   // --- the node's links
   // The body of a request to node `to`, or of an answer to it.
@@ -125,6 +123,7 @@ class Gate {
  private:
   // The caller holds mutex_.
   Status LetJoin(const Peer& peer);
+  void NoteRequest(int64_t now);
   Status Enqueue(std::string_view body, Reply reply);
   [[nodiscard]] bool HasLease(int64_t now) const;  // the caller holds mutex_
   [[nodiscard]] int64_t Now() const { return clock_->MonotonicMicros() / 1000; }
@@ -144,8 +143,9 @@ class Gate {
   NodeStatus published_;  // see Publish for what it lacks
   Contacts contacts_;
   std::vector<Arrival> arrived_;
-  size_t admitted_ = 0;       // requests between Admit and Release
-  int64_t serves_until_ = 0;  // a moment after the last Admit
+  size_t admitted_ = 0;                         // requests between Admit and Release
+  uint64_t requests_ = 0;                       // that were ever admitted
+  int64_t counted_since_ = 0, busy_until_ = 0;  // see NoteRequest
   TicketMarks marks_;
   CatchUp catch_up_;
   bool caught_up_ = false;  // with what the leader has told

@@ -14,6 +14,7 @@ constexpr uint64_t kEntriesPerCut = 5'000;
 constexpr uint64_t kKeptBytes = 1ULL << 30;
 // A node that catches up holds the log back until the log has this size.
 constexpr uint64_t kMostBytes = 8 * kKeptBytes;
+constexpr uint64_t kPacedBytes = 2 * kKeptBytes;
 constexpr int64_t kHoldMillis = 60'000;
 // The limit for entries that the store has not synced.
 constexpr uint64_t kUnsyncedBytes = 64 << 20;
@@ -26,6 +27,7 @@ LogExtent ExtentOf(const StoredLog& log, uint64_t last, uint64_t members) {
           .over_unsynced = log.LastIndexBeforeTail(kUnsyncedBytes),
           .over_kept = log.LastIndexBeforeTail(kKeptBytes),
           .over_most = log.LastIndexBeforeTail(kMostBytes),
+          .over_paced = log.LastIndexBeforeTail(kPacedBytes),
           .members = members};
 }
 

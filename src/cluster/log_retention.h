@@ -17,8 +17,11 @@ struct LogExtent {
   uint64_t over_unsynced = 0;  // the limit for what the store has not synced
   uint64_t over_kept = 0;      // for what stays for nodes that were away
   uint64_t over_most = 0;      // for what stays for a node that catches up or copies
+  uint64_t over_paced = 0;     // for what stays while such a node is paced
   uint64_t members = 0;        // the last change of members; the log cannot be cut before it
 
+  // Whether a node that holds the log back has to hurry, before the log is cut without it.
+  [[nodiscard]] bool piles_up() const { return over_paced > base; }
   [[nodiscard]] bool is_too_large() const { return over_most > base; }
 };
 LogExtent ExtentOf(const StoredLog& log, uint64_t last, uint64_t members);

@@ -98,6 +98,11 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // See LogRetention::Hold.
   void HoldLog() { retention_.Hold(Now()); }
   [[nodiscard]] bool HoldsLog() const { return retention_.IsHeld(Now()); }
+  // The bytes per second that a node which catches up may get from this one; 0: no limit. It does
+  // not take mutex_.
+  [[nodiscard]] uint64_t CatchUpRate() const {
+    return !log_piles_up_ && gate_.IsBusy() ? options_.catch_up_bytes_per_second : 0;
+  }
   Status CheckpointLog(const std::string& directory) { return log_->Checkpoint(directory); }
   // Writes the store to its disk, and returns the entry that it has reached there.
   Result<uint64_t> FlushStore(storage::HotStore* store);
@@ -176,6 +181,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // Proposes the change. An error of the log ends the node; a refusal does not.
   Status ChangeMembers(const std::vector<Member>& members, int64_t now);
   std::vector<Replica> Replicas(int64_t now);
+  // Whether a node lacks so much of the log that it cannot lead soon.
+  [[nodiscard]] bool IsBehind(uint64_t id) const;
   // For PeerLink::SetCatchUpRate.
   uint64_t CatchUpRateOf(uint64_t id, int64_t now);
   uint64_t Successor(uint64_t least = 0);
@@ -197,7 +204,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   ReadBarrier read_barrier_;  // its waits end and are dropped under mutex_
   Wakeup wakeup_;             // of thread_
   Gate gate_;
-  std::atomic<size_t> cached_bytes_ = 0;  // Consensus::cached_bytes, as of the last Publish
+  std::atomic<size_t> cached_bytes_ = 0;    // Consensus::cached_bytes, as of the last Publish
+  std::atomic<bool> log_piles_up_ = false;  // LogExtent::piles_up, as of the last Compact
 
   // Held while the log is written: not for I/O threads.
   mutable std::mutex mutex_;

@@ -12,6 +12,7 @@ constexpr int64_t kNewLeaderMillis = 3'000;
 
 void Node::Compact(int64_t now) {
   const LogExtent log = ExtentOf(*log_, replica_->last(), replica_->members_index());
+  log_piles_up_.store(log.piles_up(), std::memory_order_relaxed);
   // A leader has applied everything.
   retention_.UpdateWantsSync(log, duties_.duty() == Duty::kLead ? UINT64_MAX : applied_);
   if (const auto cut = retention_.DueCut(log, now, [this, now] { return SlowestMatch(now); })) {

@@ -10,6 +10,8 @@ namespace {
 
 // Running requests get this long to end before the lead is handed over.
 constexpr std::chrono::milliseconds kDrainTime{1'000};
+// A node gets this long to catch up before it is refused the lead.
+constexpr std::chrono::milliseconds kPatience{500};
 
 void LogChanges(const std::vector<Member>& before, const std::vector<Member>& after, Logger* log) {
   for (const Member& member : after) {
@@ -36,12 +38,13 @@ std::vector<Replica> Node::Replicas(int64_t now) {
       [&](Contacts& contacts) { return membership_.Judge(*replica_, committed_, &contacts, now); });
 }
 
+bool Node::IsBehind(uint64_t id) const { return !HasLog(replica_->match(id), committed_); }
+
 uint64_t Node::CatchUpRateOf(uint64_t id, int64_t now) {
   // The node stores an entry and applies it too, which costs far more than a piece of a copied file.
   constexpr uint64_t kCostOfEntries = 4;
-  if (!Leads() || HasLog(replica_->match(id), committed_) || !HasReadyMajority(Replicas(now)))
-    return 0;
-  return gate_.CatchUpRate() / kCostOfEntries;
+  if (!Leads() || !IsBehind(id) || !HasReadyMajority(Replicas(now))) return 0;
+  return CatchUpRate() / kCostOfEntries;
 }
 
 void Node::UpdateMembers(int64_t now) {
@@ -103,10 +106,13 @@ Status Node::Transfer(uint64_t to) {
 Status Node::HandOver(uint64_t to, size_t own_requests) {
   std::unique_lock lock(mutex_);
   if (to == options_.id) return {};
+  // Under load a node may be behind for a moment. Clients go on meanwhile.
+  const bool named = to != 0;
+  if (named) changed_.wait_for(lock, kPatience, [&] { return !Leads() || !IsBehind(to); });
   if (!Leads()) return NotLeader();
   if (duties_.hands_over())
     return {ErrorCode::kUnavailable, "the lead is being handed over already"};
-  if (to == 0) to = Successor();
+  if (!named) to = Successor();
   const std::vector<Member> members = replica_->members();
   if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
     return {ErrorCode::kUnavailable,
@@ -119,6 +125,7 @@ Status Node::HandOver(uint64_t to, size_t own_requests) {
   if (contact.progress.stalled()) {
     return {ErrorCode::kUnavailable, "that node does not apply the log: look at its disk"};
   }
+  if (named && IsBehind(to)) return {ErrorCode::kUnavailable, "that node is still catching up"};
   duties_.set_hands_over(true);
   Publish();
   lock.unlock();

@@ -21,7 +21,7 @@ struct NodeOptions {
   std::string program;  // the version of this server
   std::string zone;
   unsigned voters = 3;
-  uint64_t catch_up_bytes_per_second = 0;  // see Gate::CatchUpRate
+  uint64_t catch_up_bytes_per_second = 0;  // see Node::CatchUpRate
   size_t log_cache_bytes = 0;              // ConsensusOptions::cache_bytes
   storage::DataDirectory data;
 };

@@ -155,6 +155,8 @@ void PeerLink::Run() {
     bool reachable = false;
     {
       const std::lock_guard lock(mutex_);
+      if (!arrived)
+        pace_.SetRate(0);  // or all that is written during its absence would pass freely
       pause = pace_.Spend(sent_bytes_, std::chrono::steady_clock::now());
       if (std::exchange(sent_bytes_, 0) >= kLargeBytes) {
         large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);

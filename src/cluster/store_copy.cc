@@ -397,7 +397,7 @@ Result<bool> CopySource::RemoveAll() {
 }
 
 size_t CopySource::AwaitPiece(uint64_t left) {
-  const uint64_t rate = deps_.node->gate().CatchUpRate();
+  const uint64_t rate = deps_.node->CatchUpRate();
   std::unique_lock lock(pace_mutex_);
   pace_.SetRate(rate);
   const size_t bytes = std::min<uint64_t>(left, pace_.piece_bytes());

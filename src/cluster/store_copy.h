@@ -64,7 +64,7 @@ class CopySource {
   Result<bool> RemoveAll();
   // At most kMaxCopiedPiece bytes of a file of a copy, or of "current/storage/<path>", with which
   // another node repairs its copy (cluster/copy_repair.h). kNotFound: there is no such file.
-  // It pauses first, so that all readers together keep to Gate::CatchUpRate.
+  // It pauses first, so that all readers together keep to Node::CatchUpRate.
   Result<std::string> Read(std::string_view name, uint64_t from);
 
  private:

@@ -59,6 +59,21 @@ class TestLoad(ClusterTest):
         self.assert_unnoticed(counters)
         self.assertGreater(took, 2 * mib / rate * 0.9)  # the log and the store both have the rows
 
+    def test_a_node_that_is_paced_is_refused_the_lead_and_gets_the_log_all_the_same(self):
+        leader, _, away = self.serve(settings=["catch_up_mb_per_sec = 16\n"] * 3)
+        self.cluster.hand_to(leader)
+        root = self.at(leader)
+        root.sql("CREATE TABLE large (id INT PRIMARY KEY, v TEXT)")
+        away.kill()
+        for key in range(800):  # six seconds at a quarter of the rate
+            root.sql("INSERT INTO large VALUES (%d, repeat('x', 32000))" % key)
+        counters = self.count_at([leader])
+        away.start()
+        until(lambda: self.cluster.members()[3][1] == "catching_up", "the leader hears it")
+        until(lambda: "is still catching up" in root.dicts("CLUSTER TRANSFER-LEADER 3")[0]["error"], "it is refused")
+        self.cluster.settle()
+        self.assert_unnoticed(counters)
+
     def test_a_short_statement_makes_no_long_entry_out_of_old_rows(self):
         self.serve_large_rows()
         self.fill("large")

@@ -31,7 +31,7 @@ class GateTest : public testing::Test {
     ASSERT_TRUE(Receive(From(2, 1)).ok());
   }
 
-  const NodeOptions options_{.id = 1, .address = "node1", .catch_up_bytes_per_second = 99};
+  const NodeOptions options_{.id = 1, .address = "node1"};
   ManualClock clock_{1};
   Wakeup wakeup_;
   ReadBarrier barrier_;
@@ -62,14 +62,21 @@ TEST_F(GateTest, AdmitsTicketsOfItsTermUntilItIsClosed) {
   EXPECT_EQ(gate_.LeaderAddress(), "");
 }
 
-TEST_F(GateTest, ANodeThatCatchesUpIsPacedOnlyBesideClients) {
-  Lead();
-  EXPECT_EQ(gate_.CatchUpRate(), 0U);
-  ASSERT_TRUE(gate_.Admit(std::nullopt));
-  EXPECT_EQ(gate_.CatchUpRate(), 99U);
-  Pass(1000);
-  ASSERT_FALSE(gate_.Admit(std::nullopt));
-  EXPECT_EQ(gate_.CatchUpRate(), 0U) << "clients that wait for a majority need that node soon";
+TEST_F(GateTest, IsBusyOnlyWhileItAdmitsManyRequests) {
+  const auto admit_every = [this](int64_t millis) {
+    for (int i = 0; i < 20; ++i) {
+      Pass(millis);
+      Lead();
+      ASSERT_TRUE(gate_.Admit(std::nullopt));
+    }
+  };
+  admit_every(500);
+  EXPECT_FALSE(gate_.IsBusy()) << "somebody watches the cluster";
+  admit_every(50);
+  EXPECT_TRUE(gate_.IsBusy());
+  Pass(2000);
+  for (int i = 0; i < 20; ++i) ASSERT_FALSE(gate_.Admit(std::nullopt));
+  EXPECT_FALSE(gate_.IsBusy()) << "clients that wait for a majority need a returning node soon";
 }
 
 TEST_F(GateTest, ALeaderConfirmsOnlyWhatItHasHandledAndOnlyWithTheLease) {
