@@ -53,13 +53,14 @@ Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const Scope& 
   return drops;
 }
 
-Status DropDependents(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+Status DropDependents(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
+                      const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   const std::optional<size_t> ordinal = table->schema->Find(s.column.name);
   if (!ordinal) return {};
   KDB_ASSIGN_OR_RETURN(const auto drops, DependentsOf(deps, scope, *table, *ordinal, s.cascade));
   for (const sql::DropIndex& drop : drops) {
-    KDB_RETURN_IF_ERROR(DropIndex(deps, scope, drop).status());
+    KDB_RETURN_IF_ERROR(DropIndex(deps, scope, drop, stop).status());
   }
   return {};
 }
@@ -168,7 +169,7 @@ struct StepRunner {
   auto operator()(const sql::CreateIndex& s) const { return CreateIndex(deps, scope, s, stop); }
   auto operator()(const sql::AddCheck& s) const { return AddCheck(deps, scope, s, stop); }
   auto operator()(const sql::AddReference& s) const { return AddReference(deps, scope, s, stop); }
-  auto operator()(const sql::DropIndex& s) const { return DropIndex(deps, scope, s); }
+  auto operator()(const sql::DropIndex& s) const { return DropIndex(deps, scope, s, stop); }
 };
 
 }  // namespace
@@ -188,7 +189,7 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
     if (!has_steps) return report;
   }
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s)
+    KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s, stop)
                               : RetypeIdentity(staged, scope, s));
     if (modifies) return RetypeAndTestRows(staged, scope, s, stop);
     return AlterDefinition(staged, scope, s, stop);

@@ -24,6 +24,7 @@
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
 #include "scan/scan.h"
 #include "sql/names.h"
 #include "types/row_codec.h"
@@ -423,38 +424,25 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
   return deps.sources.catalog->FindTableById(table->id);
 }
 
-}  // namespace
-
-Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
-                                             const catalog::IndexInfo& index,
-                                             std::optional<jobs::JobTicket>* rebuild) {
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, index, rebuild));
-  catalog::TableInfo wanted = *unread;
-  std::erase_if(wanted.indexes, [&](const auto& other) { return other.number == index.number; });
-  std::erase_if(wanted.references, [&](const auto& r) { return r.entries == index.number; });
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       unread, std::move(wanted), &changed));
-  if (*rebuild) (*rebuild)->Withdraw(&change);
-  return change;
-}
-
-Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {
-  std::set<std::string_view> names;
-  for (const catalog::IndexInfo& index : table.indexes) {
-    if (names.insert(index.name).second) continue;
-    return AlreadyExists(fmt::format("Constraint '{}' already exists", index.name));
+// Returns the table once no FOREIGN KEY needs the index. With `cascade` it drops those that refer
+// to the index's key, but never one that only finds its own rows by it.
+Result<catalog::TablePtr> FreeFromReferences(const Deps& deps, const Scope& scope,
+                                             const catalog::TablePtr& table,
+                                             const catalog::IndexInfo& index, bool cascade) {
+  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
+                       ReferrersOfKey(deps, scope.role, table, index));
+  const bool finds_rows =
+      std::ranges::count(table->references, index.number, &catalog::ReferenceInfo::entries) != 0;
+  if (finds_rows || (!cascade && !referrers.empty())) {
+    return InvalidOperation(fmt::format(
+        "A FOREIGN KEY needs index {}: drop that first, and add it again afterwards", index.name));
   }
-  return CheckIndexCount(table.indexes.size());
+  if (referrers.empty()) return table;
+  for (const Referrer& r : referrers) KDB_RETURN_IF_ERROR(DropReferrer(deps, scope, r));
+  return deps.sources.catalog->FindTableById(table->id);
 }
 
-Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
-                           const StopToken& stop) {
-  KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
-  return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
-}
-
-Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
+Result<Report> DropOneIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   const std::string ns = s.schema.empty() ? scope.ns : s.schema;
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name, "alter"));
@@ -467,7 +455,7 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
       KDB_RETURN_IF_ERROR(VectorColumnId(*table, s.name).status());
       if (const catalog::IndexInfo* const index = table->VectorIndexOf(s.name)) {
         KDB_RETURN_IF_ERROR(
-            DropIndex(deps, scope, {ns, s.table, index->name, /*if_exists=*/true}).status());
+            DropOneIndex(deps, scope, {ns, s.table, index->name, /*if_exists=*/true}).status());
       }
       return Report{fmt::format("Vector index disabled on {}.{}", table->qualified(), s.name)};
     }
@@ -507,15 +495,51 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
         fmt::format("Index {} is the PRIMARY KEY: ALTER TABLE {} DROP CONSTRAINT {}", s.name,
                     table->qualified(), s.name));
   }
-  if (table->IsReferenceIndex(index)) {
-    return InvalidOperation(fmt::format(
-        "A FOREIGN KEY needs index {}: drop that first, and add it again afterwards", s.name));
-  }
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr freed,
+                       FreeFromReferences(deps, scope, table, index, s.cascade));
   std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, index, &rebuild));
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, freed, index, &rebuild));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
                                     fmt::format("Table: {}", table->qualified())));
   return Report{fmt::format("Index {}.{} dropped successfully", ns, s.name)};
+}
+
+}  // namespace
+
+Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
+                                             const catalog::IndexInfo& index,
+                                             std::optional<jobs::JobTicket>* rebuild) {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, index, rebuild));
+  catalog::TableInfo wanted = *unread;
+  std::erase_if(wanted.indexes, [&](const auto& other) { return other.number == index.number; });
+  std::erase_if(wanted.references, [&](const auto& r) { return r.entries == index.number; });
+  catalog::TablePtr changed;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
+                                                       unread, std::move(wanted), &changed));
+  if (*rebuild) (*rebuild)->Withdraw(&change);
+  return change;
+}
+
+Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {
+  std::set<std::string_view> names;
+  for (const catalog::IndexInfo& index : table.indexes) {
+    if (names.insert(index.name).second) continue;
+    return AlreadyExists(fmt::format("Constraint '{}' already exists", index.name));
+  }
+  return CheckIndexCount(table.indexes.size());
+}
+
+Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
+                           const StopToken& stop) {
+  KDB_RETURN_IF_ERROR(CheckRowSizes(deps, scope, s, stop));
+  return s.index.primary ? AddPrimaryKey(deps, scope, s, stop) : MakeIndex(deps, scope, s, stop);
+}
+
+Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s,
+                         const StopToken& stop) {
+  if (!s.cascade) return DropOneIndex(deps, scope, s);
+  return Atomically(deps, scope, stop,
+                    [&](const Deps& staged) { return DropOneIndex(staged, scope, s); });
 }
 
 }  // namespace kalamdb::ddl

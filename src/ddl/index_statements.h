@@ -13,7 +13,9 @@ namespace kalamdb::ddl {
 // Waits until the index is built or `stop` ends the wait. In that case the job continues alone.
 Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::CreateIndex& s,
                            const StopToken& stop);
-Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s);
+// Also DROP CONSTRAINT.
+Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s,
+                         const StopToken& stop);
 
 // Takes the index out of all plans with a commit of its own, and returns the change that deletes it
 // and the foreign key that it serves. Keep `rebuild` until that change is committed, and hold the

@@ -307,6 +307,23 @@ Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller, const T
   return all;
 }
 
+Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
+                                             const catalog::TablePtr& table,
+                                             const IndexInfo& index) {
+  if (!table->IsReferenceIndex(index)) return std::vector<Referrer>();
+  KDB_ASSIGN_OR_RETURN(std::vector<Referrer> all, ReferrersOf(deps, caller, *table));
+  for (const catalog::ReferrerInfo& own : table->referrers) {
+    if (own.table == 0) all.push_back({table, own});
+  }
+  // Another unique index may have the same columns.
+  std::erase_if(all, [&](const Referrer& referrer) {
+    return std::ranges::none_of(referrer.table->references, [&](const catalog::ReferenceInfo& r) {
+      return r.name == referrer.constraint.name && r.key == index.number;
+    });
+  });
+  return all;
+}
+
 Status StillReferredTo(const TableInfo& table, const Referrer& referrer) {
   return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
                                       referrer.table->qualified(), table.qualified(),
@@ -331,6 +348,12 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
                                     table->qualified(), fmt::format("Name: {}", name)));
   return true;
+}
+
+Status DropReferrer(const Deps& deps, const Scope& scope, const Referrer& referrer) {
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                       FindToAlter(deps, scope, {referrer.table->ns, referrer.table->name}));
+  return DropReference(deps, scope, table, referrer.constraint.name).status();
 }
 
 }  // namespace kalamdb::ddl

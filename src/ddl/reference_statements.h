@@ -28,11 +28,17 @@ struct Referrer {
 // The other tables that refer to this one, once for each FOREIGN KEY.
 Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller,
                                           const catalog::TableInfo& table);
+// The FOREIGN KEYs, also of the table itself, that find their rows by this unique index.
+Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
+                                             const catalog::TablePtr& table,
+                                             const catalog::IndexInfo& index);
 // The error for dropping or emptying a table that `referrer` still refers to.
 Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
 
 // Drops the FOREIGN KEY and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                            const std::string& name);
+// The same for CASCADE, with a check that the sender may alter the referring table.
+Status DropReferrer(const Deps& deps, const Scope& scope, const Referrer& referrer);
 
 }  // namespace kalamdb::ddl

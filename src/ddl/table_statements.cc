@@ -229,9 +229,7 @@ Status DropReferencesTo(const Deps& deps, const Scope& scope, const TablesById& 
     for (const Referrer& r : referrers) {
       if (!cascade && !tables.contains(r.table->id)) continue;
       const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
-                           FindToAlter(deps, scope, {r.table->ns, r.table->name}));
-      KDB_RETURN_IF_ERROR(DropReference(deps, scope, other, r.constraint.name).status());
+      KDB_RETURN_IF_ERROR(DropReferrer(deps, scope, r));
     }
   }
   return {};

@@ -66,7 +66,7 @@ struct Actions {
   Message operator()(const sql::CreatePolicy& s) const { return ddl::CreatePolicy(d, scope, s); }
   Message operator()(const sql::AlterPolicy& s) const { return ddl::AlterPolicy(d, scope, s); }
   Message operator()(const sql::DropPolicy& s) const { return ddl::DropPolicy(d, scope, s); }
-  Message operator()(const sql::DropIndex& s) const { return ddl::DropIndex(d, scope, s); }
+  Message operator()(const sql::DropIndex& s) const { return ddl::DropIndex(d, scope, s, stop); }
   Message operator()(const sql::CreateView& s) const { return ddl::CreateView(d, scope, s); }
   Message operator()(const sql::DropView& s) const { return ddl::DropView(d, scope, s, stop); }
   Message operator()(const sql::CreateType& s) const { return ddl::CreateType(d, scope, s); }

@@ -192,7 +192,7 @@ class AlterTableParser {
     Result<std::string> name = cursor_.Name("a constraint name");
     if (!name.ok()) return name.status();
     drop.name = std::move(*name);
-    cursor_.AcceptCascade();
+    drop.cascade = cursor_.AcceptCascade();
     return Status::Ok();
   }
 

@@ -130,7 +130,7 @@ Result<StatementVariant> ParseDropIndex(TokenCursor cursor) {
   DropIndex drop;
   cursor.Accept("CONCURRENTLY");
   TableName name;
-  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.RestOfDrop(&name));
+  KDB_ASSIGN_OR_RETURN(drop.if_exists, cursor.RestOfDrop(&name, &drop.cascade));
   drop.schema = std::move(name.schema);
   drop.name = std::move(name.table);
   return StatementVariant(std::move(drop));

@@ -146,6 +146,7 @@ struct DropIndex {
   // ALTER TABLE names a vector index by its column: DROP INDEX may do so, DROP VECTOR INDEX does.
   enum class Naming : uint8_t { kName, kNameOrColumn, kColumn } naming = Naming::kName;
   bool only_constraints = false;  // DROP CONSTRAINT leaves alone what CREATE INDEX has made
+  bool cascade = false;           // FOREIGN KEYs that refer to its key are dropped too
 };
 struct CreateView {
   TableName name;

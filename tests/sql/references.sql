@@ -155,3 +155,65 @@ DELETE FROM items WHERE id = 1
 
 statement count 1
 DELETE FROM lists WHERE id = 1
+# Dropping a key that FOREIGN KEYs refer to.
+
+user root
+
+statement ok
+CREATE TABLE codes (id INT PRIMARY KEY, code TEXT CONSTRAINT one_code UNIQUE, follows TEXT REFERENCES codes (code)) WITH (TYPE = 'SHARED')
+
+statement ok
+CREATE TABLE uses (id INT PRIMARY KEY, code TEXT REFERENCES codes (code), of INT REFERENCES codes) WITH (TYPE = 'SHARED')
+
+statement ok
+CREATE UNIQUE INDEX same_code ON codes (code)
+
+statement ok
+CREATE UNIQUE INDEX same_id ON codes (id)
+
+# The FOREIGN KEYs go by other keys with the same columns.
+statement ok
+DROP INDEX same_code
+
+statement ok
+DROP INDEX same_id CASCADE
+
+statement error violates foreign key constraint "uses_code_fkey"
+INSERT INTO uses VALUES (1, 'a', NULL)
+
+statement error FOREIGN KEY needs
+ALTER TABLE codes DROP CONSTRAINT one_code RESTRICT
+
+# This index does not hold the key that is referred to.
+statement error FOREIGN KEY needs
+DROP INDEX uses_code_fkey CASCADE
+
+statement error does not exist
+ALTER TABLE codes DROP CONSTRAINT one_code CASCADE, DROP COLUMN missing
+
+statement error violates foreign key constraint "uses_code_fkey"
+INSERT INTO uses VALUES (1, 'a', NULL)
+
+statement ok
+ALTER TABLE codes DROP CONSTRAINT one_code CASCADE
+
+statement count 2
+INSERT INTO codes VALUES (1, 'b', 'c'), (2, 'b', NULL)
+
+statement count 1
+INSERT INTO uses VALUES (1, 'a', 1)
+
+statement error violates foreign key constraint "uses_of_fkey"
+INSERT INTO uses VALUES (2, NULL, 9)
+
+statement ok
+CREATE UNIQUE INDEX one_follower ON codes (follows)
+
+statement ok
+ALTER TABLE uses ADD COLUMN follows TEXT REFERENCES codes (follows)
+
+statement ok
+DROP INDEX one_follower CASCADE
+
+statement count 1
+INSERT INTO uses VALUES (2, NULL, NULL, 'nobody')
