@@ -11,14 +11,15 @@
 
 namespace kalamdb::cluster {
 
-// An answer of a follower moved its match from `before` to `after`. `committed`: without it.
+// An answer of a follower moved its match from `before` to `after`. `committed` is the leader's
+// last committed entry before that answer.
 struct Confirmation {
   uint64_t before = 0, after = 0, committed = 0;
 };
 
 // On the leader: how long the next request to node `id` waits for further entries. A node that no
-// commit has needed gets fewer and larger requests (docs/decisions/054), unless it is so far
-// behind that they are full.
+// commit has needed gets fewer and larger requests (docs/decisions/054), unless it lacks
+// enough entries to fill a request.
 inline std::chrono::milliseconds PauseAfterAnswer(std::span<const Member> members, uint64_t id,
                                                   const Confirmation& got) {
   // A commit waits this much longer at most, when the voter that answered first slows down.

@@ -65,7 +65,8 @@ Status CheckNodeId(const NodeOptions& options) {
   if (!id || *id == std::to_string(options.id)) return {};
   return InvalidOperation(
       fmt::format("{0} has the data of node {1}, and cluster.node_id is {2}. Correct the "
-                  "configuration, or empty {0} so that node {2} copies the data of the others",
+                  "configuration, or give this data back to node {1}: it may hold the only other "
+                  "copy of answered writes",
                   options.data.root(), *id, options.id));
 }
 

@@ -63,7 +63,7 @@ class Gate {
   // Whether this node may answer a request as the leader. If so, Release follows the answer.
   [[nodiscard]] bool Admit(const std::optional<Ticket>& ticket);
   void Release();
-  // Whether it has lately admitted more requests than somebody sends who only watches the cluster.
+  // Whether clients use this node now. The few requests of a monitor do not count.
   [[nodiscard]] bool IsBusy() const;
   // Whether this node receives changes and has all earlier ones, so that its live queries are at
   // most a few heartbeats old.

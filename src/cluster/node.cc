@@ -112,6 +112,7 @@ bool Node::Handle(const Gate::Arrival& arrival, int64_t now) {
   answering_ = arrival.reply ? from : 0;
   const uint64_t committed = committed_, match = replica_->match(from);
   const bool kept = KeepRunningAfter(replica_->Receive(from, arrival.envelope.messages, now));
+  if (!HasLog(match, committed) && Leads() && !IsBehind(from)) changed_.notify_all();
   if (PeerLink* const link = links_.Find(from); link != nullptr) {
     link->SetPause(gate_.WithContacts([&](const Contacts& contacts) {
       return PauseAfterAnswer(contacts.members(), from, {match, replica_->match(from), committed});

@@ -98,8 +98,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // See LogRetention::Hold.
   void HoldLog() { retention_.Hold(Now()); }
   [[nodiscard]] bool HoldsLog() const { return retention_.IsHeld(Now()); }
-  // The bytes per second that a node which catches up may get from this one; 0: no limit. It does
-  // not take mutex_.
+  // The bytes per second that a node which catches up may get from this one; 0: no limit. Without
+  // a majority this node admits no requests, so the limit ends then too. It does not take mutex_.
   [[nodiscard]] uint64_t CatchUpRate() const {
     return !log_piles_up_ && gate_.IsBusy() ? options_.catch_up_bytes_per_second : 0;
   }
@@ -186,6 +186,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   // For PeerLink::SetCatchUpRate.
   uint64_t CatchUpRateOf(uint64_t id, int64_t now);
   uint64_t Successor(uint64_t least = 0);
+  // Says why the lead cannot go to that node now, however far its log is.
+  Status CheckSuccessor(uint64_t to);
   // On the leader: hands the lead over if its store hangs. Returns whether it has begun to.
   bool YieldIfHung(int64_t now);
   Status Transfer(uint64_t to);
@@ -209,7 +211,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   // Held while the log is written: not for I/O threads.
   mutable std::mutex mutex_;
-  std::condition_variable changed_;  // what Agree and Next wait for
+  std::condition_variable changed_;  // the role, the committed entry, or who IsBehind
   // --- under mutex_
   const std::unique_ptr<StoredLog> log_;
   std::unique_ptr<Consensus> replica_;

@@ -1,5 +1,6 @@
 // The part of a node that changes who belongs to the cluster, who votes and who leads.
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "cluster/catch_up.h"
@@ -103,16 +104,10 @@ Status Node::Transfer(uint64_t to) {
   return replica_->Transfer(to, Now());
 }
 
-Status Node::HandOver(uint64_t to, size_t own_requests) {
-  std::unique_lock lock(mutex_);
-  if (to == options_.id) return {};
-  // Under load a node may be behind for a moment. Clients go on meanwhile.
-  const bool named = to != 0;
-  if (named) changed_.wait_for(lock, kPatience, [&] { return !Leads() || !IsBehind(to); });
+Status Node::CheckSuccessor(uint64_t to) {
   if (!Leads()) return NotLeader();
   if (duties_.hands_over())
     return {ErrorCode::kUnavailable, "the lead is being handed over already"};
-  if (!named) to = Successor();
   const std::vector<Member> members = replica_->members();
   if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
     return {ErrorCode::kUnavailable,
@@ -125,7 +120,20 @@ Status Node::HandOver(uint64_t to, size_t own_requests) {
   if (contact.progress.stalled()) {
     return {ErrorCode::kUnavailable, "that node does not apply the log: look at its disk"};
   }
-  if (named && IsBehind(to)) return {ErrorCode::kUnavailable, "that node is still catching up"};
+  return {};
+}
+
+Status Node::HandOver(uint64_t to, size_t own_requests) {
+  std::unique_lock lock(mutex_);
+  if (to == options_.id) return {};
+  const bool named = to != 0;
+  if (!named && Leads()) to = Successor();
+  // Under load a node may be behind for a moment. Clients go on meanwhile.
+  const auto waits = [&] { return named && CheckSuccessor(to).ok() && IsBehind(to); };
+  if (!changed_.wait_for(lock, kPatience, std::not_fn(waits))) {
+    return {ErrorCode::kUnavailable, "that node is still catching up"};
+  }
+  KDB_RETURN_IF_ERROR(CheckSuccessor(to));
   duties_.set_hands_over(true);
   Publish();
   lock.unlock();

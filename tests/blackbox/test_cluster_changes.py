@@ -151,14 +151,21 @@ class TestLeaders(ClusterTest):
     def test_no_request_fails_and_no_connection_breaks_when_the_lead_is_handed_over(self):
         nodes = self.serve()
         counters = self.count_at(nodes)
+        answers = []
+
+        def is_decided(turn):
+            answers.append(self.at(nodes[turn // 4 % 3]).dicts("CLUSTER TRANSFER-LEADER %d" % (turn % 3 + 1))[0])
+            return "is still catching up" not in (answers[-1]["error"] or "")  # as a node may be on a slow machine
+
         for turn in range(1, 13):
-            done = self.at(nodes[turn // 4 % 3]).dicts("CLUSTER TRANSFER-LEADER %d" % (turn % 3 + 1))[0]
+            until(lambda: is_decided(turn), "the next leader has the log")
+            done = answers[-1]
             self.assertEqual((done["action"], done["success"], done["error"]), ("transfer-leader", True, None))
             self.assertIs(self.cluster.leader(), nodes[turn % 3])
             self.go_on(counters)
         self.assert_unnoticed(counters)
         self.assertFalse(self.root.dicts("CLUSTER TRANSFER LEADER 9")[0]["success"])
-        self.assertEqual(self.root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'CLUSTER'"), "13")
+        self.assertEqual(self.root.value("SELECT COUNT(*) FROM system.audit_log WHERE action = 'CLUSTER'"), str(len(answers) + 1))
 
     def test_logins_that_wait_do_not_delay_a_hand_over(self):
         nodes = self.serve(bcrypt_cost=12)

@@ -65,12 +65,12 @@ class TestLoad(ClusterTest):
         root = self.at(leader)
         root.sql("CREATE TABLE large (id INT PRIMARY KEY, v TEXT)")
         away.kill()
-        for key in range(800):  # six seconds at a quarter of the rate
+        for key in range(1600):  # twelve seconds at a quarter of the rate
             root.sql("INSERT INTO large VALUES (%d, repeat('x', 32000))" % key)
         counters = self.count_at([leader])
         away.start()
         until(lambda: self.cluster.members()[3][1] == "catching_up", "the leader hears it")
-        until(lambda: "is still catching up" in root.dicts("CLUSTER TRANSFER-LEADER 3")[0]["error"], "it is refused")
+        until(lambda: "is still catching up" in (root.dicts("CLUSTER TRANSFER-LEADER 3")[0]["error"] or ""), "it is refused")
         self.cluster.settle()
         self.assert_unnoticed(counters)
 
