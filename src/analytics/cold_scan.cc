@@ -55,7 +55,7 @@ Result<std::optional<std::string>> ColumnsOf(const catalog::TableInfo& table,
   std::string columns;
   for (size_t i = 0; i < current.size(); ++i) {
     const Column& column = current.column(i);
-    const std::string name = QuoteIdentifier(column.name);
+    const std::string name = QuoteName(column.name);
     const std::optional<size_t> then = written.FindById(column.id);
     std::optional<std::string> value;
     if (current.slot(i) < 0) {
@@ -63,7 +63,7 @@ Result<std::optional<std::string>> ColumnsOf(const catalog::TableInfo& table,
     } else if (!then) {
       value = Constant(added.Column(i), column.type);
     } else if (Widens(written.column(*then).type, column.type)) {
-      value = QuoteIdentifier(written.column(*then).name);
+      value = QuoteName(written.column(*then).name);
       if (DuckDbTypeName(written.column(*then).type) != DuckDbTypeName(column.type)) {
         value = fmt::format("CAST({} AS {})", *value, DuckDbTypeName(column.type));
       }
@@ -107,7 +107,7 @@ std::vector<std::string> PlainComparisons(const query::ScanSpec& spec,
     if (d.null || (d.has_bytes() && d.text().size() > kMaxComparedBytes)) return;
     if (const std::optional<std::string> constant = Constant(d, value.type())) {
       found.push_back(fmt::format("{} {} {}",
-                                  QuoteIdentifier(spec.table->schema->column(column.index()).name),
+                                  QuoteName(spec.table->schema->column(column.index()).name),
                                   op, *constant));
     }
   };
@@ -271,7 +271,7 @@ class ColdTable {
 std::string WithoutDictionaries(const Schema& schema) {
   std::string list;
   for (const Column& column : schema.columns()) {
-    const std::string name = QuoteIdentifier(column.name);
+    const std::string name = QuoteName(column.name);
     const bool plain = column.primary_key || column.is_system() || IsFloating(column.type.kind) ||
                        column.type.kind == TypeKind::kEmbedding;
     if (!list.empty()) list += ", ";
@@ -333,7 +333,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   spec.path.lower_inclusive = false;
   std::string columns;
   for (const Column& column : table->schema->columns()) {
-    columns += (columns.empty() ? "" : ", ") + QuoteIdentifier(column.name);
+    columns += (columns.empty() ? "" : ", ") + QuoteName(column.name);
   }
   std::string rows = fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest);
   if (fenced)

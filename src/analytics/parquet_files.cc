@@ -11,6 +11,7 @@
 #include "analytics/scope.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
+#include "base/ascii.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -68,7 +69,7 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
   for (const uint16_t ordinal : schema.stored()) {
     const Column& column = schema.column(ordinal);
     floating = floating || IsFloating(column.type.kind) || column.type.kind == TypeKind::kEmbedding;
-    columns += QuoteIdentifier(column.name) + ", ";
+    columns += QuoteName(column.name) + ", ";
     ids += fmt::format("{}{}: {}", ids.empty() ? "" : ", ", QuoteText(column.name), column.id);
   }
   // DuckDB takes a whole dictionary for each column of strings, however few it has.
@@ -87,7 +88,7 @@ std::string ReadStatement(const std::string& path, const Schema& schema,
                           std::span<const uint16_t> ordinals, std::span<const int64_t> seqs) {
   std::string sql = fmt::format("SELECT \"{}\"", kSeqColumn);
   for (const uint16_t ordinal : ordinals)
-    sql += ", " + QuoteIdentifier(schema.column(ordinal).name);
+    sql += ", " + QuoteName(schema.column(ordinal).name);
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
       QuoteText(path), kSeqColumn, seqs.front(), seqs.back());

@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "expr/functions.h"
 #include "sql/expr_children.h"
+#include "sql/tree_walk.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -17,21 +16,29 @@ bool SeesOuterQuery(const Scope& scope) {
   return false;
 }
 
+bool IsSubquery(const sql::Expr& e) { return e.kind == sql::ExprKind::kSubquery; }
+
+bool IsVolatileCall(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kCall &&
+         expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
+}
+
+struct VolatileCalls final : sql::TreeWalk {
+  void EnterExpr(sql::ExprPtr* e) override { found = found || IsVolatileCall(**e); }
+  bool found = false;
+};
+
 }  // namespace
 
-bool HasSubquery(const sql::Expr& e) {
-  return sql::AnyNode(e, [](const sql::Expr& n) { return n.kind == sql::ExprKind::kSubquery; });
-}
+bool HasSubquery(const sql::Expr& e) { return sql::AnyNode(e, IsSubquery); }
 
 bool IsVolatile(const sql::Expr& e) {
   return sql::AnyNode(e, [](const sql::Expr& n) {
-    if (n.kind == sql::ExprKind::kSubquery) {
-      // DuckDB runs each copy of a subquery.
-      return std::ranges::any_of(
-          n.subquery->items, [](const sql::SelectItem& item) { return IsVolatile(*item.expr); });
-    }
-    return n.kind == sql::ExprKind::kCall &&
-           expr::VolatilityOf(n.name, n.args.size()) == expr::Volatility::kPerRow;
+    if (!IsSubquery(n)) return IsVolatileCall(n);
+    // DuckDB runs each copy of a subquery.
+    VolatileCalls calls;
+    calls.Walk(n.subquery.get());
+    return calls.found;
   });
 }
 
@@ -40,7 +47,11 @@ bool MayRepeat(const std::string& sql, const sql::Expr& operand) {
 }
 
 std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& operand) {
-  if (MayRepeat(sql, operand) || SeesOuterQuery(scope_) || HasSubquery(operation_)) return sql;
+  if (MayRepeat(sql, operand) || SeesOuterQuery(scope_)) return sql;
+  // A volatile operand takes its own subqueries out of the body.
+  const size_t taken =
+      lifted_.empty() && IsVolatile(operand) ? sql::CountNodes(operand, IsSubquery) : 0;
+  if (sql::CountNodes(operation_, IsSubquery) > taken) return sql;
   // The position tells the operands apart, and the length the values that are nested in them. A
   // counter would not do: GROUP BY recognises an expression by its text.
   return named_.emplace_back(fmt::format("kdb_{}_{}", named_.size(), sql.size()), sql).first;

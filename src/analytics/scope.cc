@@ -89,7 +89,7 @@ Result<ResolvedColumn> ResolveColumn(const Scope& scope, const std::vector<std::
     size_t matches = 0;
     bool qualified = false;
     auto consider = [&](const ScopeColumn& column) {
-      if (!SameName(column.name, path.back())) return;
+      if (!EqualsIgnoreCase(column.name, path.back())) return;
       found = &column;
       ++matches;
     };
@@ -149,12 +149,6 @@ Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<st
   return InvalidSql(fmt::format("Invalid qualifier {}", fmt::join(path, ".")));
 }
 
-bool SameName(std::string_view name, std::string_view reference) {
-  return name.size() == reference.size() &&
-         std::equal(name.begin(), name.end(), reference.begin(),
-                    [](char a, char b) { return AsciiLower(a) == AsciiLower(b); });
-}
-
 std::string DistinctNames::Take(const std::string& wanted) {
   const auto [wanted_before, fresh] = taken_.try_emplace(AsciiLower(wanted), 0);
   std::string name = wanted;
@@ -163,16 +157,6 @@ std::string DistinctNames::Take(const std::string& wanted) {
     if (taken_.try_emplace(AsciiLower(name), 0).second) break;
   }
   return name;
-}
-
-std::string QuoteIdentifier(std::string_view name) {
-  std::string out = "\"";
-  for (char c : name) {
-    if (c == '"') out.push_back('"');
-    out.push_back(c);
-  }
-  out.push_back('"');
-  return out;
 }
 
 std::string ColumnName(std::string name) {
@@ -184,7 +168,7 @@ size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& column
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
   size_t position = 0;
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (!SameName(columns[i].name, e.path[0])) continue;
+    if (!EqualsIgnoreCase(columns[i].name, e.path[0])) continue;
     if (position != 0 && columns[position - 1].sql != columns[i].sql) return 0;
     if (position == 0) position = i + 1;
   }
@@ -203,7 +187,7 @@ void NameOutputs(std::vector<ScopeColumn>* columns) {
   DistinctNames names;
   for (ScopeColumn& column : *columns) {
     const std::string wanted = column.name.empty() ? "column" : column.name;
-    column.sql = QuoteIdentifier(names.Take(ColumnName(wanted)));
+    column.sql = QuoteName(names.Take(ColumnName(wanted)));
   }
 }
 

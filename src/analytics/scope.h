@@ -153,10 +153,6 @@ TableColumn FindTableColumn(const Scope& scope, const sql::Expr& e);
 // The relation that `t.*`, `ns.t.*` mean; kColumnNotFound-like error when there is none.
 Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<std::string>& path);
 
-// Aliases keep their case, references are lower case.
-bool SameName(std::string_view name, std::string_view reference);
-
-std::string QuoteIdentifier(std::string_view name);
 // What DuckDB calls a column that the client named: # is for relations.
 std::string ColumnName(std::string name);
 

@@ -338,7 +338,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr && !resolved.ok()) {
     const ScopeColumn* output = nullptr;
     for (const ScopeColumn& column : *level->outputs) {
-      if (SameName(column.name, e.path[0])) output = &column;
+      if (EqualsIgnoreCase(column.name, e.path[0])) output = &column;
     }
     if (output != nullptr) {
       if (output->uses_outer && scope.parent != nullptr && scope.parent->level != nullptr)

@@ -20,7 +20,7 @@ Result<const ScopeColumn*> JoinColumn(const std::vector<ScopeColumn>& columns,
                                       std::string_view name, std::string_view side) {
   const ScopeColumn* found = nullptr;
   for (const ScopeColumn& column : columns) {
-    if (!SameName(column.name, name)) continue;
+    if (!EqualsIgnoreCase(column.name, name)) continue;
     if (found != nullptr) {
       return InvalidSql(
           fmt::format("common column name \"{}\" appears more than once in {} table", name, side));
@@ -95,7 +95,7 @@ Result<SqlWriter::FromItem> SqlWriter::AddRelation(Relation relation, const sql:
     size_.expressions += column.name.size() / kNameBytesPerExpression;
   }
   KDB_RETURN_IF_ERROR(size_.Check());
-  const std::string alias = QuoteIdentifier(UniqueName(relation.alias));
+  const std::string alias = QuoteName(UniqueName(relation.alias));
   for (ScopeColumn& column : relation.columns) column.sql = alias + "." + column.sql;
   relation.renamed = !table.column_aliases.empty();
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, relation.alias, &relation.columns));
@@ -148,7 +148,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
   for (const Column& c : schema.columns()) {
     ScopeColumn column;
     column.name = c.name;
-    column.sql = QuoteIdentifier(c.name);
+    column.sql = QuoteName(c.name);
     column.type = c.type;
     column.primary_key = c.primary_key;
     column.not_null = !c.nullable;
@@ -259,7 +259,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTableFunction(const sql::TableRef& t
   for (const std::string& name : names) {
     ScopeColumn column;
     column.name = name;
-    column.sql = QuoteIdentifier(ColumnName(name));
+    column.sql = QuoteName(ColumnName(name));
     for (const Fragment& arg : args) {
       column.shape = Larger(column.shape, arg.shape);
       column.masked |= arg.masked;
@@ -308,7 +308,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
     for (const ScopeColumn& column : left.star) {
       const bool common =
           std::any_of(right.star.begin(), right.star.end(),
-                      [&](const ScopeColumn& r) { return SameName(r.name, column.name); });
+                      [&](const ScopeColumn& r) { return EqualsIgnoreCase(r.name, column.name); });
       if (common && !column.system) names.push_back(column.name);
     }
   }
@@ -425,7 +425,7 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
   auto add_rest = [&](const std::vector<ScopeColumn>& side) {
     for (const ScopeColumn& column : side) {
       const bool merged = std::any_of(names.begin(), names.end(), [&](const std::string& name) {
-        return SameName(column.name, name);
+        return EqualsIgnoreCase(column.name, name);
       });
       if (!merged) star->push_back(column);
     }

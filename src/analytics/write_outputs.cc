@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "binder/binder.h"
 
 namespace kalamdb::analytics {
@@ -60,7 +61,7 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
   }
   for (const std::string& name : star.except) {
     if (std::none_of(all->begin(), all->end(),
-                     [&](const ScopeColumn& c) { return SameName(c.name, name); })) {
+                     [&](const ScopeColumn& c) { return EqualsIgnoreCase(c.name, name); })) {
       return Status(ErrorCode::kColumnNotFound, fmt::format("No field named {}.", name))
           .At(star.location);
     }
@@ -68,7 +69,7 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
   for (const ScopeColumn& column : *all) {
     const bool left_out =
         std::any_of(star.except.begin(), star.except.end(),
-                    [&](const std::string& name) { return SameName(column.name, name); });
+                    [&](const std::string& name) { return EqualsIgnoreCase(column.name, name); });
     if (left_out || (column.system && scope.level->declared_columns)) continue;
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", items->size() + 1));
     size_.expressions += 1 + column.name.size() / kNameBytesPerExpression;

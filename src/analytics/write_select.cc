@@ -7,6 +7,7 @@
 #include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
 #include "query/row_plan.h"
+#include "base/ascii.h"
 #include "scan/ranking.h"
 
 namespace kalamdb::analytics {
@@ -38,7 +39,7 @@ Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& output
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return Status::Ok();
   const ScopeColumn* first = nullptr;
   for (const ScopeColumn& output : outputs) {
-    if (!SameName(output.name, e.path[0])) continue;
+    if (!EqualsIgnoreCase(output.name, e.path[0])) continue;
     if (first != nullptr && first->sql != output.sql) {
       return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", e.path[0]));
     }
@@ -223,7 +224,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
   for (Query* const side : {&left, &right}) {
     if (!side->sql.starts_with("WITH ")) continue;
     side->sql =
-        fmt::format("SELECT * FROM ({}) AS {}", side->sql, QuoteIdentifier(UniqueName("side")));
+        fmt::format("SELECT * FROM ({}) AS {}", side->sql, QuoteName(UniqueName("side")));
   }
   left.only_output = {};
   left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
@@ -287,7 +288,7 @@ Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
     if (!casts[side]) continue;
     std::string& sql = side == 0 ? left->sql : right->sql;
     sql = fmt::format("SELECT {} FROM ({}) AS {}", lists[side], sql,
-                      QuoteIdentifier(UniqueName("side")));
+                      QuoteName(UniqueName("side")));
   }
   return Status::Ok();
 }
@@ -300,7 +301,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
   for (size_t i = 0; i < width; ++i) {
     ScopeColumn column;
     column.name = fmt::format("column{}", i + 1);
-    column.sql = QuoteIdentifier(column.name);
+    column.sql = QuoteName(column.name);
     query.columns.push_back(std::move(column));
   }
   std::vector<Args> columns(width);
@@ -345,7 +346,7 @@ Result<SqlWriter::Query> SqlWriter::WriteValues(const sql::Select& select, const
     for (size_t i = 0; i < width; ++i) query.sql += (i > 0 ? ", " : "") + columns[i][r].sql;
     query.sql += ")";
   }
-  query.sql += ") AS " + QuoteIdentifier(UniqueName("values")) + "(";
+  query.sql += ") AS " + QuoteName(UniqueName("values")) + "(";
   for (size_t i = 0; i < width; ++i) query.sql += (i > 0 ? ", " : "") + query.columns[i].sql;
   query.sql += ")";
   return query;

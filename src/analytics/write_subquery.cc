@@ -3,6 +3,7 @@
 
 #include "analytics/casts.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
@@ -64,7 +65,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, con
   }
   size_.expressions += outputs.size();
   query.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(outputs, ", "), query.sql,
-                          QuoteIdentifier(UniqueName("chosen")));
+                          QuoteName(UniqueName("chosen")));
   return query;
 }
 
@@ -138,7 +139,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
       for (std::string_view c : {"=", "<>", "<", "<=", ">", ">="}) known = known || op == c;
       if (!known) return InvalidSql(fmt::format("Invalid operator '{}' before a subquery", op));
       if (e.args[0]->kind == sql::ExprKind::kRow) {
-        const std::string values = QuoteIdentifier(UniqueName("values"));
+        const std::string values = QuoteName(UniqueName("values"));
         KDB_ASSIGN_OR_RETURN(const auto pairs, AlignRow(*e.args[0], op, query, values, scope));
         const std::string from = fmt::format("({}) AS {}", query.sql, values);
         // Where it filters rows, NULL is as good as false, and DuckDB can join with a subquery that
@@ -164,7 +165,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
         needle = std::move(pair[0]);
         if (pair[1].sql != query.columns[0].sql) {
           query.sql = fmt::format("SELECT {} FROM ({}) AS {}", pair[1].sql, query.sql,
-                                  QuoteIdentifier(UniqueName("values")));
+                                  QuoteName(UniqueName("values")));
         }
       }
       Fragment written =

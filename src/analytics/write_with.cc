@@ -4,6 +4,7 @@
 
 #include "analytics/casts.h"
 #include "analytics/sql_writer.h"
+#include "base/ascii.h"
 #include "sql/tree_walk.h"
 
 namespace kalamdb::analytics {
@@ -65,7 +66,7 @@ Result<bool> Recurses(const sql::Select& select, const sql::CommonTable& table) 
 Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std::string* sql) {
   for (const sql::CommonTable& table : select.with) {
     ++size_.with_queries;
-    const std::string name = QuoteIdentifier(UniqueName(table.name));
+    const std::string name = QuoteName(UniqueName(table.name));
     if (scope->common_tables.contains(table.name)) {
       return InvalidSql(fmt::format("WITH query name \"{}\" specified more than once", table.name));
     }
@@ -126,7 +127,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   }
   if (casts) {
     first.sql = fmt::format("SELECT {} FROM ({}) AS {}", outputs, first.sql,
-                            QuoteIdentifier(UniqueName("side")));
+                            QuoteName(UniqueName("side")));
   }
   CommonTableInfo info{name, first.columns, {1, 1}};
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
@@ -170,7 +171,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   KDB_RETURN_IF_ERROR(unknown);
   if (checks) {
     second.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(later, ", "), second.sql,
-                             QuoteIdentifier(UniqueName("side")));
+                             QuoteName(UniqueName("side")));
   }
   first.sql = fmt::format("({}) UNION{} ({})", first.sql, body.set_all ? " ALL" : "", second.sql);
   return first;

@@ -1,7 +1,7 @@
 // Keys of Family::kMeta, one byte of kind first.
 //
 //   'N' namespace name                     -> its definition (records.h)
-//   'T' table id, 4 bytes big-endian       -> TableRecord
+//   'T' table id, 4 bytes big-endian       -> its definition (table_record.h)
 //   'n' namespace, escaped | table name    -> table id, 4 bytes big-endian
 //   'V' namespace, escaped | view name     -> its definition (records.h)
 //   'Y' namespace, escaped | type name     -> its definition (records.h)

@@ -177,7 +177,7 @@ bool TableOutline::BelongsToReference(const IndexInfo& index) const {
   });
 }
 
-bool TableOutline::IsReferenceIndex(const IndexInfo& index) const {
+bool TableOutline::IsNeededByReference(const IndexInfo& index) const {
   const auto needs = [&](const ReferenceInfo& r) {
     return r.entries == index.number || (r.table == 0 && r.key == index.number);
   };

@@ -63,7 +63,7 @@ struct StoredExpr {
 // written in the commits of the rows (shard/index_entries.h).
 struct IndexInfo {
   uint32_t number = 0;            // 1..n, never used again within a table
-  std::string name;               // lower case; one of its namespace
+  std::string name;               // lower case; unique in its namespace, unless BelongsToReference
   std::vector<uint32_t> columns;  // ids; 0: the next one of `terms`
   std::vector<StoredExpr> terms;
   StoredExpr condition;     // it has only the rows for which this is true; no text: all
@@ -244,7 +244,7 @@ struct TableOutline {
   // Whether a column owns the sequence or takes its default from it.
   [[nodiscard]] bool Uses(const SequenceInfo& sequence) const;
   // Whether a FOREIGN KEY needs the index, of this table or of one that refers to it.
-  [[nodiscard]] bool IsReferenceIndex(const IndexInfo& index) const;
+  [[nodiscard]] bool IsNeededByReference(const IndexInfo& index) const;
   // Whether it belongs to a foreign key: it serves that key, and has its name.
   [[nodiscard]] bool BelongsToReference(const IndexInfo& index) const;
   // Null: the PRIMARY KEY is the column that the storage goes by, or there is none.

@@ -28,8 +28,9 @@ bool WasNeverNullable(const TableInfo& table, const Column& column);
 // Whether the name of a column of `before` is gone in `after`, or reads other values there.
 bool ReplacesColumns(const Schema& before, const Schema& after);
 
+inline constexpr char kPrimaryKeySuffix[] = "_pkey";
 // The name of a primary key that a statement has not named.
-inline std::string PrimaryKeyName(const std::string& table) { return table + "_pkey"; }
+inline std::string PrimaryKeyName(const std::string& table) { return table + kPrimaryKeySuffix; }
 
 // For the error of a row whose `values` in `columns` exist already. Both are lists with commas.
 Violation DuplicateIn(const TableInfo& table, std::string constraint, std::string_view columns,

@@ -65,7 +65,7 @@ std::vector<Replica> Membership::Judge(const Consensus& replica, uint64_t commit
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
     const bool ready = contact.traits.log_version != 0 &&
-                       now < contact.confirms + options_.election_millis &&
+                       HasAnswered(contact, now) &&
                        HasLog(replica.match(member.id), committed) &&
                        replica.KnowsMembers(member.id) && !contact.progress.stalled();
     replicas.push_back({member.id, contact.traits.zone, member.votes,
@@ -96,7 +96,7 @@ uint64_t Membership::Successor(const Consensus& replica, const Contacts& contact
   for (const Member& member : contacts.members()) {
     const Contacts::Contact* const contact = contacts.Find(member.id);
     if (!member.votes || member.id == options_.id || contact == nullptr) continue;
-    if (now > contact->confirms + options_.election_millis || contact->progress.stalled()) continue;
+    if (!HasAnswered(*contact, now) || contact->progress.stalled()) continue;
     // A new leader applies all entries before it answers.
     const std::pair reached(contact->progress.applied(), replica.match(member.id));
     if (reached < most) continue;

@@ -35,9 +35,9 @@ class Membership {
   [[nodiscard]] bool IsGone(const Contacts::Contact& contact, int64_t now) const {
     return now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
   }
-  // Whether it has not answered this leader for the time of an election.
+  // Whether it has not answered for the time of an election, although this node has led that long.
   [[nodiscard]] bool IsSilent(const Contacts::Contact& contact, int64_t now) const {
-    return now > std::max(contact.confirms, leads_since_) + options_.election_millis;
+    return !HasAnswered(contact, now) && now > leads_since_ + options_.election_millis;
   }
   // Adds the nodes that asked to join, as standbys, and corrects addresses. False: nothing changed.
   bool Enroll(const Contacts::Joining& joining, std::vector<Member>* members) const;
@@ -52,6 +52,11 @@ class Membership {
                                    uint64_t least, int64_t now) const;
 
  private:
+  // Within the time of an election.
+  [[nodiscard]] bool HasAnswered(const Contacts::Contact& contact, int64_t now) const {
+    return now <= contact.confirms + options_.election_millis;
+  }
+
   const NodeOptions& options_;
   int64_t asks_again_ = 0;
   int64_t leads_since_ = 0;

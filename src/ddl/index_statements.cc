@@ -9,7 +9,6 @@
 #include <set>
 #include <utility>
 
-#include "base/characters.h"
 #include "base/withheld_errors.h"
 #include "catalog/conflicts.h"
 #include "catalog/index_key.h"
@@ -44,7 +43,7 @@ Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string
   KDB_RETURN_IF_ERROR(catalog.ForEachOutline(ns, [&](const catalog::TableOutline& table) {
     const catalog::IndexInfo* const found = table.FindIndex(index);
     if (found != nullptr) id = table.id;
-    return found == nullptr || table.IsReferenceIndex(*found);
+    return found == nullptr || table.BelongsToReference(*found);
   }));
   if (id == 0) return catalog::TablePtr();
   return catalog.FindTableById(id);
@@ -56,19 +55,18 @@ bool HasDeclaredStorageKey(const catalog::TableInfo& table) {
   return key && !table.schema->column(*key).is_system();
 }
 
-std::string DefaultName(const std::string& table, const sql::IndexSpec& spec) {
-  if (spec.primary) return catalog::PrimaryKeyName(table);
-  if (spec.method == IndexMethod::kVector)
-    return fmt::format("{}_{}_vector", table, spec.columns[0]);
+using IndexNames = std::set<std::string, std::less<>>;
+
+std::string DefaultName(const std::string& table, const sql::IndexSpec& spec,
+                        const IndexNames& names) {
+  const auto is_taken = [&](const std::string& name) { return names.contains(name); };
+  if (spec.primary) return FreeName(table, catalog::kPrimaryKeySuffix, is_taken);
   std::vector<std::string> columns = spec.columns;
   std::replace(columns.begin(), columns.end(), std::string(), std::string("expr"));
-  // SHOW CREATE TABLE writes the name, so it must be one that a statement may give.
-  constexpr size_t kLongestStem = sql::kMaxNameLength - sizeof "_key99" + 1;
   const std::string stem = fmt::format("{}_{}", table, fmt::join(columns, "_"));
-  return fmt::format("{}_{}", CutAtCharacter(stem, kLongestStem), spec.unique ? "key" : "idx");
+  if (spec.method == IndexMethod::kVector) return FreeName(stem, "_vector", is_taken);
+  return FreeName(stem, spec.unique ? "_key" : "_idx", is_taken);
 }
-
-using IndexNames = std::set<std::string, std::less<>>;
 
 void AddNames(const catalog::TableOutline& table, IndexNames* names) {
   for (const catalog::IndexInfo& index : table.indexes) names->insert(index.name);
@@ -88,14 +86,13 @@ Result<IndexNames> TakenNames(const Deps& deps, const std::string& ns) {
 Result<std::string> NameFor(const Deps& deps, sql::Dialect dialect, const std::string& ns,
                             const std::string& table, const sql::IndexSpec& spec,
                             const IndexNames& names) {
-  const auto is_taken = [&](const std::string& name) { return names.contains(name); };
   if (!spec.name.empty() && !spec.of_reference) {
     if (std::string reason = sql::BadTableNameReason(spec.name, dialect); !reason.empty()) {
       return InvalidOperation(std::move(reason));
     }
   }
-  std::string name = spec.name.empty() ? FreeName(DefaultName(table, spec), is_taken) : spec.name;
-  if (is_taken(name)) return AlreadyExists(fmt::format("Index '{}' already exists", name));
+  std::string name = spec.name.empty() ? DefaultName(table, spec, names) : spec.name;
+  if (names.contains(name)) return AlreadyExists(fmt::format("Index '{}' already exists", name));
   if (!spec.of_reference) deps.committer->RelyOnIndexName(ns, name);
   return name;
 }
@@ -285,7 +282,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       // The index of another table's foreign key has its name by chance.
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
       if (table->FindIndex(s.index.name) != nullptr ||
-          (owner != nullptr && !owner->IsReferenceIndex(*owner->FindIndex(s.index.name)))) {
+          (owner != nullptr && !owner->BelongsToReference(*owner->FindIndex(s.index.name)))) {
         return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
       }
     }

@@ -150,8 +150,8 @@ Status NameReference(const sql::ReferenceSpec& spec, const TableInfo& table,
     if (!of_other_key()) return {};
     return AlreadyExists(fmt::format("Constraint '{}' already exists", spec.name));
   }
-  const std::string stem = fmt::format("{}_{}_fkey", table.name, fmt::join(spec.columns, "_"));
-  reference->name = FreeName(stem, [&](const std::string& name) {
+  const std::string stem = fmt::format("{}_{}", table.name, fmt::join(spec.columns, "_"));
+  reference->name = FreeName(stem, "_fkey", [&](const std::string& name) {
     reference->name = name;
     return of_other_key() || !catalog::CheckNameOf(*reference, table).ok();
   });
@@ -226,7 +226,7 @@ Status DropUnusedIndex(const Deps& deps, TableId id, const std::string& name) {
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));
   const IndexInfo* const index = table == nullptr ? nullptr : table->FindIndex(name);
-  if (index == nullptr || index->building || table->IsReferenceIndex(*index)) return {};
+  if (index == nullptr || index->building || table->IsNeededByReference(*index)) return {};
   std::optional<jobs::JobTicket> rebuild;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, *index, &rebuild));
   return CommitChange(deps, std::move(change));
@@ -310,7 +310,7 @@ Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller, const T
 Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
                                              const catalog::TablePtr& table,
                                              const IndexInfo& index) {
-  if (!table->IsReferenceIndex(index)) return std::vector<Referrer>();
+  if (!table->IsNeededByReference(index)) return std::vector<Referrer>();
   KDB_ASSIGN_OR_RETURN(std::vector<Referrer> all, ReferrersOf(deps, caller, *table));
   for (const catalog::ReferrerInfo& own : table->referrers) {
     if (own.table == 0) all.push_back({table, own});
@@ -339,7 +339,7 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   // Its index goes with it, where that was made for it.
   const IndexInfo* const index = table->FindIndex(name);
   const bool with_index =
-      index != nullptr && table->BelongsToReference(*index) && !wanted.IsReferenceIndex(*index);
+      index != nullptr && table->BelongsToReference(*index) && !wanted.IsNeededByReference(*index);
   std::optional<jobs::JobTicket> rebuild;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

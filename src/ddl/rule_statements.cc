@@ -355,15 +355,15 @@ void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* tab
     return catalog::HasConstraint(*table, name);
   };
   for (const sql::CheckSpec& spec : specs) {
-    const bool given = !spec.name.empty() && spec.type.empty();
-    std::string wanted = spec.name;
-    if (wanted.empty()) {
+    std::string name = spec.name;
+    if (name.empty()) {
       const std::string subject =
           spec.subject.empty() ? sql::OnlyColumnOf(spec.text) : spec.subject;
-      wanted = fmt::format("{}{}{}_check", table->name, subject.empty() ? "" : "_", subject);
+      name = FreeName(subject.empty() ? table->name : table->name + "_" + subject, "_check", is_taken);
+    } else if (!spec.type.empty()) {
+      name = FreeName(spec.name, "", is_taken);
     }
-    table->checks.push_back(
-        {given ? wanted : FreeName(wanted, is_taken), spec.text, spec.type, spec.column});
+    table->checks.push_back({std::move(name), spec.text, spec.type, spec.column});
     if (table->checks.size() > catalog::kMaxChecks) break;  // the catalog refuses the table
   }
 }

@@ -6,6 +6,7 @@
 
 #include "binder/sequences.h"
 #include "catalog/meta_keys.h"
+#include "ddl/free_name.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
@@ -301,14 +302,9 @@ Result<std::string> ColumnSequences::NameFor(const sql::TableName& given,
     std::string reason = sql::BadTableNameReason(given.table, scope_.dialect);
     if (!reason.empty()) return InvalidOperation(std::move(reason));
   }
-  // A generated name has to fit into the statement that SHOW CREATE TABLE prints.
-  const auto generated = [&](const std::string& suffix) {
-    return fmt::format("{}_{}", table_.name, column.name)
-               .substr(0, sql::kMaxNameLength - suffix.size()) +
-           suffix;
-  };
-  std::string name = given.table.empty() ? generated("_seq") : given.table;
-  for (int i = 1;; ++i) {
+  const std::string stem = fmt::format("{}_{}", table_.name, column.name);
+  for (int attempt = 0;; ++attempt) {
+    std::string name = given.table.empty() ? GeneratedName(stem, "_seq", attempt) : given.table;
     const Status free = deps_.sources.catalog->CheckFree(table_.ns, name);
     if (free.code() != ErrorCode::kAlreadyExists) KDB_RETURN_IF_ERROR(free);
     // The catalog does not know yet what this statement makes.
@@ -320,7 +316,6 @@ Result<std::string> ColumnSequences::NameFor(const sql::TableName& given,
     if (free.ok() && !is_own) return name;
     if (!given.table.empty())
       return AlreadyExists(fmt::format("{}.{} already exists", table_.ns, name));
-    name = generated(fmt::format("_seq{}", i));
   }
 }
 

@@ -67,7 +67,7 @@ class SelectionPlanner {
     if (predicate.ok()) {
       const expr::Expr& e = **predicate;
       KDB_RETURN_IF_ERROR(CheckIsCondition(e, "WHERE"));
-      if (rules.requires_where && e.node() == expr::Node::kConstant && !e.constant().null() &&
+      if (rules.refuses_where_true && e.node() == expr::Node::kConstant && !e.constant().null() &&
           e.constant().datum().b) {
         return missing();
       }

@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "engine/answer.h"
 #include "engine/statement_steps.h"
 
 namespace kalamdb::engine {
@@ -10,7 +11,7 @@ namespace kalamdb::engine {
 // Rows that an I/O thread may stage or answer for one statement, or take along at a lone COMMIT.
 inline constexpr size_t kInlineRows = 64;
 // The bytes of those that it stages or answers.
-inline constexpr size_t kInlineRowBytes = 128 << 10;
+inline constexpr size_t kInlineRowBytes = kAtOnceBytes;
 
 inline Status NeedsWorker() { return {ErrorCode::kNeedsWorker, ""}; }
 

@@ -105,7 +105,7 @@ TransactionEnd TransactionEndIn(std::string_view request) {
 bool IsRemedy(std::string_view request) {
   if (request.size() > kShortRequestBytes) return false;
   bool helps = false;  // the last statement so far
-  bool first = true, drops = false;
+  bool first = true, selects = false, drops = false;
   for (SqlScanner scanner(request); !scanner.AtEnd();) {
     const SqlToken token = scanner.Next();
     if (token.is_blank_or_comment()) continue;
@@ -118,7 +118,8 @@ bool IsRemedy(std::string_view request) {
       return EqualsIgnoreCase(token.In(request), word);
     };
     helps = first ? is("kill") || is("cluster")
-                  : helps || is("running_statements") || (drops && (is("topic") || is("consumer")));
+                  : helps || (selects && is("running_statements")) || (drops && (is("topic") || is("consumer")));
+    if (first) selects = is("select");
     drops = std::exchange(first, false) && is("drop");
   }
   return helps;

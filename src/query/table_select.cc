@@ -1,4 +1,5 @@
 // See table_select.h.
+#include "base/ascii.h"
 #include "query/table_select.h"
 
 #include <fmt/format.h>
@@ -8,17 +9,6 @@
 namespace kalamdb::query {
 
 using expr::ExprPtr;
-
-namespace {
-
-// Aliases keep their case, references are lower case.
-bool IsAlias(std::string_view alias, std::string_view lower) {
-  return alias.size() == lower.size() &&
-         std::equal(alias.begin(), alias.end(), lower.begin(),
-                    [](char a, char b) { return (a >= 'A' && a <= 'Z' ? a + 32 : a) == b; });
-}
-
-}  // namespace
 
 Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sources,
                                   const PlanOptions& options, BindScope* scope) {
@@ -65,7 +55,7 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
   ExprPtr named;
   if (ast.kind != sql::ExprKind::kColumn || ast.path.size() != 1) return named;
   for (size_t i = 0; i < columns.size(); ++i) {
-    if (!IsAlias(columns[i].name, ast.path[0])) continue;
+    if (!EqualsIgnoreCase(columns[i].name, ast.path[0])) continue;
     KDB_ASSIGN_OR_RETURN(const ExprPtr next, paid_output(i));
     if (named != nullptr && expr::FingerprintOf(*named) != expr::FingerprintOf(*next)) {
       return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", ast.path[0]));

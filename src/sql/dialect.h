@@ -13,8 +13,8 @@ enum class Dialect : uint8_t {
 
 // What differs once a statement is parsed. The defaults are the rules of kKalam.
 struct DialectRules {
-  // UPDATE and DELETE need a WHERE that is not simply true.
-  bool requires_where = true;
+  // UPDATE and DELETE refuse WHERE TRUE, which is what PostgreSQL's wire puts in for a missing WHERE.
+  bool refuses_where_true = true;
   // An UPDATE writes and counts also the rows that it leaves as they are.
   bool writes_all_matches = false;
   // SET may name the primary key, if it gives it the value that it has. ORMs write whole objects.
@@ -44,7 +44,7 @@ struct DialectRules {
 
 constexpr DialectRules RulesOf(Dialect dialect) {
   if (dialect == Dialect::kKalam) return {};
-  return {.requires_where = false,
+  return {.refuses_where_true = false,
           .writes_all_matches = true,
           .sets_key_to_itself = true,
           .star_has_system_columns = false,

@@ -144,3 +144,22 @@ ALTER TABLE mails DROP CONSTRAINT IF EXISTS one_mail
 
 statement error one_mail
 INSERT INTO mails (id, mail) VALUES (1, 'a'), (2, 'a')
+
+# The name of an index is taken also while a FOREIGN KEY needs that index.
+statement ok
+CREATE TABLE letters (id INT PRIMARY KEY, mail TEXT REFERENCES mails (mail)) WITH (TYPE = 'SHARED')
+
+statement message skipped
+CREATE INDEX IF NOT EXISTS one_mail ON letters (mail, id)
+
+# A generated name is short enough for a statement to give it.
+statement ok
+CREATE TABLE a_table_whose_name_has_as_many_characters_as_the_name_may_have_1 (a INT CHECK (a > 0), b INT REFERENCES mails, c INT UNIQUE, PRIMARY KEY (a, b)) WITH (TYPE = 'SHARED')
+
+query sorted
+SELECT constraint_name FROM information_schema.table_constraints WHERE table_schema = '{ns}' AND table_name LIKE 'a_table_whose%'
+----
+a_table_whose_name_has_as_many_characters_as_the_name_may__check
+a_table_whose_name_has_as_many_characters_as_the_name_may_h_fkey
+a_table_whose_name_has_as_many_characters_as_the_name_may_h_pkey
+a_table_whose_name_has_as_many_characters_as_the_name_may_ha_key

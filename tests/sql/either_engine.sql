@@ -461,3 +461,19 @@ SELECT t.id FROM t LEFT JOIN meeting m ON m.id = t.id AND t.a IN (SELECT id FROM
 
 statement error unnest takes an array
 SELECT unnest((true, 1))
+
+# A subquery that calls random() anywhere runs once, also where the SQL for DuckDB needs its value twice.
+query
+SELECT CASE (SELECT c FROM (VALUES (1), (2)) v0(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v1(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v2(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v3(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v4(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v5(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v6(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v7(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v8(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (VALUES (1), (2)) v9(c) ORDER BY random() LIMIT 1) WHEN 1 THEN 1 WHEN 2 THEN 1 END
+----
+10
+
+query
+SELECT CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v0) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v2) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v3) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v4) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v5) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v6) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v7) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v8) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (SELECT c FROM (SELECT 1 + floor(random() * 2)::int AS c) v9) WHEN 1 THEN 1 WHEN 2 THEN 1 END
+----
+10
+
+query
+SELECT CASE (WITH v0 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v0) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v1 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v2 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v2) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v3 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v3) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v4 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v4) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v5 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v5) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v6 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v6) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v7 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v7) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v8 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v8) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v9 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v9) WHEN 1 THEN 1 WHEN 2 THEN 1 END
+----
+10
