@@ -106,9 +106,8 @@ std::vector<std::string> PlainComparisons(const query::ScanSpec& spec,
     const Datum d = value.Eval(frame);  // the statement reports its errors
     if (d.null || (d.has_bytes() && d.text().size() > kMaxComparedBytes)) return;
     if (const std::optional<std::string> constant = Constant(d, value.type())) {
-      found.push_back(fmt::format("{} {} {}",
-                                  QuoteName(spec.table->schema->column(column.index()).name),
-                                  op, *constant));
+      found.push_back(fmt::format(
+          "{} {} {}", QuoteName(spec.table->schema->column(column.index()).name), op, *constant));
     }
   };
   std::vector<expr::ExprPtr> conjuncts;

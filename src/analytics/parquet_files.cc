@@ -9,9 +9,9 @@
 #include "analytics/listed_filter.h"
 #include "analytics/plan.h"
 #include "analytics/scope.h"
+#include "base/ascii.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
-#include "base/ascii.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -87,8 +87,7 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
 std::string ReadStatement(const std::string& path, const Schema& schema,
                           std::span<const uint16_t> ordinals, std::span<const int64_t> seqs) {
   std::string sql = fmt::format("SELECT \"{}\"", kSeqColumn);
-  for (const uint16_t ordinal : ordinals)
-    sql += ", " + QuoteName(schema.column(ordinal).name);
+  for (const uint16_t ordinal : ordinals) sql += ", " + QuoteName(schema.column(ordinal).name);
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
       QuoteText(path), kSeqColumn, seqs.front(), seqs.back());

@@ -6,8 +6,8 @@
 #include "analytics/evaluated_calls.h"
 #include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
-#include "query/row_plan.h"
 #include "base/ascii.h"
+#include "query/row_plan.h"
 #include "scan/ranking.h"
 
 namespace kalamdb::analytics {
@@ -223,8 +223,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
   // DuckDB 1.4.4 fails internally at a side that has a WITH, if ORDER BY or LIMIT follows.
   for (Query* const side : {&left, &right}) {
     if (!side->sql.starts_with("WITH ")) continue;
-    side->sql =
-        fmt::format("SELECT * FROM ({}) AS {}", side->sql, QuoteName(UniqueName("side")));
+    side->sql = fmt::format("SELECT * FROM ({}) AS {}", side->sql, QuoteName(UniqueName("side")));
   }
   left.only_output = {};
   left.tables.joined = 1;  // DuckDB orders the joins of each side for itself
@@ -287,8 +286,7 @@ Status SqlWriter::MatchSides(std::string_view word, Query* left, Query* right) {
   for (size_t side = 0; side < 2; ++side) {
     if (!casts[side]) continue;
     std::string& sql = side == 0 ? left->sql : right->sql;
-    sql = fmt::format("SELECT {} FROM ({}) AS {}", lists[side], sql,
-                      QuoteName(UniqueName("side")));
+    sql = fmt::format("SELECT {} FROM ({}) AS {}", lists[side], sql, QuoteName(UniqueName("side")));
   }
   return Status::Ok();
 }

@@ -126,8 +126,8 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     outputs += fmt::format("{}{} AS {}", i > 0 ? ", " : "", value.sql, column.sql);
   }
   if (casts) {
-    first.sql = fmt::format("SELECT {} FROM ({}) AS {}", outputs, first.sql,
-                            QuoteName(UniqueName("side")));
+    first.sql =
+        fmt::format("SELECT {} FROM ({}) AS {}", outputs, first.sql, QuoteName(UniqueName("side")));
   }
   CommonTableInfo info{name, first.columns, {1, 1}};
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));

@@ -64,8 +64,7 @@ std::vector<Replica> Membership::Judge(const Consensus& replica, uint64_t commit
     // Replacing a lost voter takes priority over a request to drain a node.
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
-    const bool ready = contact.traits.log_version != 0 &&
-                       HasAnswered(contact, now) &&
+    const bool ready = contact.traits.log_version != 0 && HasAnswered(contact, now) &&
                        HasLog(replica.match(member.id), committed) &&
                        replica.KnowsMembers(member.id) && !contact.progress.stalled();
     replicas.push_back({member.id, contact.traits.zone, member.votes,

@@ -359,7 +359,8 @@ void AddChecks(const std::vector<sql::CheckSpec>& specs, catalog::TableInfo* tab
     if (name.empty()) {
       const std::string subject =
           spec.subject.empty() ? sql::OnlyColumnOf(spec.text) : spec.subject;
-      name = FreeName(subject.empty() ? table->name : table->name + "_" + subject, "_check", is_taken);
+      name =
+          FreeName(subject.empty() ? table->name : table->name + "_" + subject, "_check", is_taken);
     } else if (!spec.type.empty()) {
       name = FreeName(spec.name, "", is_taken);
     }

@@ -118,7 +118,8 @@ bool IsRemedy(std::string_view request) {
       return EqualsIgnoreCase(token.In(request), word);
     };
     helps = first ? is("kill") || is("cluster")
-                  : helps || (selects && is("running_statements")) || (drops && (is("topic") || is("consumer")));
+                  : helps || (selects && is("running_statements")) ||
+                        (drops && (is("topic") || is("consumer")));
     if (first) selects = is("select");
     drops = std::exchange(first, false) && is("drop");
   }

@@ -1,6 +1,6 @@
 // See table_select.h.
-#include "base/ascii.h"
 #include "query/table_select.h"
+#include "base/ascii.h"
 
 #include <fmt/format.h>
 

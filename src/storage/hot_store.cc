@@ -12,15 +12,15 @@
 #include <thread>
 
 #include "base/exception_status.h"
+#include "librocksdb/file_search.h"
+#include "librocksdb/read_failures.h"
 #include "storage/block.h"
 #include "storage/checkpoint.h"
-#include "storage/file_search.h"
 #include "storage/format_file.h"
 #include "storage/hot_store_impl.h"
 #include "storage/kept_directory.h"
 #include "storage/log_scan.h"
 #include "storage/manifest_guard.h"
-#include "storage/read_failures.h"
 #include "storage/rocksdb_options.h"
 
 namespace kalamdb::storage {

@@ -14,12 +14,12 @@
 #include <set>
 #include <thread>
 
+#include "librocksdb/point_reader.h"
 #include "storage/families.h"
 #include "storage/hot_store.h"
 #include "storage/key_cache.h"
 #include "storage/log_ledger.h"
 #include "storage/memtable_flusher.h"
-#include "storage/point_reader.h"
 #include "storage/small_files.h"
 #include "storage/store_health.h"
 

@@ -5,9 +5,9 @@
 #include <charconv>
 #include <filesystem>
 
+#include "librocksdb/numbered_files.h"
 #include "storage/log_padding.h"
 #include "storage/log_scan.h"
-#include "storage/numbered_files.h"
 
 namespace kalamdb::storage {
 namespace {

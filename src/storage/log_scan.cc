@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/bytes.h"
-#include "storage/crc32c.h"
+#include "librocksdb/crc32c.h"
 
 namespace kalamdb::storage {
 namespace {

@@ -11,9 +11,11 @@
 
 #include "base/process_memory.h"
 #include "base/thread_priority.h"
+#include "librocksdb/file_search.h"
+#include "librocksdb/memtable_order.h"
+#include "librocksdb/periodic_work.h"
 #include "storage/block.h"
 #include "storage/long_keys.h"
-#include "storage/memtable_order.h"
 #include "storage/rocksdb_log.h"
 
 namespace kalamdb::storage {

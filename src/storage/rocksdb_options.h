@@ -11,9 +11,6 @@
 
 namespace kalamdb::storage {
 
-// The levels of each family. They fill from the last level upwards, so the last has most rows.
-inline constexpr int kLevels = 7;
-
 // The name of a family inside RocksDB; its column family id is its number.
 const std::string& FamilyName(Family family);
 
@@ -21,8 +18,5 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options);
 // All families share `cache`.
 rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions& options,
                                                const std::shared_ptr<rocksdb::Cache>& cache);
-
-// No timer of RocksDB's runs in this process (rocksdb_wakeups.cc).
-void DisablePeriodicWork(rocksdb::DBOptions* options);
 
 }  // namespace kalamdb::storage

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "storage/table_format.h"
+#include "librocksdb/table_format.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace kalamdb::

@@ -13,8 +13,9 @@ TEST(IsRemedy, NamesWhatFindsOrEndsTheCauseOfAnOverload) {
     EXPECT_TRUE(IsRemedy(text)) << text;
   }
   for (const char* text :
-       {"", "SELECT kill FROM t", "SELECT 'running_statements'", "DROP TABLE topic", "INSERT INTO t SELECT * FROM system.running_statements",
-        "KILL JOB '1'; SELECT * FROM t", "SELECT * FROM t; KILL JOB '1'"}) {
+       {"", "SELECT kill FROM t", "SELECT 'running_statements'", "DROP TABLE topic",
+        "INSERT INTO t SELECT * FROM system.running_statements", "KILL JOB '1'; SELECT * FROM t",
+        "SELECT * FROM t; KILL JOB '1'"}) {
     EXPECT_FALSE(IsRemedy(text)) << text;
   }
   EXPECT_FALSE(IsRemedy("KILL JOB '1';" + std::string(1000, ' ') + "SELECT 1"));

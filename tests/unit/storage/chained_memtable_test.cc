@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "../base/sized.h"
-#include "storage/memtable_order.h"
+#include "librocksdb/memtable_order.h"
 #include "temp_dir.h"
 
 namespace kalamdb::storage {

@@ -4,7 +4,7 @@
 #include <atomic>
 #include <thread>
 
-#include "storage/filtered_memtable.h"
+#include "librocksdb/filtered_memtable.h"
 #include "storage/hot_store.h"
 #include "temp_dir.h"
 

@@ -1,4 +1,4 @@
-#include "storage/internal_key.h"
+#include "librocksdb/internal_key.h"
 
 #include <gtest/gtest.h>
 

@@ -1,5 +1,5 @@
 // Look-ups that the point reader serves give what RocksDB would give.
-#include "storage/point_reader.h"
+#include "librocksdb/point_reader.h"
 
 #include <gtest/gtest.h>
 

@@ -1,14 +1,13 @@
 // RocksDB has no interface for what file_search.h changes. So the linker routes its search of one
 // file through SearchFile below (--wrap in cmake/library-hooks.cmake). The symbols spell all
 // parameter types: with a RocksDB that has others, the program does not link.
-#include "storage/file_search.h"
+#include "librocksdb/file_search.h"
 
 #include <rocksdb/status.h>
 
 #include <cstddef>
 
-#include "storage/internal_key.h"
-#include "storage/rocksdb_options.h"
+#include "librocksdb/internal_key.h"
 
 namespace kalamdb::storage {
 

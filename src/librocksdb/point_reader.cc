@@ -1,10 +1,10 @@
-#include "storage/point_reader.h"
+#include "librocksdb/point_reader.h"
 
 #include <algorithm>
 #include <new>
 #include <utility>
 
-#include "storage/numbered_files.h"
+#include "librocksdb/numbered_files.h"
 
 namespace kalamdb::storage {
 namespace {

@@ -1,4 +1,4 @@
-// The checksum of RocksDB's write-ahead logs. Internal to this room.
+// The checksum of RocksDB's write-ahead logs.
 #pragma once
 
 #include <cstddef>

@@ -1,7 +1,7 @@
 // Debian builds RocksDB for every x86-64 processor, so it computes this checksum from tables. The
 // instruction of SSE 4.2 is several times faster, and the linker routes RocksDB's calls here
 // (--wrap in cmake/library-hooks.cmake).
-#include "storage/crc32c.h"
+#include "librocksdb/crc32c.h"
 
 #if defined(__x86_64__)
 #include <nmmintrin.h>

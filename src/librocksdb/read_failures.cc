@@ -1,6 +1,6 @@
 // The linker routes two private functions of RocksDB through this file (--wrap in
 // cmake/library-hooks.cmake). With a RocksDB that lacks them, the program does not link.
-#include "storage/read_failures.h"
+#include "librocksdb/read_failures.h"
 
 #include <rocksdb/io_status.h>
 

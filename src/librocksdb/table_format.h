@@ -1,5 +1,4 @@
 // Reads as much of RocksDB's block-based table format (version 5) as the look-up of one key needs.
-// Internal to this room.
 //
 //   file     blocks, footer
 //   footer   kind of checksum (1 byte), handles of the metaindex and of the index, zeros up to

@@ -1,4 +1,4 @@
-// The names of RocksDB's logs and table files: a number and an extension. Internal to this room.
+// The names of RocksDB's logs and table files: a number and an extension.
 #pragma once
 
 #include <charconv>

@@ -1,9 +1,9 @@
-#include "storage/memtable_order.h"
+#include "librocksdb/memtable_order.h"
 
-#include "storage/chained_memtable.h"
-#include "storage/filtered_memtable.h"
-#include "storage/internal_key.h"
-#include "storage/memtable_entry.h"
+#include "librocksdb/chained_memtable.h"
+#include "librocksdb/filtered_memtable.h"
+#include "librocksdb/internal_key.h"
+#include "librocksdb/memtable_entry.h"
 
 namespace kalamdb::storage {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/table_format.h"
+#include "librocksdb/table_format.h"
 
 #include <lz4.h>
 #include <rocksdb/table.h>
@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "base/bytes.h"
-#include "storage/internal_key.h"
+#include "librocksdb/internal_key.h"
 
 namespace rocksdb {
 // The library exports it, but installs no header for it.

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "storage/internal_key.h"
+#include "librocksdb/internal_key.h"
 
 namespace kalamdb::storage {
 

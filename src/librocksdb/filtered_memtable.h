@@ -1,5 +1,4 @@
 // A memtable with a Bloom filter, so that a look-up of a key that it lacks searches no skip list.
-// Internal to this room.
 //
 // RocksDB's own filter takes its memory when a memtable is made, and so in every idle server.
 #pragma once

@@ -1,11 +1,11 @@
-#include "storage/filtered_memtable.h"
+#include "librocksdb/filtered_memtable.h"
 
 #include <algorithm>
 #include <atomic>
 #include <span>
 #include <string_view>
 
-#include "storage/memtable_entry.h"
+#include "librocksdb/memtable_entry.h"
 
 namespace kalamdb::storage {
 namespace {

@@ -1,10 +1,13 @@
 // Decides how one table file is searched when RocksDB looks a key up. RocksDB still chooses the
-// files and their order. Internal to this room.
+// files and their order.
 #pragma once
 
-#include "storage/point_reader.h"
+#include "librocksdb/point_reader.h"
 
 namespace kalamdb::storage {
+
+// The levels of each family. They fill from the last level upwards, so the last has most rows.
+inline constexpr int kLevels = 7;
 
 // Call it after each look-up in the family of rows, on the thread that made it. While a thread
 // keeps finding its keys, RocksDB skips the Bloom filter of the last level for it

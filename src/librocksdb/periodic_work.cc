@@ -1,5 +1,3 @@
-// Keeps RocksDB from waking the process up while nothing happens.
-//
 // The two statistics timers have options. The third, which flushes the info log every 10 seconds on
 // a thread of its own, has none: the program is linked with
 //
@@ -8,10 +6,9 @@
 // and the function that starts the timers is then the one below. Without the flag everything works,
 // but the process wakes up every 10 s. The function stands beside DisablePeriodicWork so that the
 // archive member is always linked.
-#include <rocksdb/options.h>
-#include <rocksdb/status.h>
+#include "librocksdb/periodic_work.h"
 
-#include "storage/rocksdb_options.h"
+#include <rocksdb/status.h>
 
 namespace kalamdb::storage {
 // Named by its symbol: it takes the place of a member function that returns a Status and takes only

@@ -1,4 +1,4 @@
-// Notices the reads of table files that fail while an iterator is made or moves. Internal to this room.
+// Notices the reads of table files that fail while an iterator is made or moves.
 //
 // RocksDB 7.8 forgets the error when its iterator steps into the next file of a level, or over keys
 // of a deleted range. It then goes on without the rest of that level and reports success: a scan

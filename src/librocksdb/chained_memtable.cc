@@ -5,9 +5,7 @@
 // Newer versions of a key come first, so the order is: the links as they are chained, then the
 // head. That holds as long as no other entry of the key comes between them. Every write of a key
 // therefore either extends its chain or makes the hash table forget the head.
-#include "storage/chained_memtable.h"
-
-#include <rocksdb/version.h>
+#include "librocksdb/chained_memtable.h"
 
 #include <algorithm>
 #include <atomic>
@@ -16,16 +14,13 @@
 #include <span>
 #include <string_view>
 
-#include "storage/memtable_entry.h"
+#include "librocksdb/memtable_entry.h"
 
 namespace kalamdb::storage {
 namespace {
 
 using rocksdb::MemTableRep;
 
-static_assert(ROCKSDB_MAJOR == 7 && ROCKSDB_MINOR == 8,
-              "check SoughtEntry, AllocatorOf, the private types in file_search.cc and the "
-              "functions that the linker wraps against this version");
 // Allocator is the only base of Arena. RocksDB's installed headers only name both.
 rocksdb::Allocator* AllocatorOf(rocksdb::Arena* arena) {
   return reinterpret_cast<rocksdb::Allocator*>(arena);

@@ -1,5 +1,5 @@
 // Finds one key in one table file with a single read, at less than half the cost of RocksDB's own
-// reader (docs/decisions/087-a-point-read-searches-its-file.md). Internal to this room.
+// reader (docs/decisions/087-a-point-read-searches-its-file.md).
 //
 // It only ever reports a value that it has found. RocksDB searches the file in every other case: a
 // missing key, a deletion, a long block, a failed read or a wrong checksum.
@@ -16,7 +16,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "storage/table_format.h"
+#include "librocksdb/table_format.h"
 
 namespace kalamdb::storage {
 

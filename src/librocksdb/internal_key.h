@@ -1,4 +1,4 @@
-// A key with its version, as RocksDB has it in memtables and table files. Internal to this room.
+// A key with its version, as RocksDB has it in memtables and table files.
 //
 //   bytes     key
 //   8 bytes   sequence number << 8 | kind of write, little-endian
