@@ -21,7 +21,7 @@ Scope CallerOf(const SqlRequest& request) {
 }
 
 Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlRequest& request,
-                                         std::string_view text, const Translator::Input& input,
+                                         std::string_view text, Translator::Input input,
                                          MemoryClaim* memory, Translator::Use* use) {
   workers::Workers& pools = *deps.workers;
   std::unique_lock long_text(
@@ -33,6 +33,7 @@ Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlReques
   };
   Result<sql::Statement> statement = sql::ParseStatement(text, request.dialect, memory, check);
   if (statement.ok() && request.translator != nullptr) {
+    input.ns = request.ns;
     const Result<Translator::Use> translated = request.translator->Translate(input, &*statement);
     if (!translated.ok()) {
       statement = translated.status();

@@ -37,7 +37,7 @@ struct Session {
 // Parses a statement of the request, and translates it if the request's wire has a translator.
 // `memory`: see sql::ParseStatement. `use` may be null.
 Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlRequest& request,
-                                         std::string_view text, const Translator::Input& input,
+                                         std::string_view text, Translator::Input input,
                                          MemoryClaim* memory, Translator::Use* use = nullptr);
 
 }  // namespace kalamdb::engine

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <span>
+#include <string_view>
 
 #include "base/status.h"
 #include "sql/statement.h"
@@ -15,8 +16,10 @@ class Translator {
     std::span<const Value> params;       // empty while the types of parameters are inferred
     std::span<const DataType> declared;  // see SqlRequest
     bool must_be_short = false;          // others wait for this thread: long work is kNeedsWorker
+    std::string_view ns = {};            // the request's; ParseAndTranslate sets it
   };
-  // kOnce: the statement now holds values of this run, so its plan must not be cached.
+  // All accounts share cached plans. So a translation is kOnce if it has read anything that is not
+  // in their key (Call::FindPlan), such as the value of a parameter or a setting of the session.
   enum class Use : uint8_t { kAgain, kOnce };
 
   virtual ~Translator() = default;

@@ -193,9 +193,8 @@ class Translation final : public sql::TreeWalk {
   }
 
   std::string SettingsView() {
-    rewriter_.UseOnce();
     std::string rows;
-    for (const auto& [name, value] : settings_.All()) {
+    for (const auto& [name, value] : ReadSettings().All()) {
       rows +=
           fmt::format("{}({}, {})", rows.empty() ? "" : ", ", QuoteText(name), QuoteText(value));
     }
@@ -248,10 +247,9 @@ class Translation final : public sql::TreeWalk {
   void TranslateCall(ExprPtr* e) {
     Expr& call = **e;
     if (call.name == "current_schema") {
-      if (rewriter_.Add(settings_.ns().size())) *e = BuildLiteral(Datum::Text(settings_.ns()));
+      if (rewriter_.Add(input_.ns.size())) *e = BuildLiteral(Datum::Text(input_.ns));
     } else if (call.name == "pg_backend_pid") {
-      rewriter_.UseOnce();
-      *e = BuildLiteral(Datum::Int(TypeKind::kInt, settings_.process()));
+      *e = BuildLiteral(Datum::Int(TypeKind::kInt, ReadSettings().process()));
     } else if (IsCall(call, "current_setting")) {
       TranslateSetting(e);
     } else if (GivesRows(call)) {
@@ -283,11 +281,10 @@ class Translation final : public sql::TreeWalk {
     const bool cast = args[0]->kind == ExprKind::kCast && IsTextual(args[0]->type.kind);
     const Datum* name = rewriter_.ConstantOf(cast ? *args[0]->args[0] : *args[0]);
     if (name == nullptr || name->kind != TypeKind::kText) return;
-    rewriter_.UseOnce();
     Value value;
     if (!name->null) {
       const Datum* lenient = args.size() > 1 ? rewriter_.ConstantOf(*args[1]) : nullptr;
-      const Result<std::string> found = settings_.Get(name->text());
+      const Result<std::string> found = ReadSettings().Get(name->text());
       if (found.ok()) {
         if (rewriter_.Add(found->size())) value = Datum::Text(*found);
       } else if (lenient == nullptr || lenient->kind != TypeKind::kBoolean || !lenient->b) {
@@ -297,7 +294,12 @@ class Translation final : public sql::TreeWalk {
     *e = CastTo(DataType::Of(TypeKind::kText), BuildLiteral(value.datum()));
   }
 
-  const Settings& settings_;
+  const Settings& ReadSettings() {
+    rewriter_.UseOnce();
+    return settings_;
+  }
+
+  const Settings& settings_;  // only for ReadSettings
   const Translator::Input& input_;
   Rewriter rewriter_;
   bool reads_catalog_ = false;

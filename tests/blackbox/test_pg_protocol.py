@@ -48,6 +48,16 @@ class TestLogins(PgTest):
             db.execute("SET search_path = public; RESET ALL")
             self.assertEqual(db.execute("SELECT current_schema(), count(*) FROM notifications").fetchall(), [("dba", 0)])
 
+    def test_the_namespace_of_a_session_gets_into_no_plan_of_another(self):
+        text = "SELECT current_schema() AS of_this_session"
+        ann = Wire(self.server, "ann")
+        self.addCleanup(ann.close)
+        ann.ask(message("Q", "BEGIN"))
+        ann.ask(parse(text), bind(portal="p"), SYNC)
+        ann.ask(message("Q", "SET search_path = elsewhere"))
+        self.assertEqual(ann.ask(execute("p"), SYNC), "D C Z")
+        self.assertEqual(self.value(text), "public")
+
     def test_a_session_ends_with_its_account(self):
         self.db.execute("CREATE USER cat WITH PASSWORD '%s' ROLE service" % PASSWORD)
         cat = Wire(self.server, "cat")
