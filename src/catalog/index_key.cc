@@ -109,9 +109,11 @@ std::vector<std::string> IndexParts(const TableInfo& table, const IndexInfo& ind
 }
 
 bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& column) {
-  if (std::find(index.columns.begin(), index.columns.end(), column.id) != index.columns.end()) {
-    return true;
-  }
+  return std::ranges::count(index.columns, column.id) != 0 ||
+         IndexComputesFrom(table, index, column);
+}
+
+bool IndexComputesFrom(const TableInfo& table, const IndexInfo& index, const Column& column) {
   const std::optional<size_t> ordinal = table.schema->FindById(column.id);
   const auto reads = [&](const StoredExpr& term) {
     return term.expr != nullptr && std::ranges::find(term.ordinals, ordinal) != term.ordinals.end();

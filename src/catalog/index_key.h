@@ -23,7 +23,9 @@ std::vector<std::string_view> ColumnNames(const TableInfo& table, const std::vec
 // The parts of the index, as CREATE INDEX writes them: names of columns, and expressions in
 // parentheses.
 std::vector<std::string> IndexParts(const TableInfo& table, const IndexInfo& index);
-// Whether one of its columns or expressions reads the column, or its condition does.
+// Whether one of its expressions reads the column, or its condition does.
+bool IndexComputesFrom(const TableInfo& table, const IndexInfo& index, const Column& column);
+// The same, or the column is one of its own.
 bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& column);
 // Whether an index may order columns of this type.
 bool IsIndexable(const DataType& type);

@@ -37,7 +37,7 @@ Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const Scope& 
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, scope.role, table));
   for (const Referrer& referrer : referrers) {
     if (!has_it(referrer.constraint.columns)) continue;
-    if (!cascade) return StillReferredTo(table, referrer);
+    if (!cascade) return StillReferredTo(table, referrer, scope.role);
     drop(*referrer.table, referrer.constraint.name);
   }
   for (const catalog::ReferenceInfo& r : table.references) {

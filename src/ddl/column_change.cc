@@ -262,10 +262,10 @@ class Change {
     return nullptr;
   }
 
-  // The same among the indexes with an expression or a condition.
+  // An index whose expressions or condition read the column; null: none.
   [[nodiscard]] const catalog::IndexInfo* ExpressionIndexOf(const Column& column) const {
     for (const catalog::IndexInfo& index : table_.indexes) {
-      if (!index.plain() && catalog::IndexReads(table_, index, column)) return &index;
+      if (catalog::IndexComputesFrom(table_, index, column)) return &index;
     }
     return nullptr;
   }

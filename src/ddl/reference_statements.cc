@@ -221,6 +221,16 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
   return changed;
 }
 
+// Makes the index belong to the first reference that uses it. False: none does.
+bool PassOnIndex(uint32_t number, TableInfo* table) {
+  const auto heir = std::ranges::find(table->references, number, &catalog::ReferenceInfo::entries);
+  if (heir == table->references.end()) return false;
+  if (table->FindIndex(heir->name) == nullptr) {
+    std::ranges::find(table->indexes, number, &IndexInfo::number)->name = heir->name;
+  }
+  return true;
+}
+
 // Drops the index that was made for a reference which then could not be added.
 Status DropUnusedIndex(const Deps& deps, TableId id, const std::string& name) {
   const std::lock_guard lock(deps.sources.catalog->ddl_lock());
@@ -324,7 +334,10 @@ Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
   return all;
 }
 
-Status StillReferredTo(const TableInfo& table, const Referrer& referrer) {
+Status StillReferredTo(const TableInfo& table, const Referrer& referrer, Role caller) {
+  if (!query::MayRead(*referrer.table, caller)) {
+    return InvalidOperation(fmt::format("Another table refers to {}", table.qualified()));
+  }
   return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
                                       referrer.table->qualified(), table.qualified(),
                                       referrer.constraint.name));
@@ -336,10 +349,10 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   TableInfo wanted = *table;
   const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == name; };
   if (std::erase_if(wanted.references, is_it) == 0) return false;
-  // Its index goes with it, where that was made for it.
+  // Its own index goes with it, or to another FOREIGN KEY that uses it.
   const IndexInfo* const index = table->FindIndex(name);
   const bool with_index =
-      index != nullptr && table->BelongsToReference(*index) && !wanted.IsNeededByReference(*index);
+      index != nullptr && table->BelongsToReference(*index) && !PassOnIndex(index->number, &wanted);
   std::optional<jobs::JobTicket> rebuild;
   catalog::TablePtr changed;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,

@@ -33,7 +33,7 @@ Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
                                              const catalog::TablePtr& table,
                                              const catalog::IndexInfo& index);
 // The error for dropping or emptying a table that `referrer` still refers to.
-Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer);
+Status StillReferredTo(const catalog::TableInfo& table, const Referrer& referrer, Role caller);
 
 // Drops the FOREIGN KEY and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

@@ -203,7 +203,7 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
   KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr, is_gone));
   KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
                        ReferrersOf(deps, scope.role, *table));
-  if (!referrers.empty()) return StillReferredTo(*table, referrers.front());
+  if (!referrers.empty()) return StillReferredTo(*table, referrers.front(), scope.role);
   KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, *table));
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
   KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, is_gone, &change));

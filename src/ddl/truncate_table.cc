@@ -32,7 +32,7 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
                          ReferrersOf(deps, scope.role, *table));
     for (const Referrer& referrer : referrers) {
       if (!known.insert(referrer.table->id).second) continue;
-      if (!s.cascade) return StillReferredTo(*table, referrer);
+      if (!s.cascade) return StillReferredTo(*table, referrer, scope.role);
       ids.push_back(referrer.table->id);
     }
   }

@@ -110,9 +110,7 @@ Status CheckBinds(const Deps& deps, const catalog::TypeInfo& type, const sql::Na
   value.id = 1;
   value.name = "value";
   value.type = known.column.type;
-  catalog::TableInfo table;
-  table.ns = type.ns;
-  table.name = type.name;
+  catalog::TableInfo table;  // without a name, so that the condition cannot qualify VALUE with one
   table.schema = std::make_shared<const Schema>(1, std::vector{value});
   table.checks.push_back({type.name, known.condition, type.ns + "." + type.name, value.name});
   return query::RowRules::Compile(deps.sources, table, nullptr).status();

@@ -58,6 +58,13 @@ class TestLogins(PgTest):
         self.assertEqual(ann.ask(execute("p"), SYNC), "D C Z")
         self.assertEqual(self.value(text), "public")
 
+    def test_a_refused_drop_names_no_hidden_table(self):
+        self.db.execute("CREATE USER app WITH PASSWORD '%s' ROLE service" % PASSWORD)
+        self.db.execute("CREATE TABLE named (id INT PRIMARY KEY, name TEXT UNIQUE)")
+        self.db.execute("CREATE TABLE secret (id INT PRIMARY KEY, name TEXT REFERENCES named (name)) WITH (access_level = 'DBA')")
+        with self.assertRaisesRegex(psycopg.Error, "Another table refers to public.named"):
+            self.session("app").execute("ALTER TABLE named DROP COLUMN name")
+
     def test_a_session_ends_with_its_account(self):
         self.db.execute("CREATE USER cat WITH PASSWORD '%s' ROLE service" % PASSWORD)
         cat = Wire(self.server, "cat")

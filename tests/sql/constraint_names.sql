@@ -157,7 +157,7 @@ statement ok
 CREATE TABLE a_table_whose_name_has_as_many_characters_as_the_name_may_have_1 (a INT CHECK (a > 0), b INT REFERENCES mails, c INT UNIQUE, PRIMARY KEY (a, b)) WITH (TYPE = 'SHARED')
 
 query sorted
-SELECT constraint_name FROM information_schema.table_constraints WHERE table_schema = '{ns}' AND table_name LIKE 'a_table_whose%'
+SELECT DISTINCT conname FROM pg_catalog.pg_constraint WHERE conname LIKE 'a_table_whose%'
 ----
 a_table_whose_name_has_as_many_characters_as_the_name_may__check
 a_table_whose_name_has_as_many_characters_as_the_name_may_h_fkey

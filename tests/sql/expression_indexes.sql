@@ -189,7 +189,7 @@ CREATE INDEX ON people (born) WHERE _deleted = false
 statement error appears twice
 CREATE INDEX ON people (LOWER(mail), (lower(mail)))
 
-statement error an expression of index 'by_team' reads it
+statement error an expression of index 'nested' reads it
 ALTER TABLE people ALTER COLUMN born TYPE BIGINT
 
 statement error over the row alone
@@ -223,3 +223,29 @@ INSERT INTO people (id, born) VALUES (9, 5)
 # A constraint goes by columns of all rows.
 statement error unique constraint matching
 CREATE TABLE pets (id INT PRIMARY KEY, owner INT REFERENCES people (born)) WITH (TYPE = 'SHARED')
+
+# Only the condition of a partial index holds on to the name and type of a column.
+user root
+
+statement ok
+CREATE TABLE partly (id INT PRIMARY KEY, a INT, c INT) WITH (TYPE = 'SHARED')
+
+statement ok
+CREATE UNIQUE INDEX one_a ON partly (a) WHERE c > 1
+
+statement count 2
+INSERT INTO partly VALUES (1, 7, 2), (2, 7, 0)
+
+statement ok
+ALTER TABLE partly ALTER a TYPE BIGINT, RENAME a TO b
+
+statement error one_a
+INSERT INTO partly VALUES (3, 7, 5)
+
+query
+SELECT id FROM partly WHERE b = 7 AND c > 1
+----
+1
+
+statement error an expression of index 'one_a'
+ALTER TABLE partly ALTER c TYPE BIGINT

@@ -271,3 +271,8 @@ CREATE DOMAIN me AS TEXT CHECK (VALUE = CURRENT_USER)
 
 statement ok
 ALTER TABLE hands ADD COLUMN whose me DEFAULT 'root'
+
+user root
+
+statement error qualified.value
+CREATE DOMAIN qualified AS INT CHECK (qualified.value > 0)

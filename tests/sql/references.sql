@@ -217,3 +217,33 @@ DROP INDEX one_follower CASCADE
 
 statement count 1
 INSERT INTO uses VALUES (2, NULL, NULL, 'nobody')
+
+# Two FOREIGN KEYs share one index, which goes with the last of them.
+statement ok
+CREATE TABLE replaced (id INT PRIMARY KEY, code INT CONSTRAINT former REFERENCES codes) WITH (TYPE = 'SHARED')
+
+statement count 1
+INSERT INTO replaced VALUES (1, 2)
+
+statement ok
+ALTER TABLE replaced ADD CONSTRAINT latter FOREIGN KEY (code) REFERENCES codes
+
+statement ok
+ALTER TABLE replaced DROP CONSTRAINT former
+
+statement error latter
+DELETE FROM codes WHERE id = 2
+
+statement ok
+ALTER TABLE replaced ADD CONSTRAINT third FOREIGN KEY (code) REFERENCES codes, DROP CONSTRAINT latter
+
+statement error third
+DELETE FROM codes WHERE id = 2
+
+statement ok
+ALTER TABLE replaced DROP CONSTRAINT third
+
+query
+SHOW CREATE TABLE replaced
+----
+replaced|CREATE TABLE {ns}.replaced (↵  id INT PRIMARY KEY,↵  code INT↵) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PRIVATE')
