@@ -139,7 +139,9 @@ Result<Report> RestoreDatabase(const Deps& deps, const Scope& scope,
                                const sql::RestoreDatabase& s) {
   KDB_RETURN_IF_ERROR(backup::CheckBackup(s.directory));
   if (deps.sources.storages->in_cluster()) {
-    return NotImplemented("RESTORE DATABASE is for a server without a cluster");
+    return NotImplemented(
+        "RESTORE DATABASE is for a server without a cluster: see 'Restoring a backup' in "
+        "docs/cluster.md");
   }
   KDB_ASSIGN_OR_RETURN(
       const std::string job,

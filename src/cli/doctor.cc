@@ -361,6 +361,17 @@ void LookAtNodes(Server* server, Report* report) {
   }
 }
 
+void LookAtVoters(Server* server, Report* report) {
+  constexpr size_t kFewestThatSurviveALoss = 3;
+  // A server without a cluster has no term.
+  const auto voters = server->Ask(
+      "SELECT node_id FROM system.cluster WHERE role <> 'learner' AND current_term IS NOT NULL");
+  const size_t count = voters && voters->rows() != nullptr ? voters->rows()->size() : 0;
+  if (count == 0 || count >= kFewestThatSurviveALoss) return;
+  report->Note(fmt::format("The cluster has {} voter(s), and stops when one is lost", count),
+               "It needs three. Start the other nodes; their logs say why they do not join.");
+}
+
 void LookAtCosts(Server* server, Report* report) {
   const auto answer = server->Ask(
       "SELECT name, seconds, requests FROM system.costs WHERE subject = 'account' "
@@ -560,6 +571,7 @@ void LookAtServer(Context* context, Report* report) {
   }
   LookAtStats(&server, report);
   LookAtNodes(&server, report);
+  LookAtVoters(&server, report);
   LookAtStorages(&server, report);
   LookAtCosts(&server, report);
   LookAtRunning(&server, report);

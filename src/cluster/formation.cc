@@ -1,5 +1,6 @@
 #include "cluster/formation.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <random>
@@ -75,6 +76,17 @@ Status RecordNodeId(const NodeOptions& options) {
   KDB_ASSIGN_OR_RETURN(const auto before, ReadFirstLine(path));
   if (before == id) return {};
   return WriteFileDurably(path, id, 0644);
+}
+
+// Servers that have all run alone, if only once after their installation, must not each begin a cluster.
+Status CheckHasLowestId(const NodeOptions& options) {
+  const auto lowest = std::ranges::min_element(options.peers, {}, &Peer::id);
+  if (lowest == options.peers.end() || lowest->id >= options.id) return {};
+  return InvalidOperation(fmt::format(
+      "this server has data of its own, but only the node with the lowest id ({0}) begins a "
+      "cluster unasked. To join the others, move {1} away. If the cluster is to have this data, "
+      "move that of the others away, and start this one once with --first-node",
+      lowest->id, options.data.root()));
 }
 
 uint64_t DrawHistory() {
@@ -193,7 +205,9 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
   if (const Result<std::string> leader = FindLeader(options, {}, interrupt_fd); leader.ok()) {
     return InvalidOperation(
         fmt::format("the cluster '{}' is at work at {}, and this server has data of its own: move "
-                    "{} away to join it. If it was a member, its log is missing: is that mounted?",
+                    "{} away to join it. If it was a member, its log is missing: is that mounted? "
+                    "If the cluster is to have this data instead, stop its nodes, move their data "
+                    "away, and start this one once with --first-node",
                     options.cluster_id, *leader, data.root()));
   }
   if (was_member && !first) {
@@ -202,6 +216,7 @@ Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int 
         "move {0} away. To begin a new cluster with this data, start once with --first-node",
         data.root()));
   }
+  if (!first) KDB_RETURN_IF_ERROR(CheckHasLowestId(options));
   KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
   KDB_RETURN_IF_ERROR(MarkRewoundIfMember(data));
   return Open(options, clock, log);

@@ -9,10 +9,10 @@
 namespace kalamdb::cluster {
 
 // Call it before the store is opened. A node with a log continues where it was. A node that was
-// alone until now becomes the first of its cluster. A node without data waits for a leader and
-// copies its data, and a member that has lost its log or its files is refused, unless `first` says
-// that the cluster is new. So no loss starts a second cluster. kInvalidOperation when
-// `interrupt_fd` becomes readable meanwhile.
+// alone until now becomes the first of its cluster if it has the lowest id. A node without data
+// waits for a leader and copies its data. Other nodes are refused, unless `first` says that the
+// cluster is new. So no loss starts a second cluster. kInvalidOperation when `interrupt_fd`
+// becomes readable meanwhile.
 Result<std::unique_ptr<Node>> Enter(const NodeOptions& options, bool first, int interrupt_fd,
                                     const Clock* clock, Logger* log);
 // For a server without a cluster. kInvalidOperation if its data belongs to a member of one: what it

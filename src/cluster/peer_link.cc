@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
+#include <set>
 
 #include <algorithm>
 #include <utility>
@@ -38,6 +39,32 @@ client::Timeouts LinkTimeouts() {
   t.send = std::chrono::hours(1);  // the time of the whole request bounds it
   return t;
 }
+
+// Logs why a node is not reached. A later reason may be the one that lasts: a node that starts
+// first refuses connections, and then shows a certificate that is not trusted.
+class ProblemLog {
+ public:
+  ProblemLog(std::string url, Logger* log) : url_(std::move(url)), log_(log) {}
+
+  void Note(const Result<client::HttpResponse>& response) {
+    if (response.ok() && response->status == 200) {
+      if (!logged_.empty()) log_->Info("cluster", "{} is reached again", url_);
+      return logged_.clear();
+    }
+    const std::string problem =
+        response.ok() ? fmt::format("it answers {} {}", response->status, response->body)
+                      : std::string(response.status().message());
+    if (logged_.size() == kMostReasons || !logged_.insert(problem).second) return;
+    log_->Warn("cluster", "{} is not reached: {}", url_, problem);
+  }
+
+ private:
+  static constexpr size_t kMostReasons = 8;
+
+  const std::string url_;
+  Logger* const log_;
+  std::set<std::string> logged_;  // since the node was last reached
+};
 
 }  // namespace
 
@@ -128,6 +155,7 @@ void PeerLink::Run() {
   pthread_setname_np(pthread_self(), "kdb-peer");
   client::HttpClient http(endpoint_, LinkTimeouts());
   http.SetInterrupt(interrupt_);
+  ProblemLog problems(endpoint_.Url(), log_);
   std::chrono::microseconds pause{0};
   for (;;) {
     std::vector<std::string> messages;
@@ -152,7 +180,6 @@ void PeerLink::Run() {
     request.extra_wait = milliseconds(request.body.size() / kBytesPerMilli);
     const Result<client::HttpResponse> response = http.Send(request);
     const bool arrived = response.ok() && response->status == 200;
-    bool reachable = false;
     {
       const std::lock_guard lock(mutex_);
       if (!arrived)
@@ -161,21 +188,13 @@ void PeerLink::Run() {
       if (std::exchange(sent_bytes_, 0) >= kLargeBytes) {
         large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
       }
-      reachable = std::exchange(reachable_, arrived);
+      reachable_ = arrived;
     }
     if (arrived) {
       const std::string* const traits = response->Header(kTraitsHeader);
       on_answer_(traits == nullptr ? "" : *traits, response->body);
     }
-    if (arrived != reachable) {
-      if (arrived) {
-        log_->Info("cluster", "{} is reached again", endpoint_.Url());
-      } else {
-        log_->Warn("cluster", "{} is not reached: {}", endpoint_.Url(),
-                   response.ok() ? fmt::format("it answers {} {}", response->status, response->body)
-                                 : std::string(response.status().message()));
-      }
-    }
+    problems.Note(response);
   }
 }
 

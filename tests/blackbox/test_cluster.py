@@ -191,7 +191,16 @@ class TestCluster(unittest.TestCase):
         self.assertEqual(refused.returncode, 1)
         self.assertIn("no standby", refused.stderr)
         self.assertEqual(kalam("-c", "CLUSTER SNAPSHOT").returncode, 0)
-        self.assertIn("those of its leader", kalam("doctor").stdout)
+        report = kalam("doctor").stdout
+        self.assertIn("those of its leader", report)
+        self.assertNotIn("voter(s)", report)
+
+    def test_the_doctor_says_that_two_nodes_survive_no_loss(self):
+        with Cluster(2) as cluster, tempfile.TemporaryDirectory() as home:
+            cluster.settle()
+            done = subprocess.run([KALAM, "--url", "http://127.0.0.1:%d" % cluster.leader().port, "--user", "root", "--password", PASSWORD, "doctor"],
+                                  stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60, env={"HOME": home})
+        self.assertIn("has 2 voter(s), and stops when one is lost", done.stdout)
 
     def test_votes_spread_over_zones_and_a_standby_replaces_a_lost_voter(self):
         cluster = self.enterContext(Cluster(5, settings=['zone = "%s"' % zone for zone in "aabcc"]))

@@ -86,6 +86,35 @@ class TestLosses(ClusterTest):
         first.start()
         self.assert_all_have_the_rows()
 
+    def test_of_servers_that_have_all_run_alone_only_one_begins_a_cluster(self):
+        cluster = Cluster(3)
+        self.addCleanup(cluster.__exit__)
+        first, *others = cluster.nodes
+        for node in cluster.nodes:
+            with_section, node.extra = node.extra, GENEROUS
+            node.start().login().sql("CREATE NAMESPACE of_%d" % cluster.number(node))
+            node.stop()
+            node.extra = with_section
+        for node in others:
+            with self.assertRaisesRegex(RuntimeError, r"only the node with the lowest id \(1\)"):
+                node.start()
+            node.stop()
+            shutil.rmtree(node.directory + "/data")
+        for node in cluster.nodes:
+            node.start()
+        cluster.settle()
+        self.assertEqual(others[0].login().value("SELECT name FROM system.namespaces WHERE name LIKE 'of%'"), "of_1")
+
+    def test_the_leader_logs_each_reason_why_it_does_not_reach_a_node(self):
+        leader, _, away = self.serve()
+        self.cluster.hand_to(leader)
+        away.kill()
+        until(lambda: "%d is not reached" % away.port in log_of(leader), "it misses the node")
+        away.extra = GENEROUS
+        shutil.rmtree(away.directory + "/data")
+        away.start()  # a server without a cluster
+        until(lambda: "%d is not reached: it answers 404" % away.port in log_of(leader), "it logs the new reason")
+
     def test_a_member_of_the_former_cluster_takes_nothing_from_a_new_one(self):
         first, second, former = self.serve()
         for node in (former, second, first):
