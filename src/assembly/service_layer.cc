@@ -157,8 +157,8 @@ Status ServiceLayer::Open() {
 
 Status ServiceLayer::EnsureRecords() {
   const auto& settings = runtime_.config.auth;
-  KDB_ASSIGN_OR_RETURN(const auth::UserPtr root, users->Find(auth::kRootUser));
-  if (root == nullptr && !settings.root_password.empty()) {
+  KDB_ASSIGN_OR_RETURN(const bool needs_setup, authenticator->NeedsSetup());
+  if (needs_setup && !settings.root_password.empty()) {
     const Status strong =
         auth::CheckPassword(settings.root_password, settings.enforce_password_complexity);
     if (!strong.ok()) {

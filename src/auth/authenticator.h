@@ -170,7 +170,7 @@ class Authenticator {
   // then has to send its password.
   std::optional<ScramExchange> BeginScram(const std::string& user, bool may_say_password);
 
-  // Creates root on first start (docs/http.md).
+  // Creates root on first start (docs/http.md). Root takes the password only if it has none.
   Status EnsureRoot(std::string_view root_password);
   Result<bool> NeedsSetup();
   [[nodiscard]] size_t memory_bytes() const;

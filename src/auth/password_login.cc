@@ -152,16 +152,24 @@ Status Authenticator::EnsureRoot(std::string_view root_password) {
   const int cost = std::max(impl_->bcrypt_cost.load(), kLeastCostOfFirstAccounts);
   impl_->bcrypt_cost = cost;
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
-  if (existing != nullptr) return {};
+  if (existing != nullptr && (root_password.empty() || !existing->password_hash.empty())) return {};
+  std::string hash;
+  if (!root_password.empty()) {
+    KDB_ASSIGN_OR_RETURN(hash, HashPassword(root_password, cost));
+  }
+  if (existing != nullptr) {
+    return impl_->users->Change(kRootUser, [&](User* root) {
+      root->password_hash = hash;
+      return Status();
+    });
+  }
   User root;
   root.id = std::string(kRootUser);
   root.role = Role::kSystem;
   root.auth_type = AuthType::kInternal;
   root.email = "root@localhost";
   root.storage_id = catalog::kLocalStorage;
-  if (!root_password.empty()) {
-    KDB_ASSIGN_OR_RETURN(root.password_hash, HashPassword(root_password, cost));
-  }
+  root.password_hash = std::move(hash);
   return impl_->users->Create(std::move(root));
 }
 

@@ -244,7 +244,7 @@ std::vector<Option> OptionsOf(ServerConfig* config) {
       {"auth.max_password_length", Ignored{"1024"}, "bcrypt reads 72 bytes of a password"},
       {"auth.enforce_password_complexity", &c.auth.enforce_password_complexity,
        "Whether new passwords need four kinds of characters"},
-      {"auth.root_password", &c.auth.root_password, "Password of root in a new data directory",
+      {"auth.root_password", &c.auth.root_password, "Password of root, if it has none yet",
        {.variables = "KALAMDB_ROOT_PASSWORD", .secret = true, .form = Form::kNotEmptied}},
       {"auth.jwt_secret", &c.auth.jwt_secret, "Signs tokens",
        {.variables = "KALAMDB_JWT_SECRET", .secret = true}},

@@ -212,6 +212,13 @@ class TestSetup(unittest.TestCase):
                 found = server.login("root", password).rows("SELECT message FROM system.server_logs WHERE message LIKE 'root is created%'")
                 self.assertEqual(len(found), warnings)
 
+    def test_root_takes_the_configured_password_as_long_as_it_has_none(self):
+        with Server(extra=GENEROUS, env={"KALAMDB_ROOT_PASSWORD": ""}) as server:
+            for password in ("long enough 1", "long enough 2"):
+                server.stop()
+                server.env["KALAMDB_ROOT_PASSWORD"] = password
+                server.start().login("root", "long enough 1")
+
     def test_a_server_without_root_password_is_set_up_once(self):
         with Server(extra=GENEROUS, env={"KALAMDB_ROOT_PASSWORD": ""}) as server:
             status, _, body = server.request("GET", "/v1/api/auth/status")
