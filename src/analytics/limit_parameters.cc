@@ -10,7 +10,9 @@
 
 namespace kalamdb::analytics {
 
-std::string LimitParameter(size_t index) { return fmt::format("{0}{1}{0}", '\0', index); }
+std::string LimitParameter(size_t index, int64_t for_null) {
+  return fmt::format("{0}{1}:{2}{0}", '\0', index, for_null);
+}
 
 Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Value> params,
                                         OrderedLimit ordered) {
@@ -24,14 +26,17 @@ Result<std::string> FillLimitParameters(std::string_view sql, std::span<const Va
       sql.remove_prefix(end + 1);
       continue;
     }
-    const std::optional<size_t> index = ParseWhole<size_t>(sql.substr(begin + 1, end - begin - 1));
-    if (end == std::string_view::npos || !index || *index >= params.size())
+    const size_t colon = sql.find(':', begin);
+    const std::optional<size_t> index =
+        ParseWhole<size_t>(sql.substr(begin + 1, colon - begin - 1));
+    if (end == std::string_view::npos || colon > end || !index || *index >= params.size())
       return InternalError("the plan names no parameter for its LIMIT");
     KDB_ASSIGN_OR_RETURN(const Datum count, CastDatum(params[*index].datum(),
                                                       DataType::Of(TypeKind::kBigInt), &arena));
-    if (count.null) return InternalError("the plan was made for a LIMIT that is not NULL");
-    if (count.i < 0) return ExecutionError("LIMIT and OFFSET must not be negative");
-    filled += fmt::format("{}{}", sql.substr(0, begin), std::min(count.i, kMostRows));
+    if (!count.null && count.i < 0) return ExecutionError("LIMIT and OFFSET must not be negative");
+    filled += sql.substr(0, begin);
+    filled += count.null ? std::string(sql.substr(colon + 1, end - colon - 1))
+                         : fmt::to_string(std::min(count.i, kMostRows));
     sql.remove_prefix(end + 1);
   }
   return filled.append(sql);

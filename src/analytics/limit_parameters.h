@@ -6,7 +6,9 @@
 // that exceeds the memory. So such a LIMIT ends with an empty mark, where a second run adds a
 // subquery: the LIMIT is no constant then, and DuckDB sorts all rows.
 //
-//   a mark: NUL | index of the parameter, in digits | NUL      no other part of the SQL has a NUL
+//   a mark: NUL | index of the parameter, in digits | ":" | the number for NULL | NUL
+//
+// No other part of the SQL has a NUL.
 #pragma once
 
 #include <span>
@@ -17,7 +19,8 @@
 
 namespace kalamdb::analytics {
 
-std::string LimitParameter(size_t index);
+// `for_null` takes the place of a value that is NULL.
+std::string LimitParameter(size_t index, int64_t for_null);
 inline constexpr std::string_view kEndOfOrderedLimit("\0\0", 2);
 enum class OrderedLimit : uint8_t { kKeepsFirstRows, kSortsAll };
 // Fails if a value is no number, or is negative.

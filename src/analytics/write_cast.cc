@@ -15,12 +15,10 @@
 namespace kalamdb::analytics {
 namespace {
 
-// Whether a text literal or parameter spells a number with a fraction. A parameter with other
-// decimal places gets another plan.
-bool SpellsFraction(const sql::Expr& text, std::span<const Value> params) {
-  const Value& value = text.kind == sql::ExprKind::kParam ? params[text.number - 1] : text.value;
-  double number = 0;
-  return expr::PlacesOfValue(value.datum()) > 0 && ParseDouble(Trim(value.datum().text()), &number);
+// Whether a text literal or parameter spells a number with a fraction.
+bool SpellsFraction(const sql::Expr& text, const expr::ParamShapes& params) {
+  if (text.kind == sql::ExprKind::kParam) return params[text.number - 1].is_fraction;
+  return expr::ShapeOf(text.value.datum()).is_fraction;
 }
 
 // ARRAY[2.5::int] for ARRAY[2.5]::int[], so that written fractions keep their digits. Null: the cast

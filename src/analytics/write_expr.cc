@@ -319,12 +319,12 @@ Result<Fragment> SqlWriter::WriteParam(const sql::Expr& e) {
   const auto index = static_cast<size_t>(e.number - 1);
   if (index >= options_.params.size())
     return expr::PlaceholderWithoutValue(index, options_.params.size());
-  const DataType type = DataType::Of(options_.params[index].datum().kind);
+  const DataType type = DataType::Of(options_.params[index].kind);
   // A plan is made for kinds of values, and NULL is one.
   if (type.kind == TypeKind::kNull) return Fragment::Of("NULL", type);
   Fragment param = Fragment::Of(Bind({BoundValue::Kind::kParam, index, {}}), type);
   param.parameter = true;
-  param.places = expr::PlacesOfValue(options_.params[index].datum());
+  param.places = options_.params[index].places;
   param.text_value = type.kind == TypeKind::kText;
   if (!param.text_value) param.sql = fmt::format("CAST({} AS {})", param.sql, DuckDbTypeName(type));
   return param;

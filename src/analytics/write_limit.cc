@@ -135,8 +135,8 @@ Result<std::string> SqlWriter::WriteRowCount(const sql::Expr& e, int64_t for_nul
     param = param->args[0].get();
   if (const auto index = static_cast<size_t>(param->number - 1);
       param->kind == sql::ExprKind::kParam && index < options_.params.size() &&
-      !options_.params[index].null()) {
-    return LimitParameter(index);
+      options_.params[index].kind != TypeKind::kNull) {
+    return LimitParameter(index, for_null);
   }
   // No columns here: only what surrounds the query.
   KDB_ASSIGN_OR_RETURN(Fragment count, WriteExpr(e, scope));

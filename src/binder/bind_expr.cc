@@ -280,8 +280,8 @@ Result<ExprPtr> ExprBinder::BindParam(const sql::Expr& ast) {
   auto index = static_cast<size_t>(ast.number - 1);
   if (index >= scope_.params.size())
     return expr::PlaceholderWithoutValue(index, scope_.params.size());
-  const Datum& value = scope_.params[index].datum();
-  return expr::MakeParam(index, DataType::Of(value.kind), expr::PlacesOfValue(value));
+  const expr::ParamShape shape = scope_.params[index];
+  return expr::MakeParam(index, DataType::Of(shape.kind), shape.places);
 }
 
 Result<ExprPtr> ExprBinder::BindColumn(const sql::Expr& ast) {

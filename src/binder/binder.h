@@ -7,6 +7,7 @@
 
 #include "binder/context.h"
 #include "expr/expr.h"
+#include "expr/param_shape.h"
 #include "sql/ast.h"
 #include "sql/dialect.h"
 
@@ -30,11 +31,11 @@ struct BindScope {
   const Schema* schema = nullptr;  // null: no columns allowed
   // For qualified names: table.column, ns.table.column, kalam.ns.table.column.
   std::string_view ns, table;
-  std::string_view alias;         // replaces the table name when given
-  bool allow_excluded = false;    // EXCLUDED.c
-  std::span<const Value> params;  // their kinds give placeholders their types
-  std::string_view default_ns;    // of the statement, for CURRENT_SCHEMA; empty: `default`
-  WorkMeter* work = nullptr;      // what binding may cost; null: no bound
+  std::string_view alias;       // replaces the table name when given
+  bool allow_excluded = false;  // EXCLUDED.c
+  expr::ParamShapes params;     // their kinds give placeholders their types
+  std::string_view default_ns;  // of the statement, for CURRENT_SCHEMA; empty: `default`
+  WorkMeter* work = nullptr;    // what binding may cost; null: no bound
   // Set when an expression names _deleted: tombstones are then not hidden.
   bool* mentions_deleted = nullptr;
   OuterBinder* outer = nullptr;  // null: no subqueries, and no outer names

@@ -7,6 +7,7 @@
 
 #include "base/ids.h"
 #include "base/work_meter.h"
+#include "expr/param_shape.h"
 #include "sql/dialect.h"
 #include "types/datum.h"
 
@@ -16,8 +17,7 @@ enum class EngineChoice : uint8_t { kAuto, kRowOnly, kAnalyticsOnly };
 
 struct PlanOptions {
   std::string default_ns = "default";
-  // A plan is valid for other values of the same kinds and places (expr::PlacesOfValue).
-  std::span<const Value> params;
+  expr::ParamShapes params;
   uint64_t default_limit = 0;  // limits.default_query_limit, limits.max_query_limit; 0: none
   uint64_t max_limit = 0;
   // The most rows that the configuration allows a query; 0: no limit. `has_limit`: the query has

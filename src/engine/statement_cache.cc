@@ -1,6 +1,7 @@
 #include "engine/statement_cache.h"
 
 #include "base/bytes.h"
+#include "expr/param_shape.h"
 
 namespace kalamdb::engine {
 
@@ -8,8 +9,9 @@ void StatementCache::AppendKey(std::string* key, std::string_view text, std::str
                                std::span<const Value> params) {
   AppendVarint(key, params.size());
   for (const Value& p : params) {
-    key->push_back(static_cast<char>(p.datum().kind));
-    key->push_back(static_cast<char>(expr::PlacesOfValue(p.datum())));
+    // A new member of the shape stops the build here.
+    const auto [kind, places, is_fraction] = expr::ShapeOf(p.datum());
+    *key += {static_cast<char>(kind), static_cast<char>(places), static_cast<char>(is_fraction)};
   }
   AppendLengthPrefixed(key, ns);
   key->append(text);

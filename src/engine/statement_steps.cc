@@ -90,7 +90,7 @@ Status StatementSteps::Admit(const StatementTraits& traits) const {
 query::PlanOptions StatementSteps::Options() const {
   query::PlanOptions options;
   options.default_ns = scope().ns;
-  options.params = params_;
+  options.params = expr::ParamShapes(params_);
   options.default_limit = committed_.config->limits.default_query_limit;
   options.max_limit = committed_.config->limits.max_query_limit;
   if (work_->bounded()) options.engine = query::EngineChoice::kRowOnly;

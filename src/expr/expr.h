@@ -153,8 +153,7 @@ ExprPtr MakeExcluded(size_t ordinal, DataType type);
 ExprPtr MakeParam(size_t index, DataType type, uint8_t places = 0);
 // A parameter that another row gives, as in the look-up of a policy.
 ExprPtr MakeOuterValue(size_t index, DataType type);
-// The decimal places of a text that is a number; else 0. Beside its kind, this is all that a plan
-// takes from the value of a parameter.
+// The decimal places of a text that is a number; else 0.
 uint8_t PlacesOfValue(const Datum& value);
 
 // A function or operator call. `name` is lower case: "+", "=", "and", "or", "not", "is null", "is

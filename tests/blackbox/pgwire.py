@@ -79,7 +79,7 @@ def parse(sql, name="", types=()):
 
 def bind(*values, portal="", statement="", binary=False):
     return message("B", portal, statement, struct.pack("!hhH", 1, binary, len(values)),
-                   *(struct.pack("!i", len(value)) + value for value in values), b"\0\0")
+                   *(struct.pack("!i", -1 if value is None else len(value)) + (value or b"") for value in values), b"\0\0")
 
 
 def execute(portal="", most=0):
@@ -108,9 +108,9 @@ class Wire:
         self.send(message("p", "SCRAM-SHA-256", struct.pack("!i", len(first) + 3), b"n,," + first))
         challenge = self.read()[1][4:]
         nonce, salt, rounds = (part[2:] for part in challenge.split(b","))
-        if salt not in self.salted:
-            self.salted[salt] = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(salt), int(rounds))
-        key, last = hmac.digest(self.salted[salt], b"Client Key", "sha256"), b"c=biws,r=" + nonce
+        if (salt, password) not in self.salted:
+            self.salted[salt, password] = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(salt), int(rounds))
+        key, last = hmac.digest(self.salted[salt, password], b"Client Key", "sha256"), b"c=biws,r=" + nonce
         signature = hmac.digest(hashlib.sha256(key).digest(), b",".join((first, challenge, last)), "sha256")
         before_proof()
         self.send(message("p", last + b",p=" + base64.b64encode(bytes(a ^ b for a, b in zip(key, signature)))))

@@ -58,6 +58,15 @@ class TestLogins(PgTest):
         self.assertEqual(ann.ask(execute("p"), SYNC), "D C Z")
         self.assertEqual(self.value(text), "public")
 
+    def test_a_plan_that_was_made_for_a_limit_serves_a_null(self):
+        self.db.execute("CREATE TABLE limited (id INT PRIMARY KEY); INSERT INTO limited VALUES (1), (2), (3)")
+        wire = Wire(self.server)
+        self.addCleanup(wire.close)
+        for query in ("SELECT id FROM limited GROUP BY id ORDER BY id", "SELECT a.id FROM limited a JOIN limited b USING (id) ORDER BY a.id"):
+            for limit, offset, rows in ((b"1", b"1", 1), (None, b"1", 2), (b"2", None, 2), (None, None, 3)):
+                answer = wire.ask(parse(query + " LIMIT $1 OFFSET $2", types=(20, 20)), bind(limit, offset), execute(), SYNC)
+                self.assertEqual(answer, "1 2 " + "D " * rows + "C Z", (query, limit, offset))
+
     def test_a_refused_drop_names_no_hidden_table(self):
         self.db.execute("CREATE USER app WITH PASSWORD '%s' ROLE service" % PASSWORD)
         self.db.execute("CREATE TABLE named (id INT PRIMARY KEY, name TEXT UNIQUE)")

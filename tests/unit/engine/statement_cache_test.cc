@@ -44,6 +44,8 @@ TEST(StatementCache, KeysTellApartWhatPlansDependOn) {
   EXPECT_EQ(Key("SELECT $1", "a", {number}), Key("SELECT $1", "a", {other}));
   EXPECT_NE(Key("SELECT $1", "a", {number}), Key("SELECT $1", "a", {text}));
   EXPECT_NE(Key("SELECT $1", "a", {number}), Key("SELECT $1", "a", {number, number}));
+  EXPECT_NE(Key("SELECT $1", "a", {Value::Text("2.4")}),
+            Key("SELECT $1", "a", {Value::Text("+-2.4")}));
   EXPECT_NE(Key("SELECT 1", "a"), Key("SELECT 1", "b"));
   EXPECT_NE(Key("bSELECT 1", "a"), Key("SELECT 1", "ab"));
 }

@@ -138,7 +138,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
   PlanOptions Options() const {
     PlanOptions options;
     options.default_ns = "app";
-    options.params = params_;
+    options.params = expr::ParamShapes(params_);
     options.default_limit = default_limit_;
     options.max_limit = max_limit_;
     return options;
