@@ -33,8 +33,10 @@ bool AddsConditions(const TableInfo& old, const TableInfo& wanted) {
 std::ptrdiff_t Meanings(const TableInfo& table, const std::string& name,
                         const ReferenceInfo* reference) {
   const IndexInfo* const index = table.FindIndex(name);
+  // A foreign key that is only planned has no index yet.
   const bool serves = reference != nullptr && index != nullptr && !index->unique &&
-                      index->plain() && index->columns == reference->columns;
+                      index->plain() && index->columns == reference->columns &&
+                      (reference->entries == 0 || reference->entries == index->number);
   return std::ranges::count(table.checks, name, &CheckInfo::name) + (reference != nullptr ? 1 : 0) +
          (index != nullptr && !serves ? 1 : 0);
 }

@@ -68,15 +68,14 @@ std::string DefaultName(const std::string& table, const sql::IndexSpec& spec,
   return FreeName(stem, spec.unique ? "_key" : "_idx", is_taken);
 }
 
-void AddNames(const catalog::TableOutline& table, IndexNames* names) {
-  for (const catalog::IndexInfo& index : table.indexes) names->insert(index.name);
-}
-
+// The name of a foreign key's own index counts only within its table.
 Result<IndexNames> TakenNames(const Deps& deps, const std::string& ns) {
   IndexNames names;
   KDB_RETURN_IF_ERROR(
       deps.sources.catalog->ForEachOutline(ns, [&](const catalog::TableOutline& table) {
-        AddNames(table, &names);
+        for (const catalog::IndexInfo& index : table.indexes) {
+          if (!table.BelongsToReference(index)) names.insert(index.name);
+        }
         return true;
       }));
   return names;
@@ -306,11 +305,10 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
         return NotNullIsChanging(column);
     }
     IndexNames taken;
-    if (s.index.of_reference) {
-      AddNames(*table, &taken);
-    } else {
+    if (!s.index.of_reference) {
       KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns));
     }
+    for (const catalog::IndexInfo& own : table->indexes) taken.insert(own.name);
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, taken));
     index.unique = s.index.unique;
     index.standalone = s.index.standalone;

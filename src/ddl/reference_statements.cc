@@ -187,9 +187,9 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
         "which never changes");
   }
   for (const IndexInfo& index : own.indexes) {
-    if (reference.entries == 0 && index.columns == reference.columns) {
+    if (index.columns != reference.columns) continue;
+    if (reference.entries == 0 || (index.name == spec.name && !index.unique))
       reference.entries = index.number;
-    }
   }
   KDB_RETURN_IF_ERROR(NameReference(spec, table, &reference));
   return reference;
@@ -225,7 +225,7 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
 bool PassOnIndex(uint32_t number, TableInfo* table) {
   const auto heir = std::ranges::find(table->references, number, &catalog::ReferenceInfo::entries);
   if (heir == table->references.end()) return false;
-  if (table->FindIndex(heir->name) == nullptr) {
+  if (table->FindIndex(heir->name) == nullptr) {  // earlier versions allowed such an index
     std::ranges::find(table->indexes, number, &IndexInfo::number)->name = heir->name;
   }
   return true;

@@ -117,7 +117,7 @@ DELETE FROM guardians WHERE id = 70
 statement ok
 CREATE INDEX by_parent ON twice (p, id)
 
-statement error Index 'x' already exists
+statement message created
 CREATE UNIQUE INDEX IF NOT EXISTS x ON twice (p, id)
 
 statement ok
@@ -163,3 +163,29 @@ a_table_whose_name_has_as_many_characters_as_the_name_may__check
 a_table_whose_name_has_as_many_characters_as_the_name_may_h_fkey
 a_table_whose_name_has_as_many_characters_as_the_name_may_h_pkey
 a_table_whose_name_has_as_many_characters_as_the_name_may_ha_key
+
+# An index has the name of a FOREIGN KEY of its table only if that key uses it.
+statement ok
+CREATE TABLE replies (id INT PRIMARY KEY, mail INT CONSTRAINT first_key REFERENCES mails) WITH (TYPE = 'SHARED')
+
+statement ok
+ALTER TABLE replies ADD CONSTRAINT second_key FOREIGN KEY (mail) REFERENCES mails
+
+statement error already exists
+CREATE INDEX second_key ON replies (mail)
+
+statement ok
+CREATE INDEX third_key ON replies (mail)
+
+statement ok
+ALTER TABLE replies ADD CONSTRAINT third_key FOREIGN KEY (mail) REFERENCES mails
+
+# In other tables that name is free.
+statement ok
+CREATE INDEX first_key ON letters (mail, id)
+
+statement ok
+DROP INDEX first_key
+
+statement error FOREIGN KEY needs
+DROP INDEX first_key
