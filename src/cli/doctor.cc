@@ -9,13 +9,13 @@
 #include <ctime>
 #include <filesystem>
 #include <map>
-#include <set>
 #include <sstream>
 #include <vector>
 
 #include "base/error_words.h"
 #include "base/logging.h"
 #include "cli/connect.h"
+#include "cli/doctor_report.h"
 #include "client/json.h"
 #include "client/socket.h"
 #include "config/certificate.h"
@@ -33,44 +33,6 @@ constexpr int64_t kWrongClockSeconds = 300;
 constexpr size_t kShownLines = 3;
 constexpr int64_t kLongStatementSeconds = 2;
 constexpr int64_t kLongTransactionMillis = 60'000;
-
-// Findings as they are made, each with what to do about it.
-class Report {
- public:
-  explicit Report(const Output& output) : output_(output) {}
-
-  void Part(std::string_view name) { PrintLine(fmt::format("\n{}", name)); }
-  void Good(std::string_view what) { PrintLine(fmt::format("  ✓ {}", what)); }
-  // It works, and should be looked at.
-  void Note(std::string_view what, std::string_view advice = {}) {
-    ++notes_;
-    Print("!", what, advice);
-  }
-  void Bad(std::string_view what, std::string_view advice) {
-    ++problems_;
-    Print(output_.Red("✗"), what, advice);
-  }
-  // False when this subject was reported before: files and server may tell of the same thing.
-  bool IsNew(std::string subject) { return subjects_.insert(std::move(subject)).second; }
-  // What the last line says when nothing is broken but there are notes.
-  void set_verdict(std::string_view verdict) { verdict_ = verdict; }
-  [[nodiscard]] std::string_view verdict() const { return verdict_; }
-  [[nodiscard]] int problems() const { return problems_; }
-  [[nodiscard]] int notes() const { return notes_; }
-
- private:
-  static void Print(std::string_view sign, std::string_view what, std::string_view advice) {
-    std::fputs(fmt::format("  {} ", sign).c_str(), stdout);  // it may have a colour
-    PrintLine(what);
-    if (!advice.empty()) PrintLine(fmt::format("      {}", advice));
-  }
-
-  const Output& output_;
-  std::set<std::string> subjects_;
-  int problems_ = 0;
-  int notes_ = 0;
-  std::string_view verdict_ = "The server answers. Check the lines that are marked with !.";
-};
 
 std::string Size(uint64_t bytes) {
   return bytes >= (uint64_t{1} << 30)

@@ -11,8 +11,8 @@ namespace kalamdb::storage {
 
 // What a memtable has beside its skip list: at most one of these.
 struct MemtableExtras {
-  size_t hash_bytes = 0;    // storage/chained_memtable.h, for a family that takes amendments
-  size_t filter_bytes = 0;  // storage/filtered_memtable.h
+  size_t hash_bytes = 0;    // chained_memtable.h, for a family that takes amendments
+  size_t filter_bytes = 0;  // filtered_memtable.h
 };
 
 // Only for column families with the default comparator, and for one writer at a time.

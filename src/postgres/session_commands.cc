@@ -123,6 +123,11 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
 }
 
 void Session::Run(const DiscardAll&, const PortalPtr& portal) {
+  // No rollback would bring back what it drops.
+  if (block_ != nullptr && !block_->implicit) {
+    return Fail({.state = kTransactionOpen,
+                 .message = "DISCARD ALL cannot run inside a transaction block"});
+  }
   Change({});
   prepared_.clear();
   portals_.clear();

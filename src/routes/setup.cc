@@ -71,6 +71,8 @@ class SetupRoute final : public AuthRoute {
       if (!email.ok()) return x->Answer(BadBody(email.status()));
       request.email = email.Take();
     }
+    if (const Status bad = auth::CheckEmail(request.email); !bad.ok())
+      return x->Answer(BadBody(bad));
     if (!WithinRate(*x)) return x->Answer(RateLimited());
     if (auto refusal = RefuseStranger(*x, "Setup is only allowed from localhost")) {
       return x->Answer(std::move(*refusal));

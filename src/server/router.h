@@ -10,7 +10,7 @@
 
 namespace kalamdb::server {
 
-// Immutable after Start.
+// Immutable once the server runs.
 class Router {
  public:
   void Add(net::Method method, std::string path, std::unique_ptr<Route> route);

@@ -1,5 +1,6 @@
-// Tables, views and indexes as PostgreSQL's catalog counts them: each has its own number (OID),
-// which does not change while the object exists.
+// Tables, views and indexes as PostgreSQL's catalog counts them: each has a number (OID). That of
+// a table changes only with TRUNCATE. Those of objects without an id are hashes of their names, so
+// two of them may be equal.
 #pragma once
 
 #include <functional>

@@ -226,6 +226,7 @@ class TestSetup(unittest.TestCase):
             status, _, body = server.request("POST", "/v1/api/auth/login", {"user": "root", "password": ""})
             self.assertEqual((status, json.loads(body)["error"]), (428, "setup_required"))
             ask = {"user": "boss", "password": "long enough 1", "root_password": "long enough 2", "email": None}
+            self.assertEqual(server.request("POST", "/v1/api/auth/setup", dict(ask, email="a\x01@example.org"))[0], 400)
             weak = dict(ask, password="short")
             self.assertEqual(server.request("POST", "/v1/api/auth/setup", weak)[0], 400)
             status, _, body = server.request("POST", "/v1/api/auth/setup", ask)

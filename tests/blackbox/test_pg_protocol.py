@@ -67,6 +67,16 @@ class TestLogins(PgTest):
                 answer = wire.ask(parse(query + " LIMIT $1 OFFSET $2", types=(20, 20)), bind(limit, offset), execute(), SYNC)
                 self.assertEqual(answer, "1 2 " + "D " * rows + "C Z", (query, limit, offset))
 
+    def test_discard_all_is_refused_in_a_transaction(self):
+        db = self.session()
+        db.execute("PREPARE kept AS SELECT 1")
+        db.execute("BEGIN")
+        self.assertEqual(self.state("DISCARD ALL", db=db), "25001")
+        db.execute("ROLLBACK")
+        db.execute("EXECUTE kept")
+        db.execute("DISCARD ALL")
+        self.assertEqual(self.state("EXECUTE kept", db=db), "26000")
+
     def test_a_refused_drop_names_no_hidden_table(self):
         self.db.execute("CREATE USER app WITH PASSWORD '%s' ROLE service" % PASSWORD)
         self.db.execute("CREATE TABLE named (id INT PRIMARY KEY, name TEXT UNIQUE)")
