@@ -35,15 +35,17 @@ namespace {
 constexpr size_t kMaxIndexes = 32, kMaxIndexParts = 32;
 constexpr std::ptrdiff_t kMaxTextIndexes = 4;
 
-// The table that has an index of this name; null: none. The indexes of foreign keys come last,
-// because only their names need not be unique in the namespace.
+// The table that has an index of this name; null: none. The name of a foreign key's own index is
+// free in the namespace, so such an index counts only with `also_of_references`, and then last.
 Result<catalog::TablePtr> FindOwner(catalog::Catalog& catalog, const std::string& ns,
-                                    const std::string& index) {
+                                    const std::string& index, bool also_of_references) {
   TableId id = 0;
   KDB_RETURN_IF_ERROR(catalog.ForEachOutline(ns, [&](const catalog::TableOutline& table) {
     const catalog::IndexInfo* const found = table.FindIndex(index);
-    if (found != nullptr) id = table.id;
-    return found == nullptr || table.BelongsToReference(*found);
+    if (found == nullptr) return true;
+    const bool of_reference = table.BelongsToReference(*found);
+    if (!of_reference || also_of_references) id = table.id;
+    return of_reference;
   }));
   if (id == 0) return catalog::TablePtr();
   return catalog.FindTableById(id);
@@ -278,10 +280,9 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       return Report{CreatedMessage(*table, s.index, there->name)};
     }
     if (s.if_not_exists) {
-      // The index of another table's foreign key has its name by chance.
-      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner, FindOwner(catalog, ns, s.index.name));
-      if (table->FindIndex(s.index.name) != nullptr ||
-          (owner != nullptr && !owner->BelongsToReference(*owner->FindIndex(s.index.name)))) {
+      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr owner,
+                           FindOwner(catalog, ns, s.index.name, /*also_of_references=*/false));
+      if (owner != nullptr || table->FindIndex(s.index.name) != nullptr) {
         return Report{fmt::format("Index {}.{} already exists (skipped)", ns, s.index.name)};
       }
     }
@@ -308,7 +309,11 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     if (!s.index.of_reference) {
       KDB_ASSIGN_OR_RETURN(taken, TakenNames(deps, ns));
     }
-    for (const catalog::IndexInfo& own : table->indexes) taken.insert(own.name);
+    for (const catalog::IndexInfo& other : table->indexes) taken.insert(other.name);
+    if (s.index.name.empty()) {  // CheckRules decides whether a given name may be a constraint's
+      for (const catalog::CheckInfo& check : table->checks) taken.insert(check.name);
+      for (const catalog::ReferenceInfo& key : table->references) taken.insert(key.name);
+    }
     KDB_ASSIGN_OR_RETURN(index.name, NameFor(deps, scope.dialect, ns, table->name, s.index, taken));
     index.unique = s.index.unique;
     index.standalone = s.index.standalone;
@@ -457,9 +462,10 @@ Result<Report> DropOneIndex(const Deps& deps, const Scope& scope, const sql::Dro
   }
   catalog::Catalog& catalog = *deps.sources.catalog;
   const std::lock_guard lock(catalog.ddl_lock());
-  KDB_ASSIGN_OR_RETURN(
-      const catalog::TablePtr table,
-      s.table.empty() ? FindOwner(catalog, ns, s.name) : FindToAlter(deps, scope, {ns, s.table}));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
+                       s.table.empty()
+                           ? FindOwner(catalog, ns, s.name, /*also_of_references=*/!s.if_exists)
+                           : FindToAlter(deps, scope, {ns, s.table}));
   if (!s.table.empty() && s.naming == sql::DropIndex::Naming::kName) {  // DROP CONSTRAINT
     KDB_ASSIGN_OR_RETURN(bool dropped, DropCheck(deps, scope, table, s.name));
     if (!dropped) {

@@ -189,3 +189,20 @@ DROP INDEX first_key
 
 statement error FOREIGN KEY needs
 DROP INDEX first_key
+
+statement message skipped
+DROP INDEX IF EXISTS first_key
+
+# The index that a FOREIGN KEY has taken over goes with it.
+statement ok
+ALTER TABLE replies DROP CONSTRAINT third_key
+
+statement error not found
+DROP INDEX third_key
+
+# A generated name avoids those of the table's constraints.
+statement ok
+CREATE TABLE stamps (id INT PRIMARY KEY, m INT UNIQUE, CONSTRAINT stamps_m_idx FOREIGN KEY (m) REFERENCES mails, CONSTRAINT stamps_m_idx1 CHECK (m > 0)) WITH (TYPE = 'SHARED')
+
+statement message stamps_m_idx2
+CREATE INDEX ON stamps (m)
