@@ -390,8 +390,17 @@ TEST_F(Accounts, RootIsMadeOnceAndNeedsSetupWithoutAPassword) {
   EXPECT_EQ(Login("root", "", false), AuthFailure::kSetupRequired);
   EXPECT_EQ(Login("root", "x", false), AuthFailure::kRemoteDenied);
   EXPECT_EQ(Login("root", "x", true), AuthFailure::kInvalid);
-  ASSERT_TRUE(auth_->EnsureRoot("ignored").ok());
+  ASSERT_TRUE(auth_->EnsureRoot("").ok());
   EXPECT_TRUE(*auth_->NeedsSetup());
+}
+
+TEST_F(Accounts, RootTakesTheFirstPasswordThatALaterStartGives) {
+  for (const char* password : {"", "first", "second", ""}) {
+    ASSERT_TRUE(auth_->EnsureRoot(password).ok());
+  }
+  EXPECT_FALSE(*auth_->NeedsSetup());
+  EXPECT_EQ(Login("root", "first"), AuthFailure::kNone);
+  EXPECT_EQ(Login("root", "second"), AuthFailure::kInvalid);
 }
 
 TEST_F(Accounts, RootTakesThePasswordOfTheFirstStart) {
