@@ -29,6 +29,9 @@ using namespace kalamdb::server;  // NOLINT(google-build-using-namespace)
 
 // The server counts as quiet after one to two of these without a request.
 constexpr int kWatchMillis = 4000;
+// On a busy machine, threads that the quiet step has woken go on after it and bring pages of code
+// back. So memory is released once more, this much later.
+constexpr int kSecondReleaseMillis = 1000;
 
 int Fatal(std::string_view what, std::string_view after = {}) {
   fmt::print(stderr, "FATAL: {}\n", what);
@@ -71,6 +74,7 @@ bool IsReadable(int fd) {
 // anew, or -1. Returns whether that is so.
 bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
   bool asleep = false;
+  int sleep_millis = -1;  // how long to wait while asleep; -1: without end
   SystemClock clock;
   const auto now = [&] { return clock.MonotonicMicros() / 1000; };
   int64_t next_tick = now() + kWatchMillis;  // frequent jobs do not put it off
@@ -79,11 +83,17 @@ bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
                      {server.activity().event_fd(), POLLIN, 0},
                      {server.job_alarm(), POLLIN, 0},
                      {duties, POLLIN, 0}};
-    const int timeout = asleep ? -1 : static_cast<int>(std::max<int64_t>(next_tick - now(), 0));
+    const int timeout =
+        asleep ? sleep_millis : static_cast<int>(std::max<int64_t>(next_tick - now(), 0));
     const int n = poll(fds, 4, timeout);
     if (n < 0) continue;
     if ((fds[0].revents & POLLIN) != 0) return false;
     if ((fds[3].revents & POLLIN) != 0) return true;
+    if (asleep && n == 0) {
+      sleep_millis = -1;
+      ReleaseIdleMemory();
+      continue;
+    }
     const bool ticks = !asleep && (n == 0 || now() >= next_tick);
     if (ticks || asleep) next_tick = now() + kWatchMillis;
     asleep = false;
@@ -92,6 +102,7 @@ bool WaitForSignal(Assembly& server, int signals, int duties, Logger* log) {
       if ((fds[2].revents & POLLIN) != 0) server.BeginDueJobs();
       if (ticks && server.Tick() && server.activity().FallAsleepIfQuiet()) {
         asleep = true;
+        sleep_millis = kSecondReleaseMillis;
         server.BecomeQuiet();
       }
     } catch (const std::exception& e) {
