@@ -3,9 +3,9 @@
 #include <pthread.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
-#include <set>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "client/http_client.h"

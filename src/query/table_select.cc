@@ -1,10 +1,11 @@
 // See table_select.h.
 #include "query/table_select.h"
-#include "base/ascii.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
+
+#include "base/ascii.h"
 
 namespace kalamdb::query {
 
