@@ -87,7 +87,7 @@ kdb_room(dml DEPS query)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(ddl DEPS dml auth jobs workers
-         SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" deps)
+         SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" dependents deps)
 kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
 kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
@@ -123,7 +123,7 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry formation kept_copies members "reclaim.*" store_copy)
+kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry formation kept_copies members question "reclaim.*" store_copy)
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql

@@ -22,6 +22,7 @@ enum class Reason : unsigned char {
   kUndefinedSavepoint,
   kUndefinedParameter,  // a placeholder without a value
   kDuplicateNamespace,
+  kDependentObjects,  // something needs what the statement drops or changes
   // --- constraints
   kUniqueViolation,
   kForeignKeyViolation,

@@ -5,8 +5,8 @@
 #include <span>
 #include <variant>
 
-#include "catalog/index_key.h"
 #include "ddl/column_change.h"
+#include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
@@ -15,54 +15,19 @@
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
-#include "scan/row_rules.h"
 #include "sql/named_type.h"
 
 namespace kalamdb::ddl {
 namespace {
 
-// The constraints and indexes that need the column, in an order in which they can be dropped.
-Result<std::vector<sql::DropIndex>> DependentsOf(const Deps& deps, const Scope& scope,
-                                                 const catalog::TableInfo& table, size_t ordinal,
-                                                 bool cascade) {
-  const Column& column = table.schema->column(ordinal);
-  const auto has_it = [&](const std::vector<uint32_t>& ids) {
-    return std::find(ids.begin(), ids.end(), column.id) != ids.end();
-  };
-  std::vector<sql::DropIndex> drops;
-  // A FOREIGN KEY takes its index along, which is then not there any more.
-  const auto drop = [&](const catalog::TableInfo& of, const std::string& name) {
-    drops.push_back({of.ns, of.name, name, /*if_exists=*/true});
-  };
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers, ReferrersOf(deps, scope.role, table));
-  for (const Referrer& referrer : referrers) {
-    if (!has_it(referrer.constraint.columns)) continue;
-    if (!cascade) return StillReferredTo(table, referrer, scope.role);
-    drop(*referrer.table, referrer.constraint.name);
-  }
-  for (const catalog::ReferenceInfo& r : table.references) {
-    if (has_it(r.columns) || (r.table == 0 && has_it(table.KeyColumns(r.key)))) drop(table, r.name);
-  }
-  KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Of(deps.sources, table));
-  if (rules != nullptr) {
-    for (const std::string& name : rules->ChecksThatRead(ordinal)) drop(table, name);
-  }
-  for (const catalog::IndexInfo& index : table.indexes) {
-    if (catalog::IndexReads(table, index, column)) drop(table, index.name);
-  }
-  return drops;
-}
-
-Status DropDependents(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
-                      const StopToken& stop) {
+Status DropDependentsOfColumn(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
   const std::optional<size_t> ordinal = table->schema->Find(s.column.name);
   if (!ordinal) return {};
-  KDB_ASSIGN_OR_RETURN(const auto drops, DependentsOf(deps, scope, *table, *ordinal, s.cascade));
-  for (const sql::DropIndex& drop : drops) {
-    KDB_RETURN_IF_ERROR(DropIndex(deps, scope, drop, stop).status());
-  }
-  return {};
+  KDB_ASSIGN_OR_RETURN(const Dependents dependents,
+                       DependentsOfColumn(deps, scope.role, table, *ordinal));
+  return DropOrRefuse(deps, scope, dependents, s.cascade);
 }
 
 // The sequence of the statement's column if that is an identity.
@@ -189,7 +154,7 @@ Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::Alter
     if (!has_steps) return report;
   }
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    KDB_RETURN_IF_ERROR(drops ? DropDependents(staged, scope, s, stop)
+    KDB_RETURN_IF_ERROR(drops ? DropDependentsOfColumn(staged, scope, s)
                               : RetypeIdentity(staged, scope, s));
     if (modifies) return RetypeAndTestRows(staged, scope, s, stop);
     return AlterDefinition(staged, scope, s, stop);

@@ -4,6 +4,7 @@
 #include "catalog/table_rules.h"
 #include "ddl/column_change.h"
 #include "ddl/constraint_validation.h"
+#include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
 #include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
@@ -205,7 +206,7 @@ class Alteration {
   // Checks and policies, also those of other tables, must still work with the table's new name and
   // columns.
   Status CheckRulesCompile(const catalog::TableInfo& wanted) {
-    KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, *table_, &wanted));
+    KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, scope_.role, *table_, &wanted));
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
     if (rules.ok()) return {};
     return InvalidOperation(fmt::format("A constraint or policy of {} does not allow that: {}",

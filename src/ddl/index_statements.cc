@@ -16,6 +16,7 @@
 #include "catalog/table_rules.h"
 #include "catalog/write_cost.h"
 #include "ddl/constraint_validation.h"
+#include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
 #include "ddl/free_name.h"
 #include "ddl/index_job.h"
@@ -429,16 +430,15 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
 Result<catalog::TablePtr> FreeFromReferences(const Deps& deps, const Scope& scope,
                                              const catalog::TablePtr& table,
                                              const catalog::IndexInfo& index, bool cascade) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
-                       ReferrersOfKey(deps, scope.role, table, index));
-  const bool finds_rows =
-      std::ranges::count(table->references, index.number, &catalog::ReferenceInfo::entries) != 0;
-  if (finds_rows || (!cascade && !referrers.empty())) {
-    return InvalidOperation(fmt::format(
-        "A FOREIGN KEY needs index {}: drop that first, and add it again afterwards", index.name));
+  if (std::ranges::count(table->references, index.number, &catalog::ReferenceInfo::entries) != 0) {
+    return InvalidOperation(
+        fmt::format("A FOREIGN KEY needs index {}: drop that first, and add it again afterwards",
+                    index.name),
+        Reason::kDependentObjects);
   }
-  if (referrers.empty()) return table;
-  for (const Referrer& r : referrers) KDB_RETURN_IF_ERROR(DropReferrer(deps, scope, r));
+  KDB_ASSIGN_OR_RETURN(const Dependents keys, DependentsOfKey(deps, scope.role, table, index));
+  if (keys.empty()) return table;
+  KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, keys, cascade));
   return deps.sources.catalog->FindTableById(table->id);
 }
 
@@ -498,14 +498,19 @@ Result<Report> DropOneIndex(const Deps& deps, const Scope& scope, const sql::Dro
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr freed,
                        FreeFromReferences(deps, scope, table, index, s.cascade));
-  std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, freed, index, &rebuild));
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_INDEX", ns + "." + s.name,
-                                    fmt::format("Table: {}", table->qualified())));
+  KDB_RETURN_IF_ERROR(DropIndexOf(deps, scope, freed, index));
   return Report{fmt::format("Index {}.{} dropped successfully", ns, s.name)};
 }
 
 }  // namespace
+
+Status DropIndexOf(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                   const catalog::IndexInfo& index) {
+  std::optional<jobs::JobTicket> rebuild;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, index, &rebuild));
+  return CommitAudited(deps, scope, std::move(change), "DROP_INDEX", table->ns + "." + index.name,
+                       fmt::format("Table: {}", table->qualified()));
+}
 
 Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
                                              const catalog::IndexInfo& index,

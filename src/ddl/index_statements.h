@@ -17,6 +17,10 @@ Result<Report> CreateIndex(const Deps& deps, const Scope& scope, const sql::Crea
 Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s,
                          const StopToken& stop);
 
+// Drops an index that no FOREIGN KEY needs. The caller holds the catalog's lock.
+Status DropIndexOf(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
+                   const catalog::IndexInfo& index);
+
 // Takes the index out of all plans with a commit of its own, and returns the change that deletes it
 // and the foreign key that it serves. Keep `rebuild` until that change is committed, and hold the
 // catalog's lock throughout.

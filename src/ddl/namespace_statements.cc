@@ -3,53 +3,18 @@
 
 #include <boost/json.hpp>
 
-#include "ddl/rule_statements.h"
+#include "ddl/dependents.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
+#include "ddl/transaction_tables.h"
+#include "ddl/view_statements.h"
 #include "jobs/cleanup.h"
 #include "sql/names.h"
 #include "types/json_tree.h"
 
-#include <algorithm>
-
 namespace kalamdb::ddl {
 
 namespace {
-
-// Whether tables of other namespaces refer to those of `ns`, their policies look into them, or they
-// have columns of types of `ns`.
-Status CheckNothingNeeds(const Deps& deps, const std::string& ns) {
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  const auto refuse = [&](const catalog::TableOutline& table, std::string_view how) {
-    return InvalidOperation(fmt::format("{} {} a table of namespace '{}': drop that first",
-                                        table.qualified(), how, ns));
-  };
-  const auto inside = [&](const catalog::TableOutline& table) { return table.ns == ns; };
-  KDB_RETURN_IF_ERROR(
-      catalog.ForEachOutline("", [&](const catalog::TableOutline& table) -> Result<bool> {
-        if (inside(table)) return true;
-        for (const catalog::ReferenceInfo& r : table.references) {
-          KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other, catalog.FindTableOrNull(r.table));
-          if (other != nullptr && inside(*other)) return refuse(table, "refers to");
-        }
-        for (const catalog::ColumnSequence& its : table.sequences) {
-          if (its.sequence.ns != ns) continue;
-          return InvalidOperation(
-              fmt::format("{} takes values of sequence {}: drop that default first",
-                          table.qualified(), its.sequence.qualified()));
-        }
-        const std::string types = ns + ".";
-        for (const catalog::CheckInfo& check : table.checks) {
-          if (!check.type.starts_with(types)) continue;
-          return InvalidOperation(fmt::format("{} has columns of type {}: drop those first",
-                                              table.qualified(), check.type));
-        }
-        return true;
-      }));
-  return ForEachLookingInto(deps, std::not_fn(inside), inside, [&](const auto& table, const auto&) {
-    return refuse(table, "has a policy that looks into");
-  });
-}
 
 // The first kind of object that the namespace holds, for a message; empty if it holds nothing.
 Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
@@ -69,6 +34,31 @@ Result<std::string> ContentsOf(const Deps& deps, const std::string& ns) {
   if (found) return std::string("sequences");
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachType(look));
   return std::string(found ? "types" : "");
+}
+
+// Nothing outside the namespace depends on it any more. The caller holds the catalog's lock.
+Result<Report> DropFreeNamespace(const Deps& deps, const Scope& scope,
+                                 const sql::DropNamespace& s) {
+  std::vector<TableId> tables;
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       deps.sources.catalog->PrepareDropNamespace(s.name, &tables));
+  std::optional<jobs::JobTicket> cleanup;
+  if (!tables.empty()) {
+    KDB_ASSIGN_OR_RETURN(
+        jobs::JobTicket ticket,
+        deps.jobs->AddTo(&change, jobs::CleanupOfNamespace(s.name, std::move(tables))));
+    cleanup.emplace(std::move(ticket));
+  }
+  std::string details = s.cascade ? "CASCADE" : "";
+  if (cleanup) details += fmt::format(", Cleanup Job: {}", cleanup->id());
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, std::move(change), "DROP_NAMESPACE", s.name, details));
+  Report report{fmt::format("Namespace '{}' dropped successfully", s.name)};
+  if (cleanup) {
+    report.job_ids = {cleanup->id()};
+    deps.committer->StartJob(std::move(*cleanup));
+  }
+  return report;
 }
 
 }  // namespace
@@ -122,12 +112,13 @@ Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::A
   return Report{fmt::format("Namespace '{}' altered successfully{}", s.name, idle)};
 }
 
-Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s) {
+Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s,
+                             const StopToken& stop) {
   if (s.name == "default" || s.name == sql::kDbaNamespace || sql::IsSystemNamespace(s.name)) {
     return InvalidOperation(
         fmt::format("Namespace '{}' is reserved and cannot be dropped", s.name));
   }
-  std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  std::unique_lock lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto found, deps.sources.catalog->FindNamespace(s.name));
   if (!found) {
     if (s.if_exists) return Report{fmt::format("Namespace '{}' does not exist", s.name)};
@@ -141,26 +132,22 @@ Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::Dr
                       s.name, contents));
     }
   }
-  KDB_RETURN_IF_ERROR(CheckNothingNeeds(deps, s.name));
-  std::vector<TableId> tables;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareDropNamespace(s.name, &tables));
-  std::optional<jobs::JobTicket> cleanup;
-  if (!tables.empty()) {
-    KDB_ASSIGN_OR_RETURN(
-        jobs::JobTicket ticket,
-        deps.jobs->AddTo(&change, jobs::CleanupOfNamespace(s.name, std::move(tables))));
-    cleanup.emplace(std::move(ticket));
+  KDB_ASSIGN_OR_RETURN(const Dependents dependents, DependentsOfNamespace(deps, s.name));
+  const auto inside = [&](const sql::TableName& name) { return name.schema == s.name; };
+  std::vector<sql::TableName> views;
+  if (s.cascade) {
+    KDB_ASSIGN_OR_RETURN(views, ViewsOver(deps, inside, stop));
   }
-  std::string details = s.cascade ? "CASCADE" : "";
-  if (cleanup) details += fmt::format(", Cleanup Job: {}", cleanup->id());
-  KDB_RETURN_IF_ERROR(
-      CommitAudited(deps, scope, std::move(change), "DROP_NAMESPACE", s.name, details));
-  Report report{fmt::format("Namespace '{}' dropped successfully", s.name)};
-  if (cleanup) {
-    report.job_ids = {cleanup->id()};
-    deps.committer->StartJob(std::move(*cleanup));
+  // A transaction holds the definitions of all tables in memory, so it is begun only when needed.
+  if (!deps.committer->stages() && (!dependents.empty() || !views.empty())) {
+    lock.unlock();
+    return Atomically(deps, scope, stop,
+                      [&](const Deps& staged) { return DropNamespace(staged, scope, s, stop); });
   }
+  KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, dependents, s.cascade));
+  KDB_ASSIGN_OR_RETURN(Report report, DropFreeNamespace(deps, scope, s));
+  lock.unlock();
+  if (!views.empty()) KDB_RETURN_IF_ERROR(DropViewsOver(deps, scope, inside, stop, &report));
   return report;
 }
 

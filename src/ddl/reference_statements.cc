@@ -7,7 +7,6 @@
 #include <optional>
 #include <utility>
 
-#include "binder/binder.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
@@ -304,45 +303,6 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
       fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified())};
 }
 
-Result<std::vector<Referrer>> ReferrersOf(const Deps& deps, Role caller, const TableInfo& table) {
-  std::vector<Referrer> all;
-  for (const catalog::ReferrerInfo& referrer : table.referrers) {
-    if (referrer.table == 0) continue;
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
-                         deps.sources.catalog->FindTableOrNull(referrer.table));
-    if (other == nullptr) continue;  // it went with its namespace
-    KDB_RETURN_IF_ERROR(other->charge.CheckShare(caller));
-    all.push_back({other, referrer});
-  }
-  return all;
-}
-
-Result<std::vector<Referrer>> ReferrersOfKey(const Deps& deps, Role caller,
-                                             const catalog::TablePtr& table,
-                                             const IndexInfo& index) {
-  if (!table->IsNeededByReference(index)) return std::vector<Referrer>();
-  KDB_ASSIGN_OR_RETURN(std::vector<Referrer> all, ReferrersOf(deps, caller, *table));
-  for (const catalog::ReferrerInfo& own : table->referrers) {
-    if (own.table == 0) all.push_back({table, own});
-  }
-  // Another unique index may have the same columns.
-  std::erase_if(all, [&](const Referrer& referrer) {
-    return std::ranges::none_of(referrer.table->references, [&](const catalog::ReferenceInfo& r) {
-      return r.name == referrer.constraint.name && r.key == index.number;
-    });
-  });
-  return all;
-}
-
-Status StillReferredTo(const TableInfo& table, const Referrer& referrer, Role caller) {
-  if (!query::MayRead(*referrer.table, caller)) {
-    return InvalidOperation(fmt::format("Another table refers to {}", table.qualified()));
-  }
-  return InvalidOperation(fmt::format("{} refers to {} (constraint {}): drop that first",
-                                      referrer.table->qualified(), table.qualified(),
-                                      referrer.constraint.name));
-}
-
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                            const std::string& name) {
   catalog::Catalog& catalog = *deps.sources.catalog;
@@ -361,12 +321,6 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
                                     table->qualified(), fmt::format("Name: {}", name)));
   return true;
-}
-
-Status DropReferrer(const Deps& deps, const Scope& scope, const Referrer& referrer) {
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
-                       FindToAlter(deps, scope, {referrer.table->ns, referrer.table->name}));
-  return DropReference(deps, scope, table, referrer.constraint.name).status();
 }
 
 }  // namespace kalamdb::ddl

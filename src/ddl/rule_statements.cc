@@ -288,55 +288,6 @@ Result<Report> DropPolicy(const Deps& deps, const Scope& scope, const sql::DropP
                   last ? ". No policy is left: users and services see nothing of the table" : "")};
 }
 
-Status ForEachLookingInto(
-    const Deps& deps, const OutlinePredicate& is_reader, const OutlinePredicate& is_read,
-    const std::function<Status(const catalog::TableInfo&, const query::RowRules&)>& visit) {
-  const auto may_look = [&](const catalog::TableOutline& t) {
-    return !t.policies.empty() && is_reader(t);
-  };
-  return deps.sources.catalog->ForEachTable(
-      "", may_look, [&](const catalog::TableInfo& table) -> Result<bool> {
-        const auto rules = query::RowRules::Of(deps.sources, table);
-        if (IsTransient(rules.code()) || IsOurFault(rules.code())) return rules.status();
-        // Policies that cannot be compiled protect nothing that a change could break.
-        if (!rules.ok()) return true;
-        const auto is_it = [&](const query::LookedUpTable& t) { return is_read(*t.table); };
-        if (std::ranges::any_of((*rules)->looked_up(), is_it))
-          KDB_RETURN_IF_ERROR(visit(table, **rules));
-        return true;
-      });
-}
-
-Status CheckLookUpsHold(const Deps& deps, const catalog::TableInfo& table,
-                        const catalog::TableInfo* wanted,
-                        const std::function<bool(TableId)>& is_gone) {
-  const auto same_column = [](const Column& a, const Column& b) {
-    return a.id == b.id && a.name == b.name && a.type == b.type;
-  };
-  const bool keeps_name = wanted != nullptr && wanted->name == table.name;
-  if (table.kind != TableKind::kShared ||
-      (keeps_name &&
-       std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
-    return {};
-  }
-  const auto is_it = [&](const catalog::TableOutline& t) { return t.id == table.id; };
-  const auto stays = [&](const catalog::TableOutline& t) {
-    return !is_it(t) && !(is_gone && is_gone(t.id));
-  };
-  return ForEachLookingInto(
-      deps, stays, is_it,
-      [&](const catalog::TableInfo& other, const query::RowRules& rules) -> Status {
-        std::string how;
-        if (keeps_name) {
-          const std::string column = rules.ColumnInTheWay(table.id, *wanted->schema);
-          if (column.empty()) return {};
-          how = fmt::format(" and name a column '{}'", column);
-        }
-        return InvalidOperation(fmt::format("Policies of {} look into {}{}: drop those first",
-                                            other.qualified(), table.qualified(), how));
-      });
-}
-
 Status CheckNewCondition(const std::string& text) {
   if (text.empty()) return {};
   Result<sql::ExprPtr> tree = sql::ParseExpression(text);

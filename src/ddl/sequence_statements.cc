@@ -6,9 +6,9 @@
 
 #include "binder/sequences.h"
 #include "catalog/meta_keys.h"
+#include "ddl/dependents.h"
 #include "ddl/free_name.h"
 #include "ddl/table_access.h"
-#include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "sql/names.h"
 #include "sql/parser.h"
@@ -63,58 +63,30 @@ Status ApplyOptions(const Deps& deps, const sql::SequenceOptions& o, SequenceInf
   return {};
 }
 
-const Column& ColumnWith(const catalog::TableInfo& table, const ColumnSequence& its) {
-  return table.schema->column(*table.schema->FindById(its.column));
-}
-
-struct SequenceUser {
-  TableId table;
-  sql::TableName table_name;
-  Column column;
-  Identity identity;
-};
-
-// The columns that own the sequence or take their default from it.
-Result<std::vector<SequenceUser>> ColumnsWith(const Deps& deps, const SequenceInfo& sequence) {
-  std::vector<SequenceUser> users;
-  const auto visit = [&](const catalog::TableInfo& table) {
-    for (const ColumnSequence& its : table.sequences) {
-      if (!its.IsCopyOf(sequence)) continue;
-      users.push_back({table.id, {table.ns, table.name}, ColumnWith(table, its), its.identity});
-    }
-    return true;
-  };
-  const auto uses = [&](const catalog::TableOutline& table) { return table.Uses(sequence); };
-  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachTable("", uses, visit));
-  return users;
-}
-
-Status StillNeeded(const SequenceInfo& sequence, const SequenceUser& user) {
-  return InvalidOperation(fmt::format(
-      "other objects depend on sequence {}: the {} of column '{}'", sequence.qualified(),
-      user.identity == Identity::kNone ? "default" : "identity", user.column.name));
-}
-
 // Gives all tables the definition anew, once it is clear that the caller may change each of them.
 // `disown`: no column owns the sequence any more.
 Status RenewCopies(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
                    bool disown) {
-  KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(deps, sequence));
-  for (const SequenceUser& user : users) {
-    if (disown && user.identity != Identity::kNone) return StillNeeded(sequence, user);
-    KDB_ASSIGN_OR_RETURN(const auto table, deps.sources.catalog->FindTableById(user.table));
+  catalog::Catalog& catalog = *deps.sources.catalog;
+  std::vector<TableId> users;
+  KDB_RETURN_IF_ERROR(catalog.ForEachOutline("", [&](const catalog::TableOutline& table) {
+    if (table.Uses(sequence)) users.push_back(table.id);
+    return true;
+  }));
+  for (const TableId id : users) {
+    KDB_ASSIGN_OR_RETURN(const auto table, catalog.FindTableById(id));
     KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, *table));
   }
-  for (const SequenceUser& user : users) {
-    KDB_ASSIGN_OR_RETURN(const auto table, deps.sources.catalog->FindTableById(user.table));
+  for (const TableId id : users) {
+    KDB_ASSIGN_OR_RETURN(const auto table, catalog.FindTableById(id));
     catalog::TableInfo wanted = *table;
     for (ColumnSequence& its : wanted.sequences) {
-      if (its.column != user.column.id) continue;
+      if (!its.IsCopyOf(sequence)) continue;
       its.sequence = sequence;
       its.owned = its.owned && !disown;
     }
-    std::erase_if(wanted.sequences, [&](const ColumnSequence& its) {
-      return !its.owned && !ColumnWith(*table, its).default_value.counts();
+    std::erase_if(wanted.sequences, [&schema = *table->schema](const ColumnSequence& its) {
+      return !its.owned && !schema.column(*schema.FindById(its.column)).default_value.counts();
     });
     KDB_RETURN_IF_ERROR(ReplaceTable(deps, table, std::move(wanted)));
   }
@@ -156,6 +128,10 @@ Status CheckMayDefineSequences(const Scope& scope) {
 Status GiveToColumn(const Deps& deps, const Scope& scope, const SequenceInfo& sequence,
                     const sql::SequenceOptions& options) {
   KDB_RETURN_IF_ERROR(CheckMayDefineSequences(scope));
+  // An identity keeps its sequence.
+  KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfSequence(deps, sequence));
+  const auto identity = std::ranges::find(users, Dependent::Kind::kIdentity, &Dependent::kind);
+  if (identity != users.end()) return StillNeeded(deps, scope.role, *identity);
   KDB_RETURN_IF_ERROR(RenewCopies(deps, scope, sequence, /*disown=*/true));
   if (options.owner->table.empty()) return {};
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, *options.owner));
@@ -182,18 +158,6 @@ Status DefineSequence(const Deps& deps, const Scope& scope, const SequenceInfo& 
   if (options.owner) KDB_RETURN_IF_ERROR(GiveToColumn(deps, scope, sequence, options));
   KDB_RETURN_IF_ERROR(ChangeSequence(deps, scope, sequence, options));
   return CommitAudited(deps, scope, {}, std::move(action), sequence.qualified());
-}
-
-// Drops the sequence of a dropped column. It fails unless `goes` is true for all columns that use it.
-Status DropWithOwner(const Deps& deps, const SequenceInfo& sequence,
-                     const std::function<bool(const SequenceUser&)>& goes,
-                     storage::WriteBatch* writes) {
-  KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(deps, sequence));
-  for (const SequenceUser& user : users) {
-    if (!goes(user)) return StillNeeded(sequence, user);
-  }
-  writes->Append(catalog::Catalog::PrepareDropSequence(sequence).batch);
-  return {};
 }
 
 Report NoSequenceSkipped(const sql::TableName& name, const Scope& scope) {
@@ -257,42 +221,21 @@ Result<Report> AlterSequence(const Deps& deps, const Scope& scope, const sql::Al
 Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::DropSequence& s,
                             const StopToken& stop) {
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
+    const std::lock_guard lock(staged.sources.catalog->ddl_lock());
     KDB_RETURN_IF_ERROR(
         staged.committer->RelyOn(catalog::SequenceKey(NamespaceOf(s.name, scope), s.name.table)));
     const auto found = FindForScope(staged, scope, s.name, SequenceUse::kChange);
     if (found.code() == ErrorCode::kNotFound && s.if_exists)
       return NoSequenceSkipped(s.name, scope);
     KDB_RETURN_IF_ERROR(found.status());
-    KDB_ASSIGN_OR_RETURN(const auto users, ColumnsWith(staged, *found));
-    for (const SequenceUser& user : users) {
-      if (!user.column.default_value.counts()) continue;
-      if (!s.cascade || user.identity != Identity::kNone) return StillNeeded(*found, user);
-      sql::AlterTable alter;
-      alter.name = user.table_name;
-      alter.op = sql::AlterTable::Op::kDropDefault;
-      alter.column.name = user.column.name;
-      KDB_RETURN_IF_ERROR(AlterTable(staged, scope, alter, stop).status());
-    }
-    const std::lock_guard lock(staged.sources.catalog->ddl_lock());
+    KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfSequence(staged, *found));
+    KDB_RETURN_IF_ERROR(DropOrRefuse(staged, scope, users, s.cascade));
     KDB_RETURN_IF_ERROR(RenewCopies(staged, scope, *found, /*disown=*/true));
     catalog::MetaChange change = catalog::Catalog::PrepareDropSequence(*found);
     KDB_RETURN_IF_ERROR(
         CommitAudited(staged, scope, std::move(change), "DROP_SEQUENCE", found->qualified()));
     return Report{fmt::format("Sequence {} dropped successfully", found->qualified())};
   });
-}
-
-Status DropOwnedSequences(const Deps& deps, const catalog::TableInfo& table,
-                          const std::function<bool(TableId)>& is_gone,
-                          catalog::MetaChange* change) {
-  const auto goes = [&](const SequenceUser& user) {
-    return user.table == table.id || is_gone(user.table);
-  };
-  for (const ColumnSequence& its : table.sequences) {
-    if (!its.owned) continue;
-    KDB_RETURN_IF_ERROR(DropWithOwner(deps, its.sequence, goes, &change->batch));
-  }
-  return {};
 }
 
 Result<std::string> ColumnSequences::NameFor(const sql::TableName& given,
@@ -349,10 +292,10 @@ Status ColumnSequences::Define(const sql::ColumnSpec& spec, Column* column) {
 
 Status ColumnSequences::Drop(uint32_t column) {
   if (const ColumnSequence* const its = table_.SequenceOf(column); its != nullptr && its->owned) {
-    const auto goes = [&](const SequenceUser& user) {
-      return user.table == table_.id && user.column.id == column;
-    };
-    KDB_RETURN_IF_ERROR(DropWithOwner(deps_, its->sequence, goes, &writes_));
+    const auto is_it = [&](TableId t, uint32_t c) { return t == table_.id && c == column; };
+    KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfSequence(deps_, its->sequence, is_it));
+    KDB_RETURN_IF_ERROR(DropOrRefuse(deps_, scope_, users, /*cascade=*/false));
+    writes_.Append(catalog::Catalog::PrepareDropSequence(its->sequence).batch);
   }
   std::erase_if(table_.sequences, [&](const ColumnSequence& its) { return its.column == column; });
   return {};

@@ -1,7 +1,6 @@
 // CREATE, ALTER and DROP SEQUENCE, and the sequences of columns.
 #pragma once
 
-#include <functional>
 #include <string>
 
 #include "ddl/deps.h"
@@ -22,11 +21,6 @@ Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::Dro
 // a transaction.
 Status ChangeSequence(const Deps& deps, const Scope& scope, catalog::SequenceInfo sequence,
                       const sql::SequenceOptions& options);
-
-// Drops the sequences that belong to a table that `change` drops. `is_gone` tells the other tables
-// whose defaults do not count.
-Status DropOwnedSequences(const Deps& deps, const catalog::TableInfo& table,
-                          const std::function<bool(TableId)>& is_gone, catalog::MetaChange* change);
 
 // Keeps TableInfo::sequences right while one statement defines or drops columns.
 class ColumnSequences {

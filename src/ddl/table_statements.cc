@@ -1,12 +1,12 @@
 // CREATE TABLE and DROP TABLE.
 #include <fmt/format.h>
 
-#include <map>
 #include <set>
 
 #include "binder/binder.h"
 #include "catalog/meta_keys.h"
 #include "ddl/column_change.h"
+#include "ddl/dependents.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
 #include "ddl/replaced_time.h"
@@ -187,26 +187,15 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
                   Reason::kUndefinedTable);
 }
 
-using TablesById = std::map<TableId, catalog::TablePtr>;
-
-// The statement also drops the tables in `along`, so their policies and defaults do not prevent this.
-Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::TableName& name,
-                            bool if_exists, const TablesById& along = {}) {
+// Nothing depends on the table any more. The caller holds the catalog's lock.
+Result<Report> DropFreeTable(const Deps& deps, const Scope& scope, TableId id) {
   catalog::Catalog& catalog = *deps.sources.catalog;
-  std::lock_guard lock(catalog.ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, if_exists));
-  if (table == nullptr) {
-    return Report{
-        fmt::format("Table {}.{} does not exist (skipped)", NamespaceOf(name, scope), name.table)};
-  }
-  const auto is_gone = [&](TableId id) { return along.contains(id); };
-  KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps, *table, nullptr, is_gone));
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
-                       ReferrersOf(deps, scope.role, *table));
-  if (!referrers.empty()) return StillReferredTo(*table, referrers.front(), scope.role);
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, *table));
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
-  KDB_RETURN_IF_ERROR(DropOwnedSequences(deps, *table, is_gone, &change));
+  for (const catalog::ColumnSequence& its : table->sequences) {
+    if (its.owned) change.batch.Append(catalog::Catalog::PrepareDropSequence(its.sequence).batch);
+  }
   jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);
   request.account = CountedAccount(scope);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup, deps.jobs->AddTo(&change, std::move(request)));
@@ -220,53 +209,49 @@ Result<Report> DropOneTable(const Deps& deps, const Scope& scope, const sql::Tab
       {job}};
 }
 
-// Drops the FOREIGN KEYs between the tables and, with CASCADE, those of other tables to them.
-Status DropReferencesTo(const Deps& deps, const Scope& scope, const TablesById& tables,
-                        bool cascade) {
-  for (const auto& [id, table] : tables) {
-    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
-                         ReferrersOf(deps, scope.role, *table));
-    for (const Referrer& r : referrers) {
-      if (!cascade && !tables.contains(r.table->id)) continue;
-      const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-      KDB_RETURN_IF_ERROR(DropReferrer(deps, scope, r));
-    }
+Result<Report> DropTables(const Deps& deps, const Scope& scope, const sql::DropTable& s,
+                          const StopToken& stop) {
+  std::unique_lock lock(deps.sources.catalog->ddl_lock());
+  TablesById tables;
+  std::vector<std::pair<sql::TableName, TableId>>
+      named;  // each name once; 0: there is no such table
+  std::set<std::pair<std::string_view, std::string_view>> seen;
+  for (const sql::TableName& name : s.names) {
+    const std::string_view ns = NamespaceOf(name, scope);
+    if (!seen.emplace(ns, name.table).second) continue;
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToDrop(deps, scope, name, s.if_exists));
+    named.push_back({{std::string(ns), name.table}, table == nullptr ? 0 : table->id});
+    if (table == nullptr) continue;
+    // An owner above its share must be able to drop its tables one by one.
+    if (s.names.size() > 1) KDB_RETURN_IF_ERROR(table->charge.CheckShare(scope.role));
+    tables.emplace(table->id, table);
   }
-  return {};
+  KDB_ASSIGN_OR_RETURN(const Dependents dependents, DependentsOfTables(deps, scope.role, tables));
+  KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, dependents, s.cascade));
+  Report all;
+  std::vector<sql::TableName> dropped;
+  for (const auto& [name, id] : named) {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    if (id == 0) {
+      all.Add({fmt::format("Table {}.{} does not exist (skipped)", name.schema, name.table)});
+      continue;
+    }
+    KDB_ASSIGN_OR_RETURN(const Report one, DropFreeTable(deps, scope, id));
+    all.Add(one);
+    dropped.push_back(name);
+  }
+  lock.unlock();
+  if (s.cascade && !dropped.empty())
+    KDB_RETURN_IF_ERROR(DropViewsOver(deps, scope, IsOneOf(dropped), stop, &all));
+  return all;
 }
 
 }  // namespace
 
 Result<Report> DropTable(const Deps& deps, const Scope& scope, const sql::DropTable& s,
                          const StopToken& stop) {
-  if (s.names.size() == 1 && !s.cascade) return DropOneTable(deps, scope, s.names[0], s.if_exists);
-  return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    TablesById tables;
-    for (const sql::TableName& name : s.names) {
-      KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
-                           FindToDrop(staged, scope, name, s.if_exists));
-      if (table == nullptr) continue;
-      KDB_RETURN_IF_ERROR(table->charge.CheckShare(scope.role));
-      tables.emplace(table->id, table);
-    }
-    KDB_RETURN_IF_ERROR(DropReferencesTo(staged, scope, tables, s.cascade));
-    Report all;
-    std::vector<sql::TableName> dropped;
-    std::set<std::pair<std::string_view, std::string_view>> named;
-    for (const sql::TableName& name : s.names) {
-      KDB_RETURN_IF_ERROR(stop.Check());
-      if (!named.emplace(NamespaceOf(name, scope), name.table).second) continue;
-      const auto table = staged.sources.catalog->FindTable(NamespaceOf(name, scope), name.table);
-      KDB_ASSIGN_OR_RETURN(const Report one,
-                           DropOneTable(staged, scope, name, s.if_exists, tables));
-      all.Add(one);
-      if (table.ok()) dropped.push_back({(*table)->ns, (*table)->name});
-    }
-    if (s.cascade && !dropped.empty()) {
-      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, std::move(dropped), stop, &all));
-    }
-    return all;
-  });
+  const auto drop = [&](const Deps& those) { return DropTables(those, scope, s, stop); };
+  return s.names.size() == 1 && !s.cascade ? drop(deps) : Atomically(deps, scope, stop, drop);
 }
 
 }  // namespace kalamdb::ddl

@@ -14,7 +14,8 @@ namespace kalamdb::ddl {
 
 Result<Report> CreateNamespace(const Deps& deps, const Scope& scope, const sql::CreateNamespace& s);
 Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::AlterNamespace& s);
-Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s);
+Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::DropNamespace& s,
+                             const StopToken& stop);
 Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::CreateTable& s);
 Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                           const StopToken& stop);
@@ -36,7 +37,8 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
                                const std::function<Status()>& under_lock = {},
                                PendingValidation* unfinished = nullptr);
 
-// DROP COLUMN or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's lock held.
+// DROP COLUMN, DROP DEFAULT or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's
+// lock held.
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const sql::AlterTable& s);
 

@@ -4,9 +4,9 @@
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
 #include "catalog/write_cost.h"
+#include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
 #include "ddl/replaced_time.h"
-#include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "dml/write_memory.h"
 
@@ -219,7 +219,8 @@ Status TransactionTables::CheckPoliciesOfOthers() const {
   };
   for (const auto& [id, table] : catalog_.tables()) {
     if (table.committed == nullptr) continue;
-    const Status held = CheckLookUpsHold(deps_, *table.committed, outcomes[id], is_dropped);
+    const Status held =
+        CheckLookUpsHold(deps_, caller_, *table.committed, outcomes[id], is_dropped);
     if (held.code() == ErrorCode::kInvalidOperation) return {ErrorCode::kConflict, held.message()};
     KDB_RETURN_IF_ERROR(held);
   }

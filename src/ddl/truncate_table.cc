@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "ddl/reference_statements.h"
+#include "ddl/dependents.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
@@ -28,12 +28,11 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
   for (size_t i = 0; i < ids.size(); ++i) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                          deps.sources.catalog->FindTableById(ids[i]));
-    KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
-                         ReferrersOf(deps, scope.role, *table));
-    for (const Referrer& referrer : referrers) {
-      if (!known.insert(referrer.table->id).second) continue;
-      if (!s.cascade) return StillReferredTo(*table, referrer, scope.role);
-      ids.push_back(referrer.table->id);
+    KDB_ASSIGN_OR_RETURN(const Dependents referrers, ReferrersOf(deps, scope.role, *table));
+    for (const Dependent& referrer : referrers) {
+      if (!known.insert(referrer.table).second) continue;
+      if (!s.cascade) return StillNeeded(deps, scope.role, referrer);
+      ids.push_back(referrer.table);
     }
   }
   return ids;
@@ -41,11 +40,10 @@ Result<std::vector<TableId>> TablesToEmpty(const Deps& deps, const Scope& scope,
 
 // An emptied table has another id, which the tables that refer to it have to learn.
 Status RedirectReferences(const Deps& deps, const catalog::TableInfo& emptied) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<Referrer> referrers,
-                       ReferrersOf(deps, Role::kSystem, emptied));
-  for (const Referrer& referrer : referrers) {
+  KDB_ASSIGN_OR_RETURN(const Dependents referrers, ReferrersOf(deps, Role::kSystem, emptied));
+  for (const Dependent& referrer : referrers) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
-                         deps.sources.catalog->FindTableById(referrer.table->id));
+                         deps.sources.catalog->FindTableById(referrer.table));
     catalog::TableInfo wanted = *table;
     for (catalog::ReferenceInfo& reference : wanted.references) {
       if (reference.table == emptied.emptied_id) reference.table = emptied.id;

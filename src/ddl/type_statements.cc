@@ -8,6 +8,7 @@
 
 #include "binder/binder.h"
 #include "catalog/meta_keys.h"
+#include "ddl/dependents.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
 #include "sql/column_spec.h"
@@ -45,19 +46,6 @@ Result<catalog::TypeInfo> FindType(const Deps& deps, const std::string& ns,
 Status CheckOwnsType(const Scope& scope, const catalog::TypeInfo& type) {
   if (IsAdmin(scope.role) || type.created_by == scope.user) return {};
   return PermissionDenied(fmt::format("must be owner of type {}.{}", type.ns, type.name));
-}
-
-// Tables with columns of the type.
-Result<std::vector<TableId>> UsersOf(catalog::Catalog& catalog, const std::string& type) {
-  std::vector<TableId> tables;
-  KDB_RETURN_IF_ERROR(catalog.ForEachOutline("", [&](const catalog::TableOutline& table) {
-    if (std::any_of(table.checks.begin(), table.checks.end(),
-                    [&](const catalog::CheckInfo& check) { return check.type == type; })) {
-      tables.push_back(table.id);
-    }
-    return true;
-  }));
-  return tables;
 }
 
 Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
@@ -176,8 +164,9 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
   constexpr size_t kBytesOfCommit = 1 << 20;
   catalog::MetaChange change = exists ? catalog::MetaChange() : catalog::Catalog::PrepareType(type);
   std::vector<TableId> later;
-  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
-  for (const TableId id : tables) {
+  KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfType(deps, qualified));
+  for (const Dependent& user : users) {
+    const TableId id = user.table;
     catalog::MetaChange unused;
     const bool fits = deps.committer->stages() || change.batch.bytes() < kBytesOfCommit;
     KDB_RETURN_IF_ERROR(
@@ -213,13 +202,8 @@ Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropTyp
   KDB_RETURN_IF_ERROR(type.status());
   KDB_RETURN_IF_ERROR(CheckOwnsType(scope, *type));
   const std::string qualified = type->ns + "." + type->name;
-  KDB_ASSIGN_OR_RETURN(const std::vector<TableId> tables, UsersOf(catalog, qualified));
-  if (!tables.empty()) {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(tables[0]));
-    return InvalidOperation(fmt::format(
-        "cannot drop type {} because other objects depend on it: columns of {}", qualified,
-        query::MayRead(*table, scope.role) ? table->qualified() : "another table"));
-  }
+  KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfType(deps, qualified));
+  KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, users, /*cascade=*/false));
   catalog::MetaChange change = catalog::Catalog::PrepareDropType(*type);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_TYPE", qualified));
   return Report{fmt::format("Type {} dropped successfully", qualified)};

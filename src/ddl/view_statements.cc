@@ -94,40 +94,52 @@ Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropVie
                                               NamespaceOf(s.name, scope), s.name.table));
     KDB_ASSIGN_OR_RETURN(Report all, DropOneView(staged, scope, s));
     if (view)
-      KDB_RETURN_IF_ERROR(DropViewsOver(staged, scope, {{view->ns, view->name}}, stop, &all));
+      KDB_RETURN_IF_ERROR(
+          DropViewsOver(staged, scope, IsOneOf({{view->ns, view->name}}), stop, &all));
     return all;
   });
 }
 
-Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
+RelationPredicate IsOneOf(const std::vector<sql::TableName>& names) {
+  std::set<std::pair<std::string, std::string>> all;
+  for (const sql::TableName& name : names) all.emplace(name.schema, name.table);
+  return [all = std::move(all)](const sql::TableName& name) {
+    return all.contains({name.schema, name.table});
+  };
+}
+
+Result<std::vector<sql::TableName>> ViewsOver(const Deps& deps, const RelationPredicate& is_gone,
+                                              const StopToken& stop) {
+  std::vector<sql::TableName> readers;
+  const auto note_reader = [&](const catalog::ViewInfo& view) -> Result<bool> {
+    KDB_RETURN_IF_ERROR(stop.Check());
+    if (is_gone({view.ns, view.name})) return true;
+    const auto relations = query::RelationsReadBy(view);
+    if (relations.code() == ErrorCode::kCorruption) return true;  // it reads nothing any more
+    KDB_RETURN_IF_ERROR(relations.status());
+    if (std::ranges::any_of(*relations, is_gone)) readers.push_back({view.ns, view.name});
+    return true;
+  };
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachView(note_reader));
+  return readers;
+}
+
+Status DropViewsOver(const Deps& deps, const Scope& scope, RelationPredicate is_gone,
                      const StopToken& stop, Report* report) {
   if (!IsAdmin(scope.role)) return {};
   // Each level walks all views again, because what they all read may not fit into memory.
-  while (!dropped.empty()) {
-    std::set<std::pair<std::string, std::string>> gone;
-    for (const sql::TableName& name : std::exchange(dropped, {}))
-      gone.emplace(name.schema, name.table);
-    const auto is_gone = [&](const sql::TableName& name) {
-      return gone.contains({name.schema, name.table});
-    };
-    const auto note_reader = [&](const catalog::ViewInfo& view) -> Result<bool> {
-      KDB_RETURN_IF_ERROR(stop.Check());
-      const auto relations = query::RelationsReadBy(view);
-      if (relations.code() == ErrorCode::kCorruption) return true;  // it reads nothing any more
-      KDB_RETURN_IF_ERROR(relations.status());
-      if (std::ranges::any_of(*relations, is_gone)) dropped.push_back({view.ns, view.name});
-      return true;
-    };
-    KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachView(note_reader));
-    for (const sql::TableName& name : dropped) {
+  for (;;) {
+    KDB_ASSIGN_OR_RETURN(const std::vector<sql::TableName> views, ViewsOver(deps, is_gone, stop));
+    if (views.empty()) return {};
+    for (const sql::TableName& name : views) {
       KDB_RETURN_IF_ERROR(stop.Check());
       const Result<Report> one = DropOneView(deps, scope, {name});
       if (one.code() == ErrorCode::kNotFound) continue;  // somebody else has dropped it meanwhile
       KDB_RETURN_IF_ERROR(one.status());
       report->Add(*one);
     }
+    is_gone = IsOneOf(views);
   }
-  return {};
 }
 
 }  // namespace kalamdb::ddl

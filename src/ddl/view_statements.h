@@ -1,7 +1,7 @@
 // CREATE VIEW and DROP VIEW.
 #pragma once
 
-#include <string>
+#include <functional>
 #include <vector>
 
 #include "ddl/deps.h"
@@ -13,9 +13,15 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
 Result<Report> DropView(const Deps& deps, const Scope& scope, const sql::DropView& s,
                         const StopToken& stop);
 
-// For CASCADE: drops the views that read one of the `dropped` relations, directly or through other
-// views, and adds a message for each. Only an administrator drops views: for others they stay.
-Status DropViewsOver(const Deps& deps, const Scope& scope, std::vector<sql::TableName> dropped,
+using RelationPredicate = std::function<bool(const sql::TableName&)>;
+RelationPredicate IsOneOf(const std::vector<sql::TableName>& names);
+
+// The views that read a relation with `is_gone`, and are none of these themselves.
+Result<std::vector<sql::TableName>> ViewsOver(const Deps& deps, const RelationPredicate& is_gone,
+                                              const StopToken& stop);
+// For CASCADE: drops those views and the views over them, and adds a message for each. Only an
+// administrator drops views: for others they stay.
+Status DropViewsOver(const Deps& deps, const Scope& scope, RelationPredicate is_gone,
                      const StopToken& stop, Report* report);
 
 }  // namespace kalamdb::ddl

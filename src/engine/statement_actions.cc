@@ -54,7 +54,9 @@ struct Actions {
   Message operator()(const sql::CreateNamespace& s) const {
     return ddl::CreateNamespace(d, scope, s);
   }
-  Message operator()(const sql::DropNamespace& s) const { return ddl::DropNamespace(d, scope, s); }
+  Message operator()(const sql::DropNamespace& s) const {
+    return ddl::DropNamespace(d, scope, s, stop);
+  }
   Message operator()(const sql::AlterNamespace& s) const {
     return ddl::AlterNamespace(d, scope, s);
   }

@@ -38,6 +38,8 @@ std::string_view StateOfReason(Reason reason) {
       return "3B001";
     case Reason::kDuplicateNamespace:
       return "42P06";
+    case Reason::kDependentObjects:
+      return "2BP01";
     case Reason::kUniqueViolation:
       return "23505";
     case Reason::kForeignKeyViolation:

@@ -77,11 +77,18 @@ class TestLogins(PgTest):
         db.execute("DISCARD ALL")
         self.assertEqual(self.state("EXECUTE kept", db=db), "26000")
 
+    def test_a_rollback_brings_back_what_a_dropped_schema_took_along(self):
+        self.db.execute("CREATE SCHEMA former; CREATE TABLE former.rooms (id INT PRIMARY KEY)")
+        self.db.execute("CREATE TABLE chairs (id INT PRIMARY KEY, room INT REFERENCES former.rooms); CREATE VIEW all_rooms AS SELECT id FROM former.rooms")
+        self.db.execute("BEGIN; DROP SCHEMA former CASCADE; INSERT INTO chairs VALUES (1, 9); ROLLBACK")
+        self.assertEqual(self.state("INSERT INTO chairs VALUES (1, 9)"), "23503")
+        self.assertEqual(self.db.execute("SELECT * FROM all_rooms").fetchall(), [])
+
     def test_a_refused_drop_names_no_hidden_table(self):
         self.db.execute("CREATE USER app WITH PASSWORD '%s' ROLE service" % PASSWORD)
         self.db.execute("CREATE TABLE named (id INT PRIMARY KEY, name TEXT UNIQUE)")
         self.db.execute("CREATE TABLE secret (id INT PRIMARY KEY, name TEXT REFERENCES named (name)) WITH (access_level = 'DBA')")
-        with self.assertRaisesRegex(psycopg.Error, "Another table refers to public.named"):
+        with self.assertRaisesRegex(psycopg.errors.DependentObjectsStillExist, "Another table refers to public.named"):
             self.session("app").execute("ALTER TABLE named DROP COLUMN name")
 
     def test_a_session_ends_with_its_account(self):

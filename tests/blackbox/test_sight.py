@@ -232,7 +232,7 @@ class TestSight(unittest.TestCase):
         self.root.sql("CREATE NAMESPACE gone; CREATE TABLE gone.friends (who TEXT) WITH (TYPE = 'SHARED')")
         self.root.sql("CREATE TABLE r.wall (id BIGINT PRIMARY KEY) WITH (TYPE = 'SHARED')")
         self.root.sql("CREATE POLICY read ON r.wall FOR SELECT TO user USING (EXISTS (SELECT 1 FROM gone.friends WHERE who = CURRENT_USER()))")
-        self.assertIn("looks into", self.root.error("DROP NAMESPACE gone CASCADE").message)
+        self.assertIn("look into gone.friends", self.root.error("DROP NAMESPACE gone CASCADE").message)
         self.root.sql("DROP TABLE r.wall; CREATE VIEW gone.v AS SELECT 1 AS one; DROP TABLE gone.friends")
         self.assertIn("not empty", self.root.error("DROP NAMESPACE gone").message)
         self.root.sql("DROP NAMESPACE gone CASCADE")

@@ -60,7 +60,7 @@ DROP TABLE rooms
 statement error refers to
 TRUNCATE TABLE rooms
 
-statement error FOREIGN KEY needs
+statement error refers to
 DROP INDEX rooms_name_key
 
 query
@@ -181,7 +181,7 @@ DROP INDEX same_id CASCADE
 statement error violates foreign key constraint "uses_code_fkey"
 INSERT INTO uses VALUES (1, 'a', NULL)
 
-statement error FOREIGN KEY needs
+statement error _fkey): drop that first
 ALTER TABLE codes DROP CONSTRAINT one_code RESTRICT
 
 # This index does not hold the key that is referred to.
