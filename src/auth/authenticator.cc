@@ -91,11 +91,7 @@ void Authenticator::Impl::LogRefusal(const Jwt& jwt, std::string_view why) const
     return;
   }
   constexpr size_t kShown = 200;
-  if (!run_later) return;
-  (void)run_later([log = log, why = std::string(why),
-                   issuer = std::string(CutAtCharacter(jwt.issuer, kShown))] {
-    log->Warn("auth", "a token of '{}' is refused: {}", issuer, why);
-  });
+  log->Warn("auth", "a token of '{}' is refused: {}", CutAtCharacter(jwt.issuer, kShown), why);
 }
 
 Result<UserPtr> Authenticator::Impl::AccountOf(const std::string& issuer,
@@ -208,17 +204,16 @@ AuthFailure Authenticator::Impl::VerifyRefresh(std::string_view text, UserPtr* u
 }
 
 Authenticator::Authenticator(const AuthConfig& config, Users* users, const Clock* clock,
-                             RunLater run_later, uint32_t logins_per_second, Logger* log)
+                             WorkerRunner run_later, uint32_t logins_per_second, Logger* log)
     : impl_(new Impl{config.jwt_secret,
                      config.jwt_expiry_hours,
                      static_cast<int>(config.bcrypt_cost),
                      users,
                      clock,
-                     {users, clock, run_later},
+                     {users, clock, std::move(run_later)},
                      {clock, kWrongPerAllowed * logins_per_second},
                      {config.issuers, clock, log},
                      log,
-                     run_later,
                      config.auto_provision ? RoleOf(config.default_role) : std::nullopt,
                      config.scram_secrets}) {}
 

@@ -82,8 +82,8 @@ struct LoginAttempt {
 struct LoginOutlook {
   int wait_seconds = 0;  // not 0: it would be refused as kTooMany
   bool known = false;    // the account logged in from there before, or it is this machine
-  // Whose share of the queue it takes: its network's, or its account's if that is known from many
-  // networks. So neither one network nor one account can fill the queue.
+  // The attempt waits for its check in the queue of this name. That is the name of its network, or of
+  // its account if that is known from many networks. So neither can take all places.
   std::string share;
 };
 
@@ -103,7 +103,7 @@ class Authenticator {
   // address may send three times that many wrong passwords for accounts that are new to it. `log`
   // records why tokens of other issuers are refused; it may be null.
   Authenticator(const AuthConfig& config, Users* users, const Clock* clock,
-                RunLater run_later = nullptr, uint32_t logins_per_second = 20,
+                WorkerRunner run_later = nullptr, uint32_t logins_per_second = 20,
                 Logger* log = nullptr);
   ~Authenticator();
 

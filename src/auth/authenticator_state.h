@@ -27,7 +27,6 @@ struct Authenticator::Impl {
   LoginThrottle throttle;
   Issuers issuers;
   Logger* log;
-  RunLater run_later;
   std::optional<Role> role_of_new;  // for accounts made for foreign tokens; nothing: none are made
   bool scram_secrets;               // whether new passwords get one
   mutable std::atomic<int64_t> next_complaint_micros{0};

@@ -15,17 +15,15 @@
 #include <vector>
 
 #include "auth/users.h"
+#include "base/background.h"
 
 namespace kalamdb::auth {
-
-// Runs a job on a thread that may block. False: no such thread is available now.
-using RunLater = std::function<bool(std::function<void()>)>;
 
 // Thread-safe.
 class LoginBook {
  public:
   // `run_later` empty: accounts are written before the calls return.
-  LoginBook(Users* users, const Clock* clock, RunLater run_later)
+  LoginBook(Users* users, const Clock* clock, WorkerRunner run_later)
       : users_(users), clock_(clock), run_later_(std::move(run_later)) {}
 
   // Whether the account logged in from `network` lately.
@@ -76,7 +74,7 @@ class LoginBook {
 
   Users* const users_;
   const Clock* const clock_;
-  const RunLater run_later_;
+  const WorkerRunner run_later_;
   std::mutex writing_;  // taken before mutex_: no older entry is written after a newer one
   std::mutex mutex_;    // guards all below
   std::unordered_map<std::string, Entry> entries_;  // what accounts do not hold yet

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <pthread.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,6 +21,8 @@ namespace {
 
 constexpr size_t kTailBytes = 1 << 20;
 constexpr std::array<std::string_view, 5> kLevelNames = {"ERROR", "WARN", "INFO", "DEBUG", "TRACE"};
+
+constinit thread_local bool thread_must_not_block = false;
 
 std::string Timestamp() {
   timespec now;
@@ -130,8 +133,12 @@ std::unique_ptr<Logger> Logger::Null() {
 }
 
 Logger::~Logger() {
+  if (writer_.joinable()) writer_.join();
+  RunWriter();  // in case no thread could be started for the last lines
   if (fd_ >= 0) close(fd_);
 }
+
+void Logger::NeverBlockThisThread() { thread_must_not_block = true; }
 
 void Logger::Write(LogLevel level, std::string_view target, fmt::string_view format,
                    fmt::format_args args) noexcept {
@@ -149,7 +156,7 @@ void Logger::WriteRepeated(LogLevel level, std::string_view target, fmt::string_
   const int64_t now =
       clock_ != nullptr ? clock_->MonotonicMicros() : SystemClock().MonotonicMicros();
   try {
-    std::unique_lock lock(mutex_);
+    std::unique_lock lock(queue_mutex_);
     auto repeats = std::find_if(repeats_.begin(), repeats_.end(), [&](const Repeats& r) {
       return r.target == target && r.format == key;
     });
@@ -195,11 +202,63 @@ std::string Logger::FormatLine(LogLevel level, std::string_view target,
 }
 
 void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
-  const std::string line = FormatLine(level, target, message);
-  std::lock_guard lock(mutex_);
-  if (fd_ >= 0) AppendToFile(line);
-  if (console_) Show(STDERR_FILENO, line);
-  if (listener_) listener_(level, target, message);
+  Line line{level, std::string(target), std::string(message), FormatLine(level, target, message)};
+  if (thread_must_not_block) return Enqueue(std::move(line));
+  const std::lock_guard lock(mutex_);
+  WriteQueued();  // those lines are older
+  Emit(line);
+}
+
+void Logger::Enqueue(Line line) {
+  const size_t bytes = sizeof line + line.message.size() + line.formatted.size();
+  const std::lock_guard lock(queue_mutex_);
+  if (queued_bytes_ + bytes <= kMostQueuedBytes) {
+    queued_.push_back(std::move(line));
+    queued_bytes_ += bytes;
+  } else {
+    ++dropped_lines_;
+  }
+  if (writer_runs_) return;
+  if (writer_.joinable()) writer_.join();  // it has left RunWriter's last lock
+  // If this throws, the next line tries again.
+  writer_ = std::thread([this] {
+    pthread_setname_np(pthread_self(), "kdb-log");
+    RunWriter();
+  });
+  writer_runs_ = true;
+}
+
+void Logger::RunWriter() {
+  for (;;) {
+    try {
+      const std::lock_guard lock(mutex_);
+      WriteQueued();
+    } catch (const std::exception&) {
+      // See Log.
+    }
+    const std::lock_guard lock(queue_mutex_);
+    writer_runs_ = !queued_.empty() || dropped_lines_ != 0;
+    if (!writer_runs_) return;
+  }
+}
+
+void Logger::WriteQueued() {
+  std::unique_lock lock(queue_mutex_);
+  const std::vector<Line> lines = std::exchange(queued_, {});
+  const uint64_t dropped = std::exchange(dropped_lines_, 0);
+  queued_bytes_ = 0;
+  lock.unlock();
+  for (const Line& line : lines) Emit(line);
+  if (dropped == 0) return;
+  const std::string gap =
+      fmt::format("lines that were dropped because the log was too slow: {}", dropped);
+  Emit({LogLevel::kWarn, "server", gap, FormatLine(LogLevel::kWarn, "server", gap)});
+}
+
+void Logger::Emit(const Line& line) {
+  if (fd_ >= 0) AppendToFile(line.formatted);
+  if (console_) Show(STDERR_FILENO, line.formatted);
+  if (listener_) listener_(line.level, line.target, line.message);
 }
 
 void Logger::set_listener(Listener listener) {

@@ -1,5 +1,6 @@
-// The server's log: one object, made in main and passed down. Writes whole lines, never blocks on
-// more than the file system, and holds no buffer and no thread of its own.
+// The server's log: one object, made in main and passed down. It writes whole lines, and blocks on
+// nothing but the file system. The lines of threads that must not wait for the disk are written by a
+// thread of its own, which ends when none is left.
 #pragma once
 
 #include <fmt/format.h>
@@ -11,6 +12,7 @@
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "base/clock.h"
@@ -42,7 +44,13 @@ class Logger {
   static Result<std::unique_ptr<Logger>> Open(const LogOptions& options);
   // Writes nothing anywhere: for tests and tools.
   static std::unique_ptr<Logger> Null();
+  // Writes the lines that still wait.
   ~Logger();
+
+  // From now on, no logger makes the calling thread wait. Its lines are queued, and those beyond
+  // kMostQueuedBytes are only counted.
+  static void NeverBlockThisThread();
+  static constexpr size_t kMostQueuedBytes = 1 << 20;
 
   // The listener is called for every line that is written, under the logger's lock. It may be null.
   using Listener =
@@ -86,6 +94,12 @@ class Logger {
     uint64_t left_out = 0;
   };
 
+  struct Line {
+    LogLevel level;
+    std::string target, message;
+    std::string formatted;
+  };
+
   Logger() = default;
   void WriteRepeated(LogLevel level, std::string_view target, fmt::string_view format,
                      fmt::format_args args) noexcept;
@@ -94,7 +108,11 @@ class Logger {
   void WriteLine(LogLevel level, std::string_view target, std::string_view message);
   [[nodiscard]] std::string FormatLine(LogLevel level, std::string_view target,
                                        std::string_view message) const;
-  // The caller of the next two functions holds mutex_.
+  void Enqueue(Line line);
+  void RunWriter();
+  // The caller of the next four functions holds mutex_.
+  void WriteQueued();
+  void Emit(const Line& line);
   void AppendToFile(std::string_view line);
   int BeginNewFile();  // 0, or an errno
 
@@ -104,10 +122,18 @@ class Logger {
   std::string path_;
   uint64_t most_bytes_ = 0;
   unsigned kept_files_ = 0;
-  std::mutex mutex_;
-  Listener listener_;
   const Clock* clock_ = nullptr;
+
+  std::mutex queue_mutex_;        // held for moments only; taken after mutex_
   std::vector<Repeats> repeats_;  // at most one for each place in the code that calls Repeated
+  std::vector<Line> queued_;
+  size_t queued_bytes_ = 0;
+  uint64_t dropped_lines_ = 0;  // that the queue had no room for
+  bool writer_runs_ = false;
+  std::thread writer_;
+
+  std::mutex mutex_;  // held while a line is written
+  Listener listener_;
   int fd_ = -1;
   uint64_t bytes_ = 0;       // of the file, as far as this process knows
   uint64_t lost_lines_ = 0;  // since the last line that the file took whole

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <string>
 
+#include "base/background.h"
 #include "catalog/meta_listener.h"
 #include "cluster/node.h"
 #include "cluster/reclaim_order.h"
@@ -29,8 +30,8 @@ struct ReclaimerDeps {
   std::function<Result<bool>(uint64_t write)> has_swept_vectors;  // vectors::IndexFiles::HasSwept
   // How long the log keeps an erased account's entries, for nodes that are away.
   int64_t erasure_delay_millis = 0;
-  std::function<bool(std::function<void()>)> run_on_worker;  // false: refused
-  std::function<void(int64_t millis, std::function<void()>)> call_after;
+  WorkerRunner run_on_worker;
+  DelayedRunner call_after;
 };
 
 // Thread-safe. It outlives the last commit of the executor and all calls that it has scheduled.

@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/logging.h"
 #include "base/status.h"
@@ -41,9 +42,9 @@ struct CopySourceDeps {
   storage::DataDirectory data;
   const Clock* clock = nullptr;
   Logger* log = nullptr;
-  const std::atomic<bool>* stopping = nullptr;               // of the server
-  std::function<bool(std::function<void()>)> run_on_worker;  // false: refused
-  std::function<void(int64_t millis, std::function<void()>)> call_after;
+  const std::atomic<bool>* stopping = nullptr;  // of the server
+  WorkerRunner run_on_worker;
+  DelayedRunner call_after;
 };
 
 // The side of the node that gives the copy. Thread-safe; all calls block. It outlives the calls

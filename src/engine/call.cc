@@ -196,13 +196,10 @@ void Call::FailAt(size_t i, Status status, bool running) {
 void Call::Fail(const Status& status, bool running, size_t number, std::string_view text) {
   if (status.code() == ErrorCode::kUnavailable) {
     // A full disk or an overload refuses every statement for the same reason.
-    LogSoon([user = request.user, why = std::string(status.message())](Logger* log) {
-      log->Repeated(LogLevel::kWarn, "sql", "statement of user {} not done: {}", user, why);
-    });
+    deps.log->Repeated(LogLevel::kWarn, "sql", "statement of user {} not done: {}", request.user,
+                       status.message());
   } else if (IsOurFault(status.code())) {
-    LogSoon([user = request.user, why = std::string(status.message())](Logger* log) {
-      log->Error("sql", "statement of user {} failed: {}", user, why);
-    });
+    deps.log->Error("sql", "statement of user {} failed: {}", request.user, status.message());
   }
   FailTransaction();
   const Ending ending = MakeEnding(status.code());
@@ -250,9 +247,7 @@ void Call::ReportIfSlow(double took_millis) const {
   slow.user = request.user;
   slow.ns = session.caller.ns;
   slow.sql = sql::RedactSecrets(CutAtCharacter(request.sql, system::kShownSqlBytes));
-  LogSoon([took_millis, user = slow.user, text = slow.sql](Logger* log) {
-    log->Warn("sql", "slow statement, {:.0f} ms, user {}: {}", took_millis, user, text);
-  });
+  deps.log->Warn("sql", "slow statement, {:.0f} ms, user {}: {}", took_millis, slow.user, slow.sql);
   if (deps.costs == nullptr) return;
   const uint64_t number = deps.costs->Add(std::move(slow));
   size_t bytes = request.sql.size();
@@ -272,17 +267,6 @@ void Call::ReportIfSlow(double took_millis) const {
         d.costs->EndPlan(number, std::move(plan));
       });
   if (!taken) deps.costs->EndPlan(number, {});
-}
-
-// A statement may end on an I/O thread, which must not wait for the disk, so a worker writes the
-// line. The line is dropped if there is no worker or no memory.
-void Call::LogSoon(std::function<void(Logger*)> write) const {
-  try {
-    (void)deps.workers->admin.TryRun("",
-                                     [log = deps.log, write = std::move(write)] { write(log); });
-  } catch (const std::exception&) {
-    // See Logger::Log.
-  }
 }
 
 }  // namespace kalamdb::engine

@@ -128,7 +128,6 @@ struct Call {
   void FailTransaction();
   // Releases the transaction, so that the client's next request finds it free.
   Ending MakeEnding(ErrorCode outcome);
-  void LogSoon(std::function<void(Logger*)> write) const;
   void ReportIfSlow(double took_millis) const;
 
   std::optional<Result<std::vector<std::string_view>>> texts_;

@@ -64,7 +64,7 @@ Status CheckAccount(auth::Users* users, const SqlRequest& request);
 class SqlService {
  public:
   virtual ~SqlService() = default;
-  // I/O threads. Never blocks.
+  // Any thread. It tries short statements on this thread, and never waits.
   virtual void Execute(SqlRequest&& request, AnswerPtr answer) = 0;
 };
 

@@ -145,6 +145,7 @@ void IoLoop::ReportFailure(std::string_view what) {
 }
 
 void IoLoop::Run() {
+  Logger::NeverBlockThisThread();
   while (running_) Guard([this] { Turn(); });
   // What is left in the lists is closed.
   while (!unread_.empty()) ContinueReading();
@@ -392,13 +393,11 @@ void IoLoop::DropSlowReaders() {
   // A close frame would wait behind the bytes that have to go.
   for (Stream* s : slow) s->Guard([s] { s->Close(); });
   context_->slow_clients_closed += slow.size();
-  (void)context_->deps.workers->admin.TryRun(
-      "", [log = context_->deps.log, n = slow.size(), peer = slow.front()->peer_.ToString()] {
-        log->Repeated(LogLevel::kWarn, "live",
-                      "closed {} slow readers, the first at {}: other clients wait for the memory "
-                      "that they hold (websocket.max_unsent_bytes)",
-                      n, peer);
-      });
+  context_->deps.log->Repeated(
+      LogLevel::kWarn, "live",
+      "closed {} slow readers, the first at {}: other clients wait for the memory "
+      "that they hold (websocket.max_unsent_bytes)",
+      slow.size(), slow.front()->peer_.ToString());
 }
 
 void IoLoop::Add(Stream* stream) {

@@ -120,13 +120,9 @@ void LiveConnection::GiveUp() {
   ServerContext& context = *loop_->context();
   // One line for several.
   if (context.slow_clients_closed++ % kSlowClientsPerLogLine == 0) {
-    (void)context.deps.workers->admin.TryRun(
-        "", [log = context.deps.log, client = client_.ToString(),
-             user = session_ ? session_->user() : std::string()] {
-          log->Warn("live",
-                    "the client of '{}' at {} is given up (1013): it does not read what it follows",
-                    user, client);
-        });
+    context.deps.log->Warn(
+        "live", "the client of '{}' at {} is given up (1013): it does not read what it follows",
+        session_ ? session_->user() : std::string(), client_.ToString());
   }
   Close(ws::kTryAgainLater, "Slow consumer");
 }

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "catalog/catalog.h"
 #include "shard/executor.h"
@@ -30,10 +31,8 @@ struct BrokerDeps {
   const Clock* clock = nullptr;
   int64_t visibility_millis = 60'000;
   uint64_t cursor_bytes = 32 << 20;  // of all groups in all partitions
-  // Runs `f` on a thread that may block; false when it will not. Neither this function nor
-  // `call_after` calls `f` directly.
-  std::function<bool(std::function<void()> f)> run_on_worker;
-  std::function<void(int64_t millis, std::function<void()> f)> call_after;
+  WorkerRunner run_on_worker;
+  DelayedRunner call_after;
 };
 
 // One group in one partition, as far as memory knows it.

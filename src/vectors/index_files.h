@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "base/background.h"
 #include "base/clock.h"
 #include "base/logging.h"
 #include "vectors/entries.h"
@@ -33,8 +34,7 @@ struct IndexFilesDeps {
   const Clock* clock = nullptr;
   Logger* log = nullptr;
   const StopToken* stop = nullptr;  // ends a build
-  // Runs `f` on a thread that may block; false when it will not.
-  std::function<bool(std::function<void()> f)> run_on_worker;
+  WorkerRunner run_on_worker;
 };
 
 struct Candidates {

@@ -7,6 +7,8 @@
 #include <csignal>
 #include <filesystem>
 #include <fstream>
+#include <future>
+#include <thread>
 
 #include "../storage/temp_dir.h"
 
@@ -157,6 +159,36 @@ TEST(Logger, CountsTheRepeatedLinesThatItLeavesOut) {
                        "refused 4 (more lines like this are left out for up to a minute)",
                        "something else", "refused 100 (lines like this that were left out: 95)",
                        "refused 101"}));
+}
+
+TEST(Logger, AThreadThatMustNotBlockGoesOnWhileTheDiskHangs) {
+  LogOptions options;
+  options.console = false;
+  std::unique_ptr<Logger> log = Logger::Open(options).Take();
+  std::promise<void> hangs, works_again;
+  std::vector<std::string> lines;
+  log->set_listener([&](LogLevel, std::string_view, std::string_view message) {
+    lines.emplace_back(message.substr(0, message.find('.')));
+    if (lines.size() > 1) return;
+    hangs.set_value();
+    works_again.get_future().wait();
+  });
+  const std::string half_of_the_queue(Logger::kMostQueuedBytes / 4, '.');  // a line is kept twice
+  std::thread([&] {
+    Logger::NeverBlockThisThread();
+    log->Info("test", "first");
+    hangs.get_future().wait();
+    log->Repeated(LogLevel::kWarn, "test", "second");
+    for (int i = 0; i < 3; ++i) log->Info("test", "long{}", half_of_the_queue);
+    log->Info("test", "short");
+  }).join();
+  works_again.set_value();
+  log->Info("test", "of a thread that waits");
+  log.reset();
+  EXPECT_EQ(lines,
+            (std::vector<std::string>{"first", "second", "long", "short",
+                                      "lines that were dropped because the log was too slow: 2",
+                                      "of a thread that waits"}));
 }
 
 }  // namespace
