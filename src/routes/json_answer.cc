@@ -65,6 +65,7 @@ void JsonAnswer::BeginResult(size_t usual_bytes) {
 Status JsonAnswer::Begin(const std::vector<query::ResultColumn>& columns) {
   BeginResult(kRowAnswerBytes);
   rows_ = 0;
+  closable_ = false;
   BeginRows(&body(), columns);
   return {};
 }
@@ -72,6 +73,7 @@ Status JsonAnswer::Begin(const std::vector<query::ResultColumn>& columns) {
 Status JsonAnswer::BeginCached(engine::EncodedColumns* cached) {
   BeginResult(kRowAnswerBytes);
   rows_ = 0;
+  closable_ = false;
   body().append(cached->Text(BeginRows));
   return {};
 }
@@ -105,6 +107,7 @@ Status JsonAnswer::SendChunk() {
 
 void JsonAnswer::EndRows(std::string_view as_user, bool truncated) {
   server::EndRows(&body(), rows_, as_user, truncated);
+  closable_ = true;
 }
 
 void JsonAnswer::Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) {
@@ -118,6 +121,7 @@ void JsonAnswer::Message(const ddl::Report& report, std::string_view as_user) {
 }
 
 void JsonAnswer::End(const engine::Ending& ending) {
+  closable_ = false;
   memory_ = {};  // the client's next request may come before this object is destroyed
   std::string& body = this->body();
   body.append("],\"status\":\"success\"");
@@ -134,6 +138,8 @@ void JsonAnswer::End(const engine::Ending& ending) {
 
 void JsonAnswer::Fail(const engine::Failure& failure, const engine::Ending& ending) {
   memory_ = {};
+  // An exception has left a part of a row or of the ending, so the destructor cuts the answer off.
+  if (streaming_ && !std::exchange(closable_, false)) return;
   const ErrorReply error = MakeErrorReply(failure, reader_);
   std::string body;
   if (streaming_) {

@@ -64,7 +64,8 @@ class JsonAnswer final : public engine::Answer {
   std::unique_ptr<BodyBuffer> buffer_;  // in its place: kTogether
   bool streaming_ = false;              // a part has left
   bool first_result_ = true;
-  uint64_t rows_ = 0;  // of the current result
+  bool closable_ = true;  // the body ends between two results, where an error can follow
+  uint64_t rows_ = 0;     // of the current result
 };
 
 }  // namespace kalamdb::server

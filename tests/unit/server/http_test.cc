@@ -281,6 +281,16 @@ TEST_F(Http, HalfAStreamIsNotMistakenForAWholeOne) {
   EXPECT_TRUE(c.error);
 }
 
+TEST_F(Http, AnErrorInAStreamIsWholeJsonOrCutOff) {
+  Start();
+  Client c(port());
+  const std::string body = c.Ask(Sql("fail behind rows")).body();
+  EXPECT_NE(body.find(R"(}],"status":"error")"), std::string::npos);
+  c.Send(Sql("fail in rows"));
+  (void)c.Read();
+  EXPECT_TRUE(c.error);
+}
+
 TEST_F(Http, ADroppedReplyIsA500) {
   Start();
   Client c(port());

@@ -23,17 +23,35 @@
 namespace kalamdb::server {
 
 // Commands in place of SQL:
-//   echo X       answers {"echo":"X"} at once      later X    the same from another thread
-//   big N        N bytes from another thread       stream N   N chunks of 1000 bytes from another
-//   thread break        streams half an answer            drop       lets go of the reply hold
-//   keeps the reply until Release()  throw     throws as if memory was short
+//   echo X     answers {"echo":"X"} at once          later X    the same from another thread
+//   big N      N bytes from another thread           stream N   N chunks of 1000 bytes from another thread
+//   break      streams half an answer                drop       drops the reply
+//   hold       keeps the reply until Release()       throw      throws as if memory was short
+//   fail in rows, fail behind rows                   see FailWhileStreaming
 class FakeSql final : public engine::SqlService {
  public:
   using ReplyPtr = std::shared_ptr<Reply>;
+  // Without `ends_rows` it fails as the engine does after an exception.
+  static void FailWhileStreaming(const engine::AnswerPtr& answer, bool ends_rows) {
+    answer->Start(engine::Pace::kStreamed, nullptr);
+    const std::string text(100'000, 'x');
+    const Datum cell = Datum::Text(text);
+    if (!answer->Begin({{"t", DataType::Of(TypeKind::kText)}}).ok() ||
+        !answer->Row({&cell, 1}).ok())
+      return;
+    if (ends_rows) answer->EndRows("", false);
+    answer->Fail({.status = InternalError("no memory"), .running = true}, {});
+  }
   ~FakeSql() override {
     for (std::thread& t : threads_) t.join();
   }
   void Execute(engine::SqlRequest&& request, engine::AnswerPtr answer) override {
+    if (request.sql == "fail in rows" || request.sql == "fail behind rows") {
+      const std::lock_guard lock(mutex_);
+      threads_.emplace_back(FailWhileStreaming, std::move(answer),
+                            request.sql == "fail behind rows");
+      return;
+    }
     // It writes bytes of its own, and keeps the answer alive as long as it does.
     const ReplyPtr reply(answer, &dynamic_cast<JsonAnswer&>(*answer).reply());
     answer.reset();
