@@ -17,8 +17,8 @@ constexpr std::chrono::milliseconds kLookAgain{20};
 // What a node answers to a ticket of a term that it does not lead: Misdirected Request.
 constexpr int kDeclined = 421;
 // What is of the connection, or is written anew.
-constexpr std::string_view kOwnHeaders[] = {"content-length",    "connection", "keep-alive",
-                                            "transfer-encoding", "date",       "server"};
+constexpr std::string_view kOwnHeaders[] = {
+    "content-length", "connection", "keep-alive", "transfer-encoding", "date", "server", "vary"};
 
 Response Refusal(int status, std::string_view code, std::string_view message) {
   ErrorReply reply;

@@ -16,10 +16,10 @@ namespace kalamdb::server {
 // Belongs to its loop's thread.
 class AnsweredStream : public Stream {
  public:
+  // A request gets one of three: a whole answer, a restart, or an answer in parts.
   virtual void OnAnswer(Response&& response) = 0;
-  // Instead. Only a request of HTTP can begin again.
+  // Only a request of HTTP can begin again.
   virtual void OnRestart(Restart&&) { Close(); }
-  // Instead, for an answer in parts.
   virtual void OnStreamBegin(const Response& head) = 0;
   // `broken`: nothing follows, and it is not complete.
   virtual void OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) = 0;

@@ -15,6 +15,8 @@
 namespace kalamdb::topics {
 namespace {
 
+constexpr std::string_view kBatchStart = R"("messages":[)";
+
 namespace json = boost::json;
 
 constexpr int64_t kMaxVisibilitySeconds = 12 * 3600;
@@ -158,11 +160,15 @@ Result<Acknowledgement> ParseAcknowledgement(std::string_view body) {
   return ack;
 }
 
+bool IsEmptyBatch(std::string_view json) {
+  return json.starts_with(fmt::format("{{{}]", kBatchStart));
+}
+
 Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json) {
   std::string head = R"({"topic_id":)";
   AppendJsonString(&head, topic);
   head += fmt::format(R"(,"partition_id":{},"offset":)", batch.partition);
-  *json += R"("messages":[)";
+  *json += kBatchStart;
   std::string payload;
   int64_t offset = batch.first_offset();
   for (const std::string& stored : batch.messages) {

@@ -29,7 +29,7 @@ Status ParseAcknowledgedOffset(const boost::json::object& request, bool with_par
 Status AppendBatch(std::string_view topic, const Batch& batch, std::string* json);
 
 // `json` is an object that begins with what AppendBatch wrote.
-inline bool IsEmptyBatch(std::string_view json) { return json.starts_with(R"({"messages":[])"); }
+bool IsEmptyBatch(std::string_view json);
 
 struct WireError {
   int http_status;
