@@ -23,30 +23,12 @@ system::SystemSources SqlLayer::MakeSystemSources() {
   s.build.date = BuildDate();
   s.build.git_branch = kGitBranch;
   s.build.git_commit = kGitCommit;
-  if (runtime_.node != nullptr) {
-    s.node_id = static_cast<int64_t>(runtime_.node->options().id);
+  s.node_id = runtime_.node_id();
+  if (runtime_.node != nullptr)
     s.cluster = [this] { return ClusterStateOf(runtime_.node->gate()); };
-  }
   s.build.parts = {{"analytics", KDB_ANALYTICS != 0}, {"live", KDB_LIVE != 0}};
 #if KDB_LIVE
-  s.live = [this](const std::function<bool(const system::LiveRow&)>& visit) -> Status {
-    for (live::LiveInfo& i : hub->List()) {
-      system::LiveRow row;
-      row.user = std::move(i.user);
-      row.connection_id = std::move(i.connection_id);
-      row.subscription_id = std::move(i.subscription_id);
-      row.ns = std::move(i.ns);
-      row.table = std::move(i.table);
-      row.query = std::move(i.query);
-      row.options_json = std::move(i.options_json);
-      row.created_millis = i.created_millis;
-      row.last_update_millis = i.last_update_millis;
-      row.last_ping_millis = i.last_ping_millis;
-      row.changes = i.changes;
-      if (!visit(row)) break;
-    }
-    return {};
-  };
+  s.live = std::bind_front(&LiveDirectory::ForEach, live_directory());
 #endif
   s.vectors = data_.vector_files.get();
   s.costs = &costs;

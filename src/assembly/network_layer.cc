@@ -32,6 +32,10 @@ RouteDeps NetworkLayer::MakeRouteDeps() const {
   deps.files = sql_.file_service.get();
   deps.topics = services_.broker.get();
   deps.copy = services_.copy.get();
+#if KDB_LIVE
+  deps.list_live = std::bind_front(&LiveDirectory::AnswerList, sql_.live_directory());
+  deps.kill_live = std::bind_front(&LiveDirectory::AnswerKill, sql_.live_directory());
+#endif
   return deps;
 }
 
@@ -46,7 +50,10 @@ Status NetworkLayer::Open(ProcessParts* process, OpenSockets* sockets) {
                          net::TlsEndpoint::Open(config.server.tls_cert, config.server.tls_key,
                                                 &process->clock, runtime_.log));
   }
+  if (process->clients == nullptr)
+    process->clients = std::make_shared<ClientState>(config.rate_limit);
   ServerDeps deps;
+  deps.clients = process->clients;
   deps.config = &runtime_.config;
   deps.telemetry = process->telemetry.get();
   deps.tls = process->tls.get();

@@ -8,6 +8,7 @@
 #include "auth/issuers.h"
 #include "base/clock.h"
 #include "net/tls.h"
+#include "server/client_state.h"
 #include "server/telemetry.h"
 
 namespace kalamdb::server {
@@ -17,6 +18,8 @@ struct ProcessParts {
   const int64_t started_micros = clock.MonotonicMicros();
   // An issuer may be unreachable when the next server starts.
   auth::Issuers::Cache issuer_keys;
+
+  std::shared_ptr<ClientState> clients;  // the first server makes it
 
   // The first server makes these two, if they are configured.
   // The files of the certificate may be half replaced when the next server starts.

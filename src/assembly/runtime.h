@@ -28,6 +28,10 @@ struct Runtime {
   void CallAfter(int64_t millis, std::function<void()> call);
   // Whether this server is alone, or the leader of its cluster for sure.
   [[nodiscard]] bool Leads() const { return node == nullptr || node->gate().HoldsLeaderLease(); }
+  // A server that is alone calls itself node 1.
+  [[nodiscard]] int64_t node_id() const {
+    return node == nullptr ? 1 : static_cast<int64_t>(node->options().id);
+  }
 
   ServerConfig config;
   Logger* const log;

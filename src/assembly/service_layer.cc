@@ -51,7 +51,7 @@ Status ServiceLayer::OpenJobs() {
   d.executor = data_.executor.get();
   d.clock = &runtime_.clock;
   d.log = runtime_.log;
-  if (runtime_.node != nullptr) d.node_id = static_cast<int64_t>(runtime_.node->options().id);
+  d.node_id = runtime_.node_id();
   d.run_on_worker = [this](std::string_view what, std::function<void()> run) {
     workers::Job job;
     job.account = "system";
@@ -162,8 +162,7 @@ Status ServiceLayer::EnsureRecords() {
     const Status strong =
         auth::CheckPassword(settings.root_password, settings.enforce_password_complexity);
     if (!strong.ok()) {
-      runtime_.log->Warn("auth",
-                         "root is created with a weak password; change it with ALTER USER: {}",
+      runtime_.log->Warn("auth", "root gets a weak password; change it with ALTER USER: {}",
                          strong.message());
     }
   }

@@ -41,7 +41,7 @@ engine::EngineDeps SqlLayer::MakeEngineDeps() {
   d.activity = runtime_.activity.get();
   d.stopping = &runtime_.stopping;
 #if KDB_LIVE
-  d.kill_live_query = [this](std::string_view id) { return hub->Kill(id); };
+  d.kill_live_query = std::bind_front(&LiveDirectory::Kill, live_directory());
 #endif
   if (runtime_.node != nullptr) {
     d.change_cluster = [this](const sql::ClusterChange& change) {
@@ -50,6 +50,13 @@ engine::EngineDeps SqlLayer::MakeEngineDeps() {
   }
   return d;
 }
+
+#if KDB_LIVE
+LiveDirectory SqlLayer::live_directory() const {
+  cluster::Gate* const gate = runtime_.node == nullptr ? nullptr : &runtime_.node->gate();
+  return {hub.get(), gate, runtime_.node_id(), &runtime_.server_stop, runtime_.log};
+}
+#endif
 
 void SqlLayer::OpenLive() {
 #if KDB_LIVE

@@ -18,6 +18,7 @@
 #include "query/analytics.h"
 #endif
 #if KDB_LIVE
+#include "assembly/live_directory.h"
 #include "live/hub.h"
 #endif
 
@@ -44,6 +45,7 @@ class SqlLayer {
   std::unique_ptr<cold::FlushJobs> flush_jobs;  // null: nothing writes segments
 #if KDB_LIVE
   std::unique_ptr<live::Hub> hub;
+  [[nodiscard]] LiveDirectory live_directory() const;
 #endif
   std::unique_ptr<system::SystemTables> system_tables;
   engine::StatementMetrics metrics;

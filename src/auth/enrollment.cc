@@ -1,11 +1,25 @@
 #include "auth/enrollment.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "auth/password.h"
+#include "base/ascii.h"
 #include "catalog/table.h"
 
 namespace kalamdb::auth {
+
+std::string_view BadChoiceReason(std::string_view user) {
+  const auto plain = [](char c) {
+    return IsDigit(c) || (c >= 'a' && c <= 'z') ||
+           std::string_view("._-+@").find(c) != std::string_view::npos;
+  };
+  if (!std::all_of(user.begin(), user.end(), plain)) {
+    return "Choose a name of small letters a to z, digits, and . _ - + @";
+  }
+  return IsOperatorsName(user) ? "This name is reserved" : "";
+}
 
 Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role, int cost) const {
   User user;
@@ -21,6 +35,28 @@ catalog::MetaChange Enrollment::Audited(std::string action, const Applicant& app
   audit_->AddTo(&change,
                 AccountAuditEntry(std::move(action), applicant.user, applicant.user, applicant.ip));
   return change;
+}
+
+Result<IssuedTicket> Enrollment::IssueTicket(TicketPurpose purpose, const std::string& user,
+                                             const Identity& actor, int64_t now_seconds) const {
+  constexpr int64_t kInvitationSeconds = 7 * 86400, kResetSeconds = 3600;
+  if (!IsTrusted(actor.role))
+    return PermissionDenied("Tickets need the role service, dba or system");
+  const bool reset = purpose == TicketPurpose::kReset;
+  Ticket ticket{user, 0, {}};
+  if (reset) {
+    KDB_ASSIGN_OR_RETURN(const UserPtr account, users_->Find(user));
+    if (account == nullptr || account->deleted())
+      return NotFound(fmt::format("User '{}' not found", user));
+    // The ticket gives control of the account.
+    if (account->role >= actor.role) return PermissionDenied("Only for accounts of a lower role");
+    if (account->auth_type != AuthType::kPassword)
+      return PermissionDenied("The account does not log in with a password");
+    ticket.generation = account->generation;
+    ticket.role = RoleName(account->role);
+  }
+  const int64_t expires = now_seconds + (reset ? kResetSeconds : kInvitationSeconds);
+  return IssuedTicket{authenticator_->IssueTicket(purpose, ticket, actor, expires), expires};
 }
 
 bool Enrollment::Invites(std::string_view ticket, std::string_view user) const {

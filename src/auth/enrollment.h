@@ -19,6 +19,15 @@ struct Applicant {
   std::string network;  // becomes a known one of the account (Authenticator::NoteNetwork)
 };
 
+struct IssuedTicket {
+  std::string text;
+  int64_t expires_seconds = 0;  // Unix time
+};
+
+// Why this name cannot be chosen without an invitation, given that other users see and trust it.
+// Empty: anybody may choose it.
+std::string_view BadChoiceReason(std::string_view user);
+
 // Each change is one commit together with its audit entry, and returns the account as committed.
 // The caller has checked the form of the name and the strength of the password. The changes hash
 // and wait for the disk: worker threads only.
@@ -39,6 +48,10 @@ class Enrollment {
   // kUnauthorized: the ticket is not valid for `applicant.user` at the commit.
   Result<User> ResetPassword(const Applicant& applicant, std::string_view ticket) const;
 
+  // A ticket for the account `user`, which `actor` delivers. kPermissionDenied: the actor may not have
+  // it. kNotFound: there is no account to reset. Cheap: any thread.
+  Result<IssuedTicket> IssueTicket(TicketPurpose purpose, const std::string& user,
+                                   const Identity& actor, int64_t now_seconds) const;
   // Whether the ticket is valid now, and made out to `user`. Cheap: any thread.
   [[nodiscard]] bool Invites(std::string_view ticket, std::string_view user) const;
 

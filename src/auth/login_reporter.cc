@@ -14,6 +14,15 @@ void LoginReporter::Record(std::string action, std::string_view actor, std::stri
   });
 }
 
+void LoginReporter::Success(const User& user, const std::string& ip) const {
+  if (IsAdmin(user.role)) Record("LOGIN", user.id, user.id, ip);
+}
+
+void LoginReporter::Outcome(const LoginResult& login, const std::string& ip) const {
+  if (login.failure == AuthFailure::kNone) Success(*login.user, ip);
+  if (login.failure == AuthFailure::kInvalid) WrongPassword(login, ip);
+}
+
 void LoginReporter::WrongPassword(const LoginResult& login, const std::string& ip) const {
   if (login.user == nullptr) {
     // The name is not logged, because people type passwords into the field for the name.

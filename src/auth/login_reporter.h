@@ -21,8 +21,12 @@ class LoginReporter {
   // Writes to system.audit_log without waiting.
   void Record(std::string action, std::string_view actor, std::string_view user, std::string ip,
               std::string details = {}) const;
+  // Records that an administrator has logged in. Other accounts do so too often for the audit log.
+  void Success(const User& user, const std::string& ip) const;
   // Call it once for each checked password, so that the cost of a check limits the rate of reports.
   void WrongPassword(const LoginResult& login, const std::string& ip) const;
+  // One of these two, or nothing, for a result of Authenticator::Login.
+  void Outcome(const LoginResult& login, const std::string& ip) const;
 
  private:
   AuditLog* const audit_;

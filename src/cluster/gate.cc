@@ -107,14 +107,13 @@ NodeStatus Gate::status() const {
       std::ranges::count(contacts_.members(), true, &Member::votes) >= options_.voters;
   for (NodeStatus::Other& other : out.members) {
     const Contacts::Contact* const contact = contacts_.Find(other.member.id);
-    const bool heard =
-        other.member.id == options_.id ||
-        (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
+    other.heard = other.member.id == options_.id || (contact != nullptr && contact->heard >= 0 &&
+                                                     now <= contact->heard + kAwayMillis);
     if (contact != nullptr) other.program = contact->traits.program;
     if (other.member.id == options_.id) other.program = options_.program;
     const bool leads = other.member.id == out.leader;
     other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
-    if (!heard) {
+    if (!other.heard) {
       // Followers hear from the leader alone.
       other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
     } else {

@@ -25,14 +25,22 @@ void LeaderWatch::GiveUpAfter(std::chrono::microseconds grace) {
   if (const auto alarm = std::exchange(give_up_, nullptr)) alarm->Set(grace.count());
 }
 
+Status LeaderWatch::MakeAlarm() {
+  if (give_up_ != nullptr) return {};
+  KDB_ASSIGN_OR_RETURN(give_up_, Alarm::Create());
+  return {};
+}
+
+Result<std::shared_ptr<Alarm>> LeaderWatch::GiveUpAlarm() {
+  const std::lock_guard lock(mutex_);
+  KDB_RETURN_IF_ERROR(MakeAlarm());
+  return give_up_;
+}
+
 std::optional<LeaderWatch::Attempt> LeaderWatch::NextAttempt() {
   const std::lock_guard lock(mutex_);
   if (leader_.id == 0 || leader_.id == self_) return {};
-  if (give_up_ == nullptr) {
-    Result<std::unique_ptr<Alarm>> alarm = Alarm::Create();
-    if (!alarm.ok()) return {};  // a connection would get no descriptor either
-    give_up_ = alarm.Take();
-  }
+  if (!MakeAlarm().ok()) return {};  // a connection would get no descriptor either
   return Attempt{
       {self_, leader_.term, next_number_++}, committed_, leader_.id, leader_.address, give_up_};
 }

@@ -45,13 +45,17 @@ class LeaderWatch {
 
   // Nothing: no other node is known to lead.
   std::optional<Attempt> NextAttempt();
+  // Attempt::give_up, for a request to any node. It fails when no descriptor is free.
+  Result<std::shared_ptr<Alarm>> GiveUpAlarm();
   [[nodiscard]] bool LeadsHere(uint64_t term) const;
   // Rises with each change and interruption.
   [[nodiscard]] uint64_t version() const;
   void WaitForChange(uint64_t version, std::chrono::milliseconds most);
 
  private:
-  void GiveUpAfter(std::chrono::microseconds grace);  // the caller holds mutex_
+  // The caller holds mutex_.
+  void GiveUpAfter(std::chrono::microseconds grace);
+  Status MakeAlarm();
 
   const uint64_t self_;
   mutable std::mutex mutex_;

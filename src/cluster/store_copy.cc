@@ -23,6 +23,7 @@
 #include "cluster/file_entry.h"
 #include "cluster/node.h"
 #include "cluster/peer_link.h"
+#include "cluster/question.h"
 #include "storage/data_directory.h"
 
 namespace kalamdb::cluster {
@@ -119,28 +120,8 @@ client::Timeouts CopyTimeouts() {
   return t;
 }
 
-// A node that hangs must not keep the others from being asked.
-client::Timeouts QuestionTimeouts() {
-  client::Timeouts t = CopyTimeouts();
-  t.request = t.receive = milliseconds(2000);
-  return t;
-}
-
 std::string PathFor(const ReplicaState& asker, std::string_view path) {
   return asker.term == 0 ? std::string(path) : WithHistory(path, asker.history);
-}
-
-Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http,
-                            const char* method, std::string path, std::string body) {
-  client::HttpRequest request;
-  request.method = method;
-  request.path = std::move(path);
-  request.bearer = options.key;
-  request.body = std::move(body);
-  KDB_ASSIGN_OR_RETURN(client::HttpResponse response, http->Send(request));
-  if (response.status / 100 == 2) return std::move(response.body);
-  return Status(ErrorCode::kUnavailable, fmt::format("{} answers {} {}", http->endpoint().Url(),
-                                                     response.status, response.body));
 }
 
 // Older servers know only the first form.

@@ -60,7 +60,7 @@ void PostgresConnection::Begin(PostgresSessions* sessions, IoLoop* loop, net::Tr
   c->counted_ = slot.counted;
   if (!c->Open()) return;
   if (crowded || slot.refused ||
-      loop->context()->guard.BanSeconds(peer, IoLoop::NowMillis()) != 0) {
+      loop->context()->clients->addresses.BanSeconds(peer, IoLoop::NowMillis()) != 0) {
     c->Refuse(postgres::kTooManyConnections, "too many connections");
     if (c->FlushAnswers()) c->ChooseWait();
     return;
@@ -420,8 +420,8 @@ Status PostgresConnection::AdmitDelivery(size_t notifications) {
   const size_t price = notifications * listeners / kListenersPerStatement;
   // On credit, because the price of one commit may exceed what the account can ever save up.
   ServerContext& context = *loop_->context();
-  const bool admitted = price == 0 || context.sql_limiter.AllowOnCredit(session_->account().user,
-                                                                        price, IoLoop::NowMillis());
+  const bool admitted = price == 0 || context.clients->statements.AllowOnCredit(
+                                          session_->account().user, price, IoLoop::NowMillis());
   return admitted ? Status() : context.TooManyStatements();
 }
 

@@ -12,6 +12,7 @@ using auth::AuthFailure;
 using postgres::MessageWriter;
 
 constexpr std::string_view kMechanism = "SCRAM-SHA-256";
+constexpr std::string_view kIoError = "58030";
 
 // 'R', with what the client is asked for.
 constexpr int kAskPassword = 3, kAskMechanism = 10, kContinue = 11, kFinal = 12;
@@ -20,6 +21,10 @@ constexpr int kAskPassword = 3, kAskMechanism = 10, kContinue = 11, kFinal = 12;
 bool NamesNoDatabase(const postgres::StartUp& start) {
   const std::string& name = start.database;
   return name.empty() || name == "kalam" || name == "postgres" || name == start.user;
+}
+
+std::string TooManyWrongPasswords(int wait_seconds) {
+  return fmt::format("too many wrong passwords; try again in {} s", wait_seconds);
 }
 
 }  // namespace
@@ -145,18 +150,15 @@ void PostgresConnection::Compare() {
   Login& login = *login_;
   const auth::LoginOutlook ahead = deps.authenticator->LookAhead(login.attempt);
   if (ahead.wait_seconds != 0) {
-    return Refuse(postgres::kInvalidPassword,
-                  fmt::format("too many wrong passwords; try again in {} s", ahead.wait_seconds));
+    return Refuse(postgres::kInvalidPassword, TooManyWrongPasswords(ahead.wait_seconds));
   }
   phase_ = Phase::kChecking;
   DisarmRead();
   const auto compare = [work = login_, &deps, ip = peer_.ToString()] {
     work->result = deps.authenticator->Login(work->attempt);
-    if (work->result.failure == AuthFailure::kInvalid)
-      deps.logins().WrongPassword(work->result, ip);
+    deps.logins().Outcome(work->result, ip);
   };
-  if (!RunOn(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
-             {ahead.share, compare}))
+  if (!RunOn(deps.workers->PasswordsOf(ahead.known), {ahead.share, compare}))
     WaitForTurn(&PostgresConnection::Compare);
 }
 
@@ -168,13 +170,11 @@ void PostgresConnection::FinishLogin() {
     case AuthFailure::kNone:
       return OpenSession(login.get());
     case AuthFailure::kTooMany:
-      return Refuse(
-          postgres::kInvalidPassword,
-          fmt::format("too many wrong passwords; try again in {} s", result.wait_seconds));
+      return Refuse(postgres::kInvalidPassword, TooManyWrongPasswords(result.wait_seconds));
     case AuthFailure::kSetupRequired:
       return Refuse("28000", "this server is not set up: root has no password yet");
     case AuthFailure::kBackend:
-      return Refuse("58030", "accounts cannot be read");
+      return Refuse(kIoError, "accounts cannot be read");
     default:
       return Refuse(
           postgres::kInvalidPassword,
@@ -191,11 +191,12 @@ void PostgresConnection::OpenSession(Login* login) {
   const ServerDeps& deps = context.deps;
   const auth::User& user = *login->result.user;
   access_ = user.oldest_access;
-  if (IsAdmin(user.role)) deps.logins().Record("LOGIN", user.id, user.id, peer_.ToString());
   if (login->scram)
     MessageWriter(&loop_->answers(), 'R').Int32(kFinal).Raw(login->scram->ServerFinalMessage());
   postgres::StartUp& start = login->start;
-  if (const auto ns = deps.catalog->FindNamespace(start.database); ns.ok() && ns->has_value()) {
+  const auto ns = deps.catalog->FindNamespace(start.database);
+  if (!ns.ok()) return Refuse(kIoError, "namespaces cannot be read");
+  if (ns->has_value()) {
     start.settings.emplace(start.settings.begin(), "search_path", start.database);
   } else if (!NamesNoDatabase(start)) {
     return Refuse(postgres::kNoSuchDatabase,

@@ -26,22 +26,16 @@ class LoginRoute final : public AuthRoute {
     auth::LoginAttempt attempt{*user, *password, x->network(), x->local};
     const auth::LoginOutlook ahead = deps.authenticator->LookAhead(attempt);
     if (ahead.wait_seconds != 0) return x->Answer(RateLimited(ahead.wait_seconds));
-    x->AnswerAfterHashing(ahead.known ? &deps.workers->known_passwords : &deps.workers->passwords,
-                          ahead.share,
-                          [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
-                           ip = x->client.ToString()] {
-                            const auth::LoginResult login = deps.authenticator->Login(attempt);
-                            if (login.failure == AuthFailure::kTooMany) {
-                              return RateLimited(login.wait_seconds);
-                            }
-                            if (login.failure == AuthFailure::kInvalid)
-                              deps.logins().WrongPassword(login, ip);
-                            if (login.failure != AuthFailure::kNone)
-                              return AuthError(login.failure);
-                            if (IsAdmin(login.user->role))
-                              deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
-                            return TokensAnswer(*login.user, login.tokens, secure);
-                          });
+    AnswerAfterHashing(x, deps.workers->PasswordsOf(ahead.known), ahead.share,
+                       [this, &deps, attempt = std::move(attempt), secure = SecureCookies(*x),
+                        ip = x->client.ToString()] {
+                         const auth::LoginResult login = deps.authenticator->Login(attempt);
+                         deps.logins().Outcome(login, ip);
+                         if (login.failure == AuthFailure::kTooMany)
+                           return RateLimited(login.wait_seconds);
+                         if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
+                         return TokensAnswer(*login.user, login.tokens, secure);
+                       });
   }
 };
 
@@ -89,7 +83,7 @@ Response LogoutNotStored() { return NotStored("logout"); }
 // Either of two rates is enough, so that neither others at the address nor a thief of a token can
 // prevent a logout. No address begins with "@".
 bool AllowLogout(const Exchange& x, const std::string& user) {
-  return x.context->auth_limiter.Allow("@" + user, IoLoop::NowMillis()) ||
+  return x.context->clients->logins.Allow("@" + user, IoLoop::NowMillis()) ||
          x.context->AllowLogin(x.client);
 }
 

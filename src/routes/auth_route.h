@@ -60,6 +60,16 @@ class AuthRoute : public Route {
   [[nodiscard]] Response RateLimited(int wait_seconds = 1) const {
     return TooManyAttempts(what_, wait_seconds);
   }
+  // Exchange::AnswerFrom for work that hashes a password, which nothing can interrupt. While the leader
+  // of a cluster changes it is refused, because this node hears no other node until all work has ended.
+  static void AnswerAfterHashing(Exchange* x, workers::WorkerPool* pool, std::string share,
+                                 std::function<Response()> make) {
+    x->AnswerFrom(pool, std::move(share), [server = x->context, make = std::move(make)] {
+      return server->has_successor
+                 ? AuthError(503, "NOT_LEADER", "The leader is changing; try again")
+                 : make();
+    });
+  }
 
  private:
   static Response Busy() { return AuthError(503, "internal_error", "The server is busy"); }

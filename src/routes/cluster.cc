@@ -5,6 +5,7 @@
 #include "base/snowflake.h"
 #include "cluster/gate.h"
 #include "cluster/peer_link.h"
+#include "cluster/question.h"
 #include "cluster/store_copy.h"
 #include "routes/routers.h"
 #include "server/reply_channel.h"
@@ -144,14 +145,45 @@ class ReadCopyRoute final : public NodeRoute {
   cluster::CopySource* const source_;
 };
 
+// The leader's questions about this node's subscriptions.
+class LiveQuestionRoute final : public NodeRoute {
+ public:
+  using Answer = std::function<std::string(std::string_view body)>;
+  explicit LiveQuestionRoute(Answer answer) : answer_(std::move(answer)) {}
+  void Handle(Exchange* x) const override {
+    AnswerWithBytes(x, [answer = answer_, body = std::string(x->body)] { return answer(body); });
+  }
+
+ private:
+  const Answer answer_;
+};
+
+// The body is a live ticket of this node. The answer is its token, or empty.
+class RedeemRoute final : public NodeRoute {
+ public:
+  void Handle(Exchange* x) const override {
+    std::string token =
+        x->context->clients->live_tickets.Redeem(std::string(x->body), IoLoop::NowMillis());
+    x->Answer({200, kBytesType, std::move(token), {}});
+  }
+};
+
 }  // namespace
 
-void AddClusterRoutes(Router* router, cluster::CopySource* copy) {
+void AddClusterRoutes(Router* router, const RouteDeps& deps) {
+  cluster::CopySource* const copy = deps.copy;
   router->Add(net::Method::kPost, cluster::kMessagesPath, std::make_unique<MessagesRoute>());
   router->Add(net::Method::kGet, cluster::kLeaderPath, std::make_unique<LeaderRoute>());
   router->Add(net::Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
   router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>(copy));
   router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>(copy));
+  if (!deps.list_live) return;
+  const auto list = [list_live = deps.list_live](std::string_view) { return list_live(); };
+  router->Add(net::Method::kPost, cluster::kListLivePath,
+              std::make_unique<LiveQuestionRoute>(list));
+  router->Add(net::Method::kPost, cluster::kKillLivePath,
+              std::make_unique<LiveQuestionRoute>(deps.kill_live));
+  router->Add(net::Method::kPost, cluster::kRedeemLiveTicketPath, std::make_unique<RedeemRoute>());
 }
 
 }  // namespace kalamdb::server

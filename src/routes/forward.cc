@@ -30,7 +30,7 @@ bool IsDownload(const net::RequestHead& head) {
 
 // Names the account whose share of the memory and the threads a request takes, if its token is
 // good. The leader judges the token again.
-// Returns a refusal only to have the token's issuer asked first (Exchange::foreign_token).
+// Returns a refusal only to have the token's issuer asked first (Exchange::ask_issuer).
 std::optional<Response> Identify(Exchange* x) {
   const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
   if (!token || x->Authenticate(*token) != auth::AuthFailure::kForeign) return std::nullopt;

@@ -1,8 +1,11 @@
 // The ways into live queries: the WebSocket, server-sent events, and tickets for those.
+//
+//   a live ticket  32 hex digits; in a cluster also a dot and the id of the node that has issued it
 
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "base/whole_number.h"
+#include "cluster/question.h"
 #include "routes/auth_answers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
@@ -15,15 +18,42 @@ namespace kalamdb::server {
 
 namespace {
 
-std::string TokenOfEvents(const Exchange& x) {
-  if (x.head.has(net::Header::kAuthorization)) {
-    return std::string(BearerToken(x.head.value(net::Header::kAuthorization)).value_or(""));
+// Only its issuer redeems a ticket, so that it works once in the whole cluster. If that node does not
+// answer, the ticket is refused, and the client gets a new one.
+IssuerAnswer RedeemAt(const ServerDeps& deps, uint64_t node, const std::string& ticket) {
+  if (deps.stopping != nullptr && *deps.stopping) return {};
+  const auto token = cluster::AskMember(deps.cluster, node, cluster::kRedeemLiveTicketPath, ticket);
+  if (!token.ok() || token->empty()) return {"", auth::AuthFailure::kMissing};
+  // A request is restarted once, so the issuer of the token is asked now too.
+  const auth::AuthFailure failure = deps.authenticator->CheckAccessToken(*token).failure;
+  if (failure != auth::AuthFailure::kForeign) return {*token, failure};
+  return {*token, deps.authenticator->CheckForeignToken(*token).failure};
+}
+
+// Empty: it stands for no token, or another node has to be asked first.
+std::string TokenOfTicket(Exchange* x, std::string ticket) {
+  const ServerDeps& deps = x->context->deps;
+  const size_t dot = ticket.find('.');
+  if (deps.cluster != nullptr && dot != std::string::npos) {
+    const uint64_t node = ParseWhole<uint64_t>(ticket.substr(dot + 1)).value_or(0);
+    ticket.resize(dot);
+    if (node != deps.cluster->options().id) {
+      x->ask_issuer = [&deps, node, ticket] { return RedeemAt(deps, node, ticket); };
+      return {};
+    }
   }
-  if (const auto ticket = QueryParameter(x.head.query(), "ticket")) {
-    return x.context->live_tickets.Redeem(*ticket, IoLoop::NowMillis());
+  return x->context->clients->live_tickets.Redeem(ticket, IoLoop::NowMillis());
+}
+
+std::string TokenOfEvents(Exchange* x) {
+  if (x->issuer_answer) return x->issuer_answer->token;  // a ticket is spent by now
+  if (x->head.has(net::Header::kAuthorization)) {
+    return std::string(BearerToken(x->head.value(net::Header::kAuthorization)).value_or(""));
   }
+  if (auto ticket = QueryParameter(x->head.query(), "ticket"))
+    return TokenOfTicket(x, std::move(*ticket));
   // SameSite keeps pages of other sites out.
-  return std::string(FindCookie(x.head.value(net::Header::kCookie), kAccessCookie).value_or(""));
+  return std::string(FindCookie(x->head.value(net::Header::kCookie), kAccessCookie).value_or(""));
 }
 
 // Leaves `out` unset for an empty text. False: the text is no number that `out` can hold.
@@ -88,10 +118,11 @@ class EventsRoute final : public SocketRoute {
           "Expected: ?sql=SELECT..., and perhaps id, namespace, batch_size, last_rows, from, "
           "snapshot=false, replaces=true");
     }
-    // Tickets are good once.
-    if (auto refusal =
-            RequireToken(x, x->issuer_answer ? x->issuer_answer->token : TokenOfEvents(*x)))
-      return refusal;
+    const std::string token = TokenOfEvents(x);
+    if (token.empty() && x->issuer_answer &&
+        x->issuer_answer->failure == auth::AuthFailure::kIssuerGone)
+      return EventStream::TryAgain("The token cannot be checked now");
+    if (auto refusal = RequireToken(x, token)) return refusal;
     if (x->context->AllowStatement(x->identity.user)) return std::nullopt;
     return EventStream::TryAgain(x->context->TooManyStatements().message());
   }
@@ -112,13 +143,15 @@ class LiveTicketRoute final : public Route {
   std::optional<Response> Admit(Exchange* x) const override { return RequireBearer(x); }
   void Handle(Exchange* x) const override {
     const auto token = BearerToken(x->head.value(net::Header::kAuthorization));
-    const std::string ticket =
-        x->context->live_tickets.Issue(x->identity.user, std::string(*token), IoLoop::NowMillis());
+    std::string ticket = x->context->clients->live_tickets.Issue(
+        x->identity.user, std::string(*token), IoLoop::NowMillis());
     if (ticket.empty()) {
       Response busy =
           EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many tickets wait for their use");
       return x->Answer(std::move(busy));
     }
+    if (const cluster::Gate* const gate = x->context->deps.cluster)
+      ticket += fmt::format(".{}", gate->options().id);
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_in":{}}})", ticket,
                                               LiveTickets::kLifeMillis / 1000)));
   }

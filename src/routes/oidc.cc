@@ -71,8 +71,7 @@ class ExchangeRoute : public AuthRoute {
                     const auth::LoginResult login =
                         deps.authenticator->LoginWithForeignToken(*token);
                     if (login.failure != AuthFailure::kNone) return AuthError(login.failure);
-                    if (IsAdmin(login.user->role))
-                      deps.logins().Record("LOGIN", login.user->id, login.user->id, ip);
+                    deps.logins().Success(*login.user, ip);
                     return TokensAnswer(*login.user, login.tokens, secure);
                   });
   }

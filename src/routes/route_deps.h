@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 namespace kalamdb {
 class PrometheusText;
@@ -41,6 +42,10 @@ struct RouteDeps {
   const engine::FileService* files = nullptr;  // null: there are none
   topics::Broker* topics = nullptr;
   cluster::CopySource* copy = nullptr;  // for nodes that join; null: this server is alone
+  // What this node answers when the leader asks for its subscriptions, or ends one. They run on a
+  // worker. Empty: this build has no live queries.
+  std::function<std::string()> list_live;
+  std::function<std::string(std::string_view live_id)> kill_live;
 };
 
 }  // namespace kalamdb::server

@@ -4,7 +4,7 @@ namespace kalamdb::server {
 
 std::unique_ptr<Router> MakeNodeRouter(const RouteDeps& deps, Forwarder* forwarder) {
   auto router = std::make_unique<Router>();
-  AddClusterRoutes(router.get(), deps.copy);
+  AddClusterRoutes(router.get(), deps);
   AddHealthRoutes(router.get(), deps.health);
   AddLiveRoutes(router.get());  // they read this node's own copy
   AddWebRoutes(router.get());

@@ -34,7 +34,7 @@ void AddExportRoute(Router* router, const engine::FileService* files);
 void AddMetricsRoutes(Router* router, const ReportDeps& deps);
 void AddTopicRoutes(Router* router, topics::Broker* broker);
 void AddFileRoutes(Router* router, const engine::FileService* files);
-void AddClusterRoutes(Router* router, cluster::CopySource* copy);
+void AddClusterRoutes(Router* router, const RouteDeps& deps);
 void AddForwardRoutes(Router* router, Forwarder* forwarder);
 
 }  // namespace kalamdb::server

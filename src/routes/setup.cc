@@ -79,8 +79,8 @@ class SetupRoute final : public AuthRoute {
     }
     request.ip = x->client.ToString();
     const ServerDeps& deps = x->context->deps;
-    x->AnswerAfterHashing(&deps.workers->passwords, x->network(),
-                          [&deps, request = std::move(request)] { return SetUp(deps, request); });
+    AnswerAfterHashing(x, &deps.workers->passwords, x->network(),
+                       [&deps, request = std::move(request)] { return SetUp(deps, request); });
   }
 };
 

@@ -1,11 +1,7 @@
 // Accounts that people make for themselves, and tickets for those who were invited or have lost
 // their password.
-#include <algorithm>
-#include <iterator>
-
 #include "auth/login_reporter.h"
 #include "auth/password.h"
-#include "base/ascii.h"
 #include "routes/auth_route.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
@@ -15,25 +11,9 @@ namespace kalamdb::server {
 
 namespace {
 
-using auth::Ticket;
 using auth::TicketPurpose;
 
-constexpr int64_t kInvitationSeconds = 7 * 86400;
-constexpr int64_t kResetSeconds = 3600;
 constexpr size_t kMaxTicketBytes = 4096;
-
-// Why this name cannot be chosen without an invitation, given that other users see and trust it.
-// Empty: anybody may choose it.
-std::string_view BadChoiceReason(std::string_view user) {
-  const auto plain = [](char c) {
-    return IsDigit(c) || (c >= 'a' && c <= 'z') ||
-           std::string_view("._-+@").find(c) != std::string_view::npos;
-  };
-  if (!std::all_of(user.begin(), user.end(), plain)) {
-    return "Choose a name of small letters a to z, digits, and . _ - + @";
-  }
-  return auth::IsOperatorsName(user) ? "This name is reserved" : "";
-}
 
 Response NotInvited() {
   return AuthError(403, "forbidden", "Sign-up needs an invitation of this name");
@@ -79,7 +59,7 @@ class SignupRoute final : public AuthRoute {
     const std::string* const ticket = fields->Find("ticket");
     const bool by_invitation = allowed == "invite" || (ticket != nullptr && !ticket->empty());
     if (!by_invitation) {
-      if (const std::string_view why = BadChoiceReason(account.user); !why.empty()) {
+      if (const std::string_view why = auth::BadChoiceReason(account.user); !why.empty()) {
         return x->Answer(AuthError(400, "invalid_user", why));
       }
     }
@@ -93,17 +73,17 @@ class SignupRoute final : public AuthRoute {
       }
       invitation = *ticket;
     }
-    if (!x->context->signup_limiter.Allow(x->network(), IoLoop::NowMillis())) {
+    if (!x->context->clients->signups.Allow(x->network(), IoLoop::NowMillis())) {
       return x->Answer(AuthError(
           429, "rate_limited",
           "Too many new accounts from your address (rate_limit.max_signups_per_ip_per_hour)"));
     }
     account.ip = x->client.ToString();
     account.network = x->network();
-    x->AnswerAfterHashing(&deps.workers->passwords, x->network(),
-                          [&deps, account, invitation, secure = SecureCookies(*x)] {
-                            return SignUp(deps, account, invitation, secure);
-                          });
+    AnswerAfterHashing(x, &deps.workers->passwords, x->network(),
+                       [&deps, account, invitation, secure = SecureCookies(*x)] {
+                         return SignUp(deps, account, invitation, secure);
+                       });
   }
 };
 
@@ -122,37 +102,24 @@ class TicketRoute final : public AuthRoute {
     if (!reset && (purpose == nullptr || *purpose != "signup")) {
       return x->Answer(Response::Text(400, "`for` must be signup or reset"));
     }
-    const auth::Identity& actor = x->identity;
-    if (!IsTrusted(actor.role)) {
-      return x->Answer(AuthError(403, "forbidden", "Tickets need the role service, dba or system"));
-    }
     const ServerDeps& deps = x->context->deps;
-    Ticket ticket{*user, 0, {}};
-    if (reset) {
-      const Result<auth::UserPtr> found = deps.users->Find(*user);
-      if (!found.ok()) return x->Answer(AuthError(auth::AuthFailure::kBackend));
-      if (*found == nullptr || (*found)->deleted()) {
-        return x->Answer(AuthError(404, "not_found", fmt::format("User '{}' not found", *user)));
-      }
-      // The ticket gives control of the account.
-      if ((*found)->role >= actor.role) {
-        return x->Answer(AuthError(403, "forbidden", "Only for accounts of a lower role"));
-      }
-      if ((*found)->auth_type != auth::AuthType::kPassword) {
-        return x->Answer(
-            AuthError(403, "forbidden", "The account does not log in with a password"));
-      }
-      ticket.generation = (*found)->generation;
-      ticket.role = RoleName((*found)->role);
-    }
-    const int64_t expires =
-        deps.clock->WallMillis() / 1000 + (reset ? kResetSeconds : kInvitationSeconds);
-    const std::string token = deps.authenticator->IssueTicket(
-        reset ? TicketPurpose::kReset : TicketPurpose::kSignup, ticket, actor, expires);
-    deps.logins().Record(reset ? "RESET_TICKET" : "INVITATION", actor.user, *user,
+    const Result<auth::IssuedTicket> ticket =
+        EnrollmentOf(deps).IssueTicket(reset ? TicketPurpose::kReset : TicketPurpose::kSignup,
+                                       *user, x->identity, deps.clock->WallMillis() / 1000);
+    if (!ticket.ok()) return x->Answer(Refusal(ticket.status()));
+    deps.logins().Record(reset ? "RESET_TICKET" : "INVITATION", x->identity.user, *user,
                          x->client.ToString());
-    x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_at":"{}"}})", token,
-                                              Rfc3339(expires * 1000))));
+    x->Answer(
+        Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_at":"{}"}})", ticket->text,
+                                        Rfc3339(ticket->expires_seconds * 1000))));
+  }
+
+ private:
+  static Response Refusal(const Status& status) {
+    if (status.code() == ErrorCode::kNotFound) return AuthError(404, "not_found", status.message());
+    if (status.code() == ErrorCode::kPermissionDenied)
+      return AuthError(403, "forbidden", status.message());
+    return AuthError(auth::AuthFailure::kBackend);
   }
 };
 
@@ -175,13 +142,13 @@ class ResetRoute final : public AuthRoute {
                                   .password = password.Take(),
                                   .ip = x->client.ToString(),
                                   .network = std::string(x->network())};
-    x->AnswerAfterHashing(
-        &deps.workers->passwords, x->network(),
-        [&deps, account, token = *token, secure = SecureCookies(*x)] {
-          const Result<auth::User> user = EnrollmentOf(deps).ResetPassword(account, token);
-          if (user.code() == ErrorCode::kUnauthorized) return Spent();
-          return user.ok() ? LoggedIn(deps, *user, secure) : NotStored("password");
-        });
+    AnswerAfterHashing(x, &deps.workers->passwords, x->network(),
+                       [&deps, account, token = *token, secure = SecureCookies(*x)] {
+                         const Result<auth::User> user =
+                             EnrollmentOf(deps).ResetPassword(account, token);
+                         if (user.code() == ErrorCode::kUnauthorized) return Spent();
+                         return user.ok() ? LoggedIn(deps, *user, secure) : NotStored("password");
+                       });
   }
 
  private:

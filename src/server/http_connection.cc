@@ -222,7 +222,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   const bool whole = !head.chunked && head.content_length <= rest.size();
   const size_t used = whole ? head_size + head.content_length : in.size();
   auto refuse = [&](Response response) {
-    if (!exchange.foreign_token.empty()) {
+    if (exchange.ask_issuer) {
       AskIssuer(exchange);
       return size_t{0};
     }
@@ -244,7 +244,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   }
   std::optional<Response> over_limit = anew ? std::nullopt : Protect(exchange);
   // This goes before all other refusals, which invite the client to send the request once more.
-  if (!handled_before_ && context.nonces.Has(exchange)) return refuse(RefuseRepeat(exchange));
+  if (!handled_before_ && context.clients->nonces.Has(exchange))
+    return refuse(RefuseRepeat(exchange));
   if (over_limit) return refuse(std::move(*over_limit));
   AnswerAsLeader(&exchange);
   const Route* const route = exchange.route;
@@ -278,15 +279,12 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
   const ServerDeps& deps = loop_->context()->deps;
   const std::shared_ptr<ReplyChannel> channel = Defer();
   asks_issuer_ = true;
-  const auto answer = std::make_shared<IssuerAnswer>();
-  answer->token = exchange.foreign_token;
-  const bool taken = deps.workers->identities.TryRun(
-      exchange.network(), [channel, answer, authenticator = deps.authenticator] {
+  const bool taken =
+      deps.workers->identities.TryRun(exchange.network(), [channel, ask = exchange.ask_issuer] {
         const ChannelReply guard(channel);  // answers should this end with an exception
-        answer->failure = authenticator->CheckForeignToken(answer->token).failure;
-        channel->BeginAgain({{}, answer});
+        channel->BeginAgain({{}, std::make_shared<IssuerAnswer>(ask())});
       });
-  if (!taken) channel->BeginAgain({{}, answer});
+  if (!taken) channel->BeginAgain({{}, std::make_shared<IssuerAnswer>()});
 }
 
 net::Transport HttpConnection::HandOver() {

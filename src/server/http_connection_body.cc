@@ -102,7 +102,7 @@ void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
   const Route* const route = exchange->route;
   account_ = exchange->identity.user;
   // Not earlier: a request whose body breaks off may be repeated.
-  const bool is_new = exchange->context->nonces.Add(*exchange);
+  const bool is_new = exchange->context->clients->nonces.Add(*exchange);
   if (!std::exchange(handled_before_, false) && !is_new) return OnAnswer(RefuseRepeat(*exchange));
   // An upload is not refused here, because it has been stored already.
   if (exchange->context->unread_answers.HoldsTooMuch(account_, exchange->identity.role) &&

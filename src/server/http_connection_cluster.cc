@@ -27,6 +27,7 @@ void HttpConnection::Park() {
   parked.ending = ending_;
   parked.account = std::move(account_);
   parked.from_node = from_node_;
+  parked.handled_before = handled_before_;
   if (pending_ && pending_->reading_body()) {
     parked.input = std::move(pending_->head_bytes);
     if (pending_->chunked) {
@@ -49,6 +50,7 @@ void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
     c->ending_ = parked.ending;
     c->account_ = std::move(parked.account);
     c->from_node_ = parked.from_node;
+    c->handled_before_ = parked.handled_before;
     std::string_view input = parked.input;
     if (parked.chunked && !parked.ending) {
       const size_t head = net::FindHeadEnd(input, 0);

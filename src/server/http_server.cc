@@ -295,9 +295,7 @@ ServerStats HttpServer::stats() const {
 
 void HttpServer::ReleaseMemory() {
   const int64_t now = IoLoop::NowMillis();
-  impl_->context.sql_limiter.Trim(now);
-  impl_->context.auth_limiter.Trim(now);
-  impl_->context.guard.Trim(now);
+  impl_->context.clients->Trim(now);
   // The last owner breaks the promise, which ends the wait.
   auto released = std::make_shared<std::promise<void>>();
   const std::future<void> all_released = released->get_future();

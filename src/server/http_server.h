@@ -29,6 +29,7 @@
 
 namespace kalamdb::server {
 
+struct ClientState;
 class Telemetry;
 class Router;
 
@@ -48,6 +49,7 @@ struct ServerDeps {
   engine::SqlService* sql = nullptr;
   live::SessionFactory* sessions = nullptr;
   std::shared_ptr<SessionPort> postgres;  // serves postgres.port; null: that port is not opened
+  std::shared_ptr<ClientState> clients;   // null: a new one
   // In a cluster; null: this server is alone.
   cluster::Gate* cluster = nullptr;
   bool follows = false;                          // another node decides

@@ -98,11 +98,11 @@ std::optional<Response> Protect(const Exchange& x) {
   }
   // A node has counted the requests that it forwards.
   if (client.loopback() || TicketOf(*context, head)) return std::nullopt;
-  switch (context->guard.OnRequest(client, IoLoop::NowMillis())) {
+  switch (context->clients->addresses.OnRequest(client, IoLoop::NowMillis())) {
     case AddressGuard::Verdict::kAllowed:
       return std::nullopt;
     case AddressGuard::Verdict::kBanned:
-      return AddressBanned(context->guard.BanSeconds(client, IoLoop::NowMillis()));
+      return AddressBanned(context->clients->addresses.BanSeconds(client, IoLoop::NowMillis()));
     case AddressGuard::Verdict::kTooManyRequests:
       return TooManyRequests();
   }

@@ -34,9 +34,10 @@ struct Response {
   static Response Empty(int status) { return {status, {}, {}, {}}; }
 };
 
-// What became of a token whose issuer had to be asked.
+// What became of a token or a live ticket whose issuer had to be asked. The default: no worker was
+// free to ask.
 struct IssuerAnswer {
-  std::string token;
+  std::string token;  // empty: the ticket stands for none
   auth::AuthFailure failure = auth::AuthFailure::kIssuerGone;
 };
 

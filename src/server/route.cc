@@ -24,7 +24,9 @@ auth::AuthFailure Exchange::Authenticate(std::string_view token) {
   }
   if (check.failure != AuthFailure::kForeign) return check.failure;
   if (issuer_answer == nullptr) {
-    foreign_token = token;
+    ask_issuer = [authenticator = context->deps.authenticator, token = std::string(token)] {
+      return IssuerAnswer{token, authenticator->CheckForeignToken(token).failure};
+    };
     return AuthFailure::kForeign;
   }
   // Without a failure, the issuer accepted the token, and the cache has dropped it since.
@@ -66,15 +68,6 @@ void Exchange::AnswerFrom(workers::WorkerPool* pool, std::string account,
                           std::function<Response()> make) {
   DeferTo(pool, {std::move(account),
                  [make = std::move(make)](const auto& channel) { channel->Complete(make()); }});
-}
-
-void Exchange::AnswerAfterHashing(workers::WorkerPool* pool, std::string account,
-                                  std::function<Response()> make) {
-  Response refusal = EnvelopeError(*this, 503, "NOT_LEADER", "The leader is changing; try again");
-  AnswerFrom(
-      pool, std::move(account),
-      [server = context, refusal = std::make_shared<Response>(std::move(refusal)),
-       make = std::move(make)] { return server->has_successor ? std::move(*refusal) : make(); });
 }
 
 std::string DescribeBodyFault(BodyFault fault, size_t limit) {

@@ -46,9 +46,9 @@ struct Exchange {
   MemoryShare memory;          // what the request holds; moves on with Defer
   // Instead of `body`: it went here while it arrived (Route::OpenStream).
   std::shared_ptr<BodyStream> stream;
-  // A token whose issuer has to be asked first, on a worker. The request is then restarted with the
-  // issuer's answer.
-  std::string foreign_token;
+  // Set with a refusal by Route::Admit: the issuer of the request's token or live ticket has to be
+  // asked first. It runs on a worker, and the request is then restarted with its answer.
+  std::function<IssuerAnswer()> ask_issuer;
   std::shared_ptr<const IssuerAnswer> issuer_answer;
 
   // All addresses of one network count as one client.
@@ -58,7 +58,7 @@ struct Exchange {
   [[nodiscard]] bool encrypted() const;
   [[nodiscard]] double took_millis() const;
   // Checks an access token, and sets `identity` if it is good. Call it only from Route::Admit, and
-  // refuse the request if it fails: see foreign_token.
+  // refuse the request if it fails: see ask_issuer.
   [[nodiscard]] auth::AuthFailure Authenticate(std::string_view token);
   // The answer may take hours, so a hand-over of the cluster's lead does not wait for it.
   void ExpectLongAnswer();
@@ -72,10 +72,6 @@ struct Exchange {
   void DeferTo(workers::WorkerPool* pool, Work work);
   // The same for an answer in one piece.
   void AnswerFrom(workers::WorkerPool* pool, std::string account, std::function<Response()> make);
-  // The same for work that hashes a password, which nothing can interrupt. While the leader of a
-  // cluster changes it is refused, because this node hears no other node until all work has ended.
-  void AnswerAfterHashing(workers::WorkerPool* pool, std::string account,
-                          std::function<Response()> make);
 };
 
 enum class BodyFault : uint8_t {

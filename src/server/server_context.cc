@@ -23,10 +23,7 @@ ServerContext::ServerContext(const ServerDeps& d)
           std::min<size_t>(config.performance.max_connections,
                            max_sockets - std::min(max_sockets / 2, kSocketsForRequests))),
       cors(config.security.cors),
-      sql_limiter(config.rate_limit.max_queries_per_sec),
-      auth_limiter(config.rate_limit.max_auth_requests_per_ip_per_sec),
-      signup_limiter(config.rate_limit.max_signups_per_ip_per_hour, std::chrono::hours(1)),
-      guard(config.rate_limit),
+      clients(d.clients != nullptr ? d.clients : std::make_shared<ClientState>(config.rate_limit)),
       connections_per_address(config.rate_limit, max_sockets / 4),
       request_memory(
           d.request_memory != nullptr

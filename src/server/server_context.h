@@ -9,13 +9,12 @@
 #include "base/memory_share.h"
 #include "net/client_address.h"
 #include "net/tls.h"
+#include "server/client_state.h"
 #include "server/cors.h"
 #include "server/http_server.h"
 #include "server/io_loop.h"
-#include "server/live_tickets.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
-#include "server/seen_nonces.h"
 #include "server/unread_answers.h"
 #include "storage/data_directory.h"
 
@@ -29,12 +28,12 @@ struct ServerContext {
 
   // Takes a statement from the account's rate, over every protocol. False: see TooManyStatements.
   [[nodiscard]] bool AllowStatement(const std::string& user) {
-    return sql_limiter.Allow(user, IoLoop::NowMillis());
+    return clients->statements.Allow(user, IoLoop::NowMillis());
   }
   [[nodiscard]] Status TooManyStatements() const;
   // Takes an attempt to log in from the rate of the client's network; loopback is not exempt.
   [[nodiscard]] bool AllowLogin(const IpAddress& client) {
-    return auth_limiter.Allow(client.Network().ToString(), IoLoop::NowMillis());
+    return clients->logins.Allow(client.Network().ToString(), IoLoop::NowMillis());
   }
   // Whether the memory budget leaves no room for further connections that stay.
   [[nodiscard]] bool MemoryIsShort() const {
@@ -47,14 +46,8 @@ struct ServerContext {
   const size_t max_websockets;  // of them; sessions of PostgreSQL's wire count too
   net::ProxyRules proxies;
   const Cors cors;
-  KeyedLimiter sql_limiter;   // by user
-  KeyedLimiter auth_limiter;  // by client address
-  // New accounts per hour, by client address.
-  KeyedLimiter signup_limiter;
-  AddressGuard guard;
+  const std::shared_ptr<ClientState> clients;
   ConnectionCounts connections_per_address;
-  LiveTickets live_tickets;
-  SeenNonces nonces;
   RequestMemory request_memory;
   UnreadAnswers unread_answers{config.performance.max_request_memory_bytes,
                                config.websocket.max_unsent_bytes};

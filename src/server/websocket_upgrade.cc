@@ -27,19 +27,19 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
   const bool guarded = config.rate_limit.enable_connection_protection && !client.loopback();
   bool counted = false;
   auto refuse = [&](Response response) {
-    if (counted) context->guard.CloseSocket(client);
+    if (counted) context->clients->addresses.CloseSocket(client);
     return std::optional<Response>(std::move(response));
   };
   if (guarded) {
-    if (const int64_t ban = context->guard.BanSeconds(client, now); ban != 0) {
+    if (const int64_t ban = context->clients->addresses.BanSeconds(client, now); ban != 0) {
       return refuse(AddressBanned(ban));
     }
     uint32_t current = 0;
-    if (!context->guard.OpenSocket(client, &current)) {
+    if (!context->clients->addresses.OpenSocket(client, &current)) {
       return refuse(TooManyConnections(current, config.rate_limit.max_connections_per_ip));
     }
     counted = true;
-    if (context->guard.OnRequest(client, now) != AddressGuard::Verdict::kAllowed) {
+    if (context->clients->addresses.OnRequest(client, now) != AddressGuard::Verdict::kAllowed) {
       return refuse(TooManyRequests());
     }
   }
@@ -75,7 +75,7 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
 void ReleaseLiveSlot(ServerContext* context, const IpAddress& client) {
   context->websockets.fetch_sub(1);
   if (context->config.rate_limit.enable_connection_protection && !client.loopback()) {
-    context->guard.CloseSocket(client);
+    context->clients->addresses.CloseSocket(client);
   }
 }
 

@@ -33,7 +33,7 @@ Status FillLive(const ScanContext& context, RowWriter& rows) {
         .Millis(row.created_millis)
         .Millis(row.last_update_millis)
         .Number(row.changes)
-        .Number(context.sources.node_id)
+        .Number(row.node_id)
         .Millis(row.last_ping_millis)
         .Emit();
   });

@@ -43,8 +43,9 @@ struct LiveRow {
   std::string status = "active";
   int64_t created_millis = 0, last_update_millis = 0, last_ping_millis = 0;
   int64_t changes = 0;  // notifications sent
+  int64_t node_id = 0;
 };
-// Calls `visit` for each subscription of this node until it returns false. On worker threads.
+// Calls `visit` for each subscription of all nodes until it returns false. On worker threads.
 using LiveView = std::function<Status(const std::function<bool(const LiveRow&)>& visit)>;
 
 // One open transaction, as system.transactions shows it.

@@ -21,6 +21,8 @@ struct Workers {
   [[nodiscard]] std::vector<RunningJob> Unfinished() const;
   // Of all pools, idle ones included.
   [[nodiscard]] int threads();
+  // `known`: the account has logged in from the client's network before.
+  WorkerPool* PasswordsOf(bool known) { return known ? &known_passwords : &passwords; }
   WorkerPool* DownloadsOf(Role role) { return IsTrusted(role) ? &trusted_downloads : &downloads; }
 
   // Held while a long text is parsed: its tree takes over a hundred times as much memory.

@@ -176,8 +176,9 @@ class TestLeaders(ClusterTest):
             connection.request("POST", "/v1/api/auth/login", json.dumps({"user": "root", "password": PASSWORD}), {"Content-Type": "application/json"})
         statuses.append(connections[0].getresponse().status)
         self.at(leader).sql("CLUSTER TRANSFER-LEADER %d" % self.cluster.number(next(node for node in nodes if node is not leader)))
-        statuses += [connection.getresponse().status for connection in connections[1:]]
-        self.assertEqual(set(statuses), {200, 503})
+        answers = [connection.getresponse() for connection in connections[1:]]
+        self.assertEqual(set(statuses + [answer.status for answer in answers]), {200, 503})
+        self.assertEqual({json.load(answer)["error"] for answer in answers if answer.status == 503}, {"NOT_LEADER"})
 
     def test_half_a_request_goes_on_under_the_next_leader(self):
         nodes = self.serve()

@@ -46,3 +46,10 @@ class TestClusterNonces(unittest.TestCase):
         while hand_over.is_alive():
             post(connection, "wrong", "")
         self.assertEqual(post(connection, self.root.token, "first"), 500)
+
+    def test_a_node_remembers_nonces_when_its_role_changes(self):
+        connections = [node.connect() for node in (self.leader, self.follower)]
+        self.assertEqual([post(c, self.root.token, "before-%d" % i) for i, c in enumerate(connections)], [200, 200])
+        self.cluster.hand_to(self.follower)
+        self.assertEqual([post(c, self.root.token, "before-%d" % i) for i, c in enumerate(connections)], [500, 500])
+        self.assertEqual(self.root.value("SELECT n FROM t"), 2)
