@@ -206,7 +206,8 @@ class Alteration {
   // Checks and policies, also those of other tables, must still work with the table's new name and
   // columns.
   Status CheckRulesCompile(const catalog::TableInfo& wanted) {
-    KDB_RETURN_IF_ERROR(CheckLookUpsHold(deps_, scope_.role, *table_, &wanted));
+    KDB_RETURN_IF_ERROR(
+        CheckLookUpsHold(deps_, scope_.role, {{table_->id, {table_.get(), &wanted}}}));
     const auto rules = query::RowRules::Compile(deps_.sources, wanted, nullptr);
     if (rules.ok()) return {};
     return InvalidOperation(fmt::format("A constraint or policy of {} does not allow that: {}",

@@ -27,10 +27,10 @@ Status AppendTo(Dependents* all, Result<Dependents> more) {
   return more.status();
 }
 
-// Visits the tables with `is_reader` whose policies read a table with `is_read`, until an error.
-Status ForEachLookingInto(
-    const Deps& deps, const OutlinePredicate& is_reader, const OutlinePredicate& is_read,
-    const std::function<Status(const Dependent&, const query::RowRules&)>& visit) {
+// Visits each look-up of the policies of a table with `is_reader` into one with `is_read`, until an error.
+using LookUpVisitor = std::function<Status(Dependent policy, const query::RowRules&, TableId read)>;
+Status ForEachLookingInto(const Deps& deps, const OutlinePredicate& is_reader,
+                          const OutlinePredicate& is_read, const LookUpVisitor& visit) {
   const auto may_look = [&](const TableOutline& t) { return !t.policies.empty() && is_reader(t); };
   return deps.sources.catalog->ForEachTable(
       "", may_look, [&](const TableInfo& table) -> Result<bool> {
@@ -41,8 +41,8 @@ Status ForEachLookingInto(
         for (const query::LookedUpTable& other : (*rules)->looked_up()) {
           if (!is_read(*other.table)) continue;
           KDB_RETURN_IF_ERROR(
-              visit({Dependent::Kind::kPolicy, table.id, "", other.table->qualified()}, **rules));
-          break;
+              visit({Dependent::Kind::kPolicy, table.id, "", other.table->qualified()}, **rules,
+                    other.table->id));
         }
         return true;
       });
@@ -51,7 +51,7 @@ Status ForEachLookingInto(
 // Adds the policies of the other tables that look into those with `goes`.
 Status AddPolicies(const Deps& deps, const OutlinePredicate& goes, Dependents* all) {
   return ForEachLookingInto(deps, std::not_fn(goes), goes,
-                            [all](const Dependent& policy, const query::RowRules&) {
+                            [all](const Dependent& policy, const query::RowRules&, TableId) {
                               all->push_back(policy);
                               return Status();
                             });
@@ -288,30 +288,34 @@ Status StillNeeded(const Deps& deps, Role caller, const Dependent& dependent) {
       Reason::kDependentObjects);
 }
 
-Status CheckLookUpsHold(const Deps& deps, Role caller, const TableInfo& table,
-                        const TableInfo* wanted, const std::function<bool(TableId)>& is_gone) {
+Status CheckLookUpsHold(const Deps& deps, Role caller, std::map<TableId, TableChange> changes) {
+  const auto keeps_name = [](const TableChange& c) {
+    return c.after != nullptr && c.after->name == c.before->name;
+  };
   const auto same_column = [](const Column& a, const Column& b) {
     return a.id == b.id && a.name == b.name && a.type == b.type;
   };
-  const bool keeps_name = wanted != nullptr && wanted->name == table.name;
-  if (table.kind != TableKind::kShared ||
-      (keeps_name &&
-       std::ranges::equal(table.schema->columns(), wanted->schema->columns(), same_column))) {
-    return {};
-  }
-  const auto is_it = [&](const TableOutline& t) { return t.id == table.id; };
+  // Only SHARED tables have policies, or are looked into.
+  std::erase_if(changes, [&](const auto& entry) {
+    const TableChange& c = entry.second;
+    return c.before->kind != TableKind::kShared ||
+           (keeps_name(c) && std::ranges::equal(c.before->schema->columns(),
+                                                c.after->schema->columns(), same_column));
+  });
+  if (changes.empty()) return {};
+  const auto is_changed = [&](const TableOutline& t) { return changes.contains(t.id); };
   const auto stays = [&](const TableOutline& t) {
-    return !is_it(t) && !(is_gone && is_gone(t.id));
+    return !is_changed(t) || changes.at(t.id).after != nullptr;
   };
-  return ForEachLookingInto(
-      deps, stays, is_it, [&](Dependent policy, const query::RowRules& rules) {
-        if (keeps_name) {
-          const std::string column = rules.ColumnInTheWay(table.id, *wanted->schema);
-          if (column.empty()) return Status();
-          policy.needed += fmt::format(" and name a column '{}'", column);
-        }
-        return StillNeeded(deps, caller, policy);
-      });
+  const auto check = [&](Dependent policy, const query::RowRules& rules, TableId read) {
+    if (const TableChange& change = changes.at(read); keeps_name(change)) {
+      const std::string column = rules.ColumnInTheWay(read, *change.after->schema);
+      if (column.empty()) return Status();
+      policy.needed += fmt::format(" and name a column '{}'", column);
+    }
+    return StillNeeded(deps, caller, policy);
+  };
+  return ForEachLookingInto(deps, stays, is_changed, check);
 }
 
 }  // namespace kalamdb::ddl

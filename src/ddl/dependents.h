@@ -62,10 +62,12 @@ Status DropOrRefuse(const Deps& deps, const Scope& scope, const Dependents& depe
 // The error of a statement that this dependent prevents. It names no table that `caller` may not read.
 Status StillNeeded(const Deps& deps, Role caller, const Dependent& dependent);
 
-// Whether the policies that look into `table` mean the same when it becomes `wanted`, or is dropped
-// (null). `is_gone`, which may be empty, tells the tables whose policies do not count.
-Status CheckLookUpsHold(const Deps& deps, Role caller, const catalog::TableInfo& table,
-                        const catalog::TableInfo* wanted,
-                        const std::function<bool(TableId)>& is_gone = {});
+struct TableChange {
+  const catalog::TableInfo* before;
+  const catalog::TableInfo* after;  // null: it is dropped
+};
+// Whether the policies that look into these tables mean the same afterwards. Those of the dropped
+// tables do not count. It walks the catalog once.
+Status CheckLookUpsHold(const Deps& deps, Role caller, std::map<TableId, TableChange> changes);
 
 }  // namespace kalamdb::ddl

@@ -209,22 +209,17 @@ Status TransactionTables::Complete(shard::RowCommand* part, const StopToken& sto
 }
 
 Status TransactionTables::CheckPoliciesOfOthers() const {
-  std::map<TableId, const catalog::TableInfo*> outcomes;  // of committed tables; null: dropped
+  std::map<TableId, TableChange> changes;  // of committed tables
   for (const auto& [id, table] : catalog_.tables()) {
-    if (table.committed != nullptr) outcomes.try_emplace(id, table.now.get());
-    if (table.empties != 0 && table.now != nullptr) outcomes[table.empties] = table.now.get();
+    if (table.committed != nullptr) changes[id] = {table.committed.get(), table.now.get()};
   }
-  const auto is_dropped = [&](TableId id) {
-    return outcomes.contains(id) && outcomes[id] == nullptr;
-  };
   for (const auto& [id, table] : catalog_.tables()) {
-    if (table.committed == nullptr) continue;
-    const Status held =
-        CheckLookUpsHold(deps_, caller_, *table.committed, outcomes[id], is_dropped);
-    if (held.code() == ErrorCode::kInvalidOperation) return {ErrorCode::kConflict, held.message()};
-    KDB_RETURN_IF_ERROR(held);
+    const auto emptied = changes.find(table.empties);
+    if (emptied != changes.end() && table.now != nullptr) emptied->second.after = table.now.get();
   }
-  return {};
+  const Status held = CheckLookUpsHold(deps_, caller_, std::move(changes));
+  if (held.code() == ErrorCode::kInvalidOperation) return {ErrorCode::kConflict, held.message()};
+  return held;
 }
 
 Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {

@@ -237,6 +237,17 @@ class TestSight(unittest.TestCase):
         self.assertIn("not empty", self.root.error("DROP NAMESPACE gone").message)
         self.root.sql("DROP NAMESPACE gone CASCADE")
 
+    def test_policies_are_searched_once_when_a_transaction_drops_many_tables(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE NAMESPACE many")
+            for batch in range(120):
+                root.sql(";".join("CREATE TABLE many.t%d_%d (id INT PRIMARY KEY)" % (batch, i) for i in range(25)))
+            root.sql("CREATE VIEW outside AS SELECT id FROM many.t0_0")  # so the DROP takes a transaction
+            before = server.cpu_seconds()
+            root.sql("DROP NAMESPACE many CASCADE")
+            self.assertLess(server.cpu_seconds() - before, 3)  # a search for each table takes some 20 s
+
     def test_nobody_counts_hidden_rows(self):
         for figure in ("logical_rows", "stored_bytes", "memory_bytes"):
             self.assertIsNone(self.bob.dicts("SHOW STATS FOR TABLE r.messages")[0][figure])
