@@ -49,7 +49,7 @@ struct ConsensusOptions {
   uint64_t id = 0;
   std::string address;
   unsigned election_millis = 500;  // a replica waits up to twice as long
-  unsigned heartbeat_millis = 100;
+  unsigned heartbeat_millis = 125;
   unsigned seed = 1;
   // Of the newest entries, which messages take from memory; older ones are read from the log.
   size_t cache_bytes = 4 << 20;

@@ -16,7 +16,7 @@ struct NodeOptions {
   std::string address;  // URL of this node's API, as others reach it
   std::vector<Peer> peers;
   bool allow_http = true;  // of nodes on other machines
-  unsigned election_millis = 500, heartbeat_millis = 100;
+  unsigned election_millis = 500, heartbeat_millis = 125;
   std::string key;      // what nodes show each other
   std::string program;  // the version of this server
   std::string zone;

@@ -248,7 +248,7 @@ struct ClusterSection {
   std::string api_addr;  // URL at which others reach this node
   bool allow_http = false;
   std::vector<Peer> peers;
-  uint32_t heartbeat_interval_ms = 100;
+  uint32_t heartbeat_interval_ms = 125;
   uint32_t voters = 3;
   uint32_t erasure_delay_secs = 600;
   uint32_t catch_up_mb_per_sec = 32;
