@@ -3,8 +3,6 @@
 #if KDB_LIVE
 #include "assembly/live_directory.h"
 
-#include <vector>
-
 #include "base/bytes.h"
 #include "cluster/question.h"
 
@@ -44,34 +42,44 @@ system::LiveRow RowOf(LiveInfo i, int64_t node_id) {
           .node_id = node_id};
 }
 
-// A node that is cut off from the leader ends its live queries, so only these can have some.
-std::vector<uint64_t> OtherNodesInTouch(const cluster::Gate* gate) {
-  std::vector<uint64_t> ids;
+std::vector<int64_t> OtherNodes(const cluster::Gate* gate) {
+  std::vector<int64_t> ids;
   if (gate == nullptr) return ids;
   for (const cluster::NodeStatus::Other& other : gate->status().members) {
-    if (other.heard && other.member.id != gate->options().id) ids.push_back(other.member.id);
+    if (other.member.id != gate->options().id) ids.push_back(static_cast<int64_t>(other.member.id));
   }
   return ids;
 }
 
 }  // namespace
 
+Result<std::vector<LiveInfo>> LiveDirectory::PageOf(int64_t node, const std::string& after) const {
+  if (node == node_id) return hub->List(after);
+  KDB_ASSIGN_OR_RETURN(const std::string bytes,
+                       cluster::AskMember(gate, node, cluster::kListLivePath, after));
+  std::vector<LiveInfo> page;
+  ByteReader in(bytes);
+  while (in.ok() && !in.empty()) page.push_back(ReadLiveInfo(&in));
+  if (in.ok() && (page.empty() || page.back().position() > after)) return page;
+  return Corruption("its answer is damaged");
+}
+
 Status LiveDirectory::ForEach(const std::function<bool(const system::LiveRow&)>& visit) const {
-  for (LiveInfo& info : hub->List()) {
-    if (!visit(RowOf(std::move(info), node_id))) return {};
-  }
-  for (const uint64_t id : OtherNodesInTouch(gate)) {
-    KDB_RETURN_IF_ERROR(stop->Check());
-    const Result<std::string> list = cluster::AskMember(gate, id, cluster::kListLivePath, {});
-    if (!list.ok()) {
-      log->Repeated(LogLevel::kWarn, "cluster", "system.live lacks the rows of node {}: {}", id,
-                    list.status().message());
-      continue;
-    }
-    for (ByteReader in(*list); !in.empty();) {
-      LiveInfo info = ReadLiveInfo(&in);
-      if (!in.ok()) return InternalError(fmt::format("node {} sent a damaged list", id));
-      if (!visit(RowOf(std::move(info), static_cast<int64_t>(id)))) return {};
+  std::vector<int64_t> nodes = OtherNodes(gate);
+  nodes.insert(nodes.begin(), node_id);
+  for (const int64_t node : nodes) {
+    for (std::string after;;) {
+      KDB_RETURN_IF_ERROR(stop->Check());
+      Result<std::vector<LiveInfo>> page = PageOf(node, after);
+      if (!page.ok()) {
+        log->Repeated(LogLevel::kWarn, "cluster", "system.live lacks the rows of node {}: {}", node,
+                      page.status().message());
+      }
+      if (!page.ok() || page->empty()) break;
+      after = page->back().position();
+      for (LiveInfo& info : *page) {
+        if (!visit(RowOf(std::move(info), node))) return {};
+      }
     }
   }
   return {};
@@ -80,7 +88,7 @@ Status LiveDirectory::ForEach(const std::function<bool(const system::LiveRow&)>&
 Status LiveDirectory::Kill(std::string_view live_id) const {
   Status outcome = hub->Kill(live_id);
   if (outcome.code() != ErrorCode::kNotFound) return outcome;
-  for (const uint64_t id : OtherNodesInTouch(gate)) {
+  for (const int64_t id : OtherNodes(gate)) {
     KDB_RETURN_IF_ERROR(stop->Check());
     const auto answer = cluster::AskMember(gate, id, cluster::kKillLivePath, std::string(live_id));
     if (answer.ok() && *answer == kKilled) return {};
@@ -92,9 +100,9 @@ Status LiveDirectory::Kill(std::string_view live_id) const {
   return outcome;
 }
 
-std::string LiveDirectory::AnswerList() const {
+std::string LiveDirectory::AnswerList(std::string_view after) const {
   std::string list;
-  for (const LiveInfo& info : hub->List()) {
+  for (const LiveInfo& info : hub->List(after)) {
     for (const auto text : kLiveTexts) AppendLengthPrefixed(&list, info.*text);
     for (const auto number : kLiveNumbers) AppendVarint(&list, static_cast<uint64_t>(info.*number));
   }

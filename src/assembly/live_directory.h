@@ -1,13 +1,14 @@
 // The subscriptions of all nodes, for system.live and KILL LIVE QUERY. Each node knows only its own,
 // and the leader, which answers all SQL, asks the others.
 //
-//   a list  for each subscription: the seven texts of live::LiveInfo, each behind its length, and its
+//   a page  for each subscription: the seven texts of live::LiveInfo, each behind its length, and its
 //           four numbers; lengths and numbers are varints
 #pragma once
 
 #include <functional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/logging.h"
 #include "base/stop_token.h"
@@ -31,8 +32,12 @@ struct LiveDirectory {
   Status Kill(std::string_view live_id) const;
 
   // The answers of this node to the leader.
-  [[nodiscard]] std::string AnswerList() const;
+  [[nodiscard]] std::string AnswerList(std::string_view after) const;  // see live::Hub::List
   [[nodiscard]] std::string AnswerKill(std::string_view live_id) const;
+
+ private:
+  [[nodiscard]] Result<std::vector<live::LiveInfo>> PageOf(int64_t node,
+                                                           const std::string& after) const;
 };
 
 }  // namespace kalamdb::server

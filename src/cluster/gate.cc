@@ -107,15 +107,17 @@ NodeStatus Gate::status() const {
       std::ranges::count(contacts_.members(), true, &Member::votes) >= options_.voters;
   for (NodeStatus::Other& other : out.members) {
     const Contacts::Contact* const contact = contacts_.Find(other.member.id);
-    other.heard = other.member.id == options_.id || (contact != nullptr && contact->heard >= 0 &&
-                                                     now <= contact->heard + kAwayMillis);
+    const bool heard =
+        other.member.id == options_.id ||
+        (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
     if (contact != nullptr) other.program = contact->traits.program;
     if (other.member.id == options_.id) other.program = options_.program;
     const bool leads = other.member.id == out.leader;
     other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
-    if (!other.heard) {
+    if (!heard) {
       // Followers hear from the leader alone.
-      other.status = out.leader == options_.id || out.leader == 0 || leads ? "offline" : "unknown";
+      other.away = out.leader == options_.id || leads;
+      other.status = other.away || out.leader == 0 ? "offline" : "unknown";
     } else {
       // Only the leader knows how far the others are.
       const bool known = out.leader == options_.id && !leads;

@@ -36,7 +36,7 @@ struct NodeStatus {
     uint64_t applied = 0;  // the leader knows it of all nodes, the others of themselves
     std::string_view role = "leader", status = "active";  // as system.cluster shows them
     std::string program = {};                             // its version; empty: not known
-    bool heard = false;  // it is this node, or this node has had a message from it lately
+    bool away = false;  // this node should hear from it, and has not lately
   };
   std::vector<Other> members;  // includes this node
 };

@@ -21,7 +21,8 @@ client::Timeouts QuestionTimeouts();
 // The body of the answer. kUnavailable also if its status is no success.
 Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http,
                             const char* method, std::string path, std::string body);
-// The same for a POST to a member, over a new connection. It gives up when the leader changes,
+// The same for a POST to a member, over a new connection. It does not try one that is known to be
+// offline. It gives up when the leader changes,
 // because this node may then have to close its server.
 Result<std::string> AskMember(Gate* gate, uint64_t id, std::string_view path, std::string body);
 

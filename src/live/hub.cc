@@ -89,13 +89,37 @@ std::unique_ptr<Session> Hub::NewSession(Loop* loop, Outbox* outbox, SessionRequ
   return std::make_unique<LiveSession>(hub, outbox, std::move(request));
 }
 
-std::vector<LiveInfo> Hub::List() const {
-  std::vector<LiveInfo> out;
-  for (LoopHub* loop : Loops()) {
-    std::lock_guard lock(loop->mutex);
-    for (const LiveSession* session : loop->sessions()) {
-      for (const auto& s : session->subscriptions()) out.push_back(session->Info(*s));
+std::vector<LiveInfo> Hub::List(std::string_view after) const {
+  const auto for_each_later = [&](const auto& visit) {
+    for (LoopHub* loop : Loops()) {
+      const std::lock_guard lock(loop->mutex);
+      for (const LiveSession* session : loop->sessions()) {
+        if (session->subscriptions().empty()) continue;
+        std::string position = LiveInfo::PositionOf(session->user(), session->connection_id());
+        if (position > after) visit(*session, std::move(position));
+      }
     }
+  };
+  std::vector<LiveInfo> out;
+  // All connections of a page may have ended between its two walks.
+  while (out.empty()) {
+    std::map<std::string, size_t> page;  // bytes by position
+    size_t page_bytes = 0;
+    for_each_later([&](const LiveSession& session, std::string position) {
+      if (page_bytes >= kListPageBytes && position > page.rbegin()->first) return;
+      size_t& bytes = page[std::move(position)];
+      for (const auto& s : session.subscriptions()) bytes += sizeof(LiveInfo) + s->sql->size();
+      page_bytes += bytes;
+      while (page_bytes - page.rbegin()->second >= kListPageBytes) {
+        page_bytes -= page.rbegin()->second;
+        page.erase(std::prev(page.end()));
+      }
+    });
+    if (page.empty()) break;
+    for_each_later([&](const LiveSession& session, const std::string& position) {
+      if (!page.contains(position)) return;
+      for (const auto& s : session.subscriptions()) out.push_back(session.Info(*s));
+    });
   }
   std::sort(out.begin(), out.end(), [](const LiveInfo& a, const LiveInfo& b) {
     return std::tie(a.user, a.connection_id, a.subscription_id) <

@@ -55,6 +55,12 @@ struct LiveInfo {
   std::string user, connection_id, subscription_id, ns, table, query, options_json;
   int64_t created_millis = 0, last_update_millis = 0, last_ping_millis = 0;
   int64_t changes = 0;
+
+  // For Hub::List.
+  [[nodiscard]] std::string position() const { return PositionOf(user, connection_id); }
+  static std::string PositionOf(const std::string& user, const std::string& connection_id) {
+    return user + '\0' + connection_id;
+  }
 };
 
 struct HubCounters {
@@ -86,8 +92,11 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
 
   std::unique_ptr<Session> NewSession(Loop* loop, Outbox* outbox, SessionRequest request) override;
 
-  // Any thread, except an I/O thread that is inside a call of a session.
-  std::vector<LiveInfo> List() const;
+  // The subscriptions of the next connections, in the order of users and connections: about
+  // kListPageBytes, or those of one connection. `after`: the position of the previous page's last one.
+  // Empty: there are no more. Any thread, except an I/O thread that is inside a call of a session.
+  static constexpr size_t kListPageBytes = 512 << 10;
+  std::vector<LiveInfo> List(std::string_view after = {}) const;
   // KILL LIVE QUERY: kNotFound for an unknown connection. A
   // known connection without that subscription is fine.
   Status Kill(std::string_view live_id);

@@ -82,6 +82,7 @@ class LiveSession final : public Session {
   [[nodiscard]] bool closing() const { return phase_ == Phase::kClosing; }
   // system.live shows the id of a subscription behind this.
   [[nodiscard]] std::string LiveIdPrefix() const;
+  [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
   [[nodiscard]] LiveInfo Info(const Subscription& s) const;
   [[nodiscard]] const std::vector<SubscriptionPtr>& subscriptions() const {
     return subscriptions_.active();
@@ -151,7 +152,6 @@ class LiveSession final : public Session {
   void FinishAuthentication(const auth::TokenCheck& check, Encoding encoding);
   void AdmitOrRefuse(const auth::TokenCheck& check, Encoding encoding);
   void SayWhoThisIs();
-  [[nodiscard]] std::string connection_id() const;  // 32 hexadecimal digits
 
   [[nodiscard]] Binding Bind(const SubscribeRequest& request) const;
   // Goes on when this node has all that another one may have shown the client (docs/decisions/057).

@@ -178,9 +178,8 @@ void AddClusterRoutes(Router* router, const RouteDeps& deps) {
   router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>(copy));
   router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>(copy));
   if (!deps.list_live) return;
-  const auto list = [list_live = deps.list_live](std::string_view) { return list_live(); };
   router->Add(net::Method::kPost, cluster::kListLivePath,
-              std::make_unique<LiveQuestionRoute>(list));
+              std::make_unique<LiveQuestionRoute>(deps.list_live));
   router->Add(net::Method::kPost, cluster::kKillLivePath,
               std::make_unique<LiveQuestionRoute>(deps.kill_live));
   router->Add(net::Method::kPost, cluster::kRedeemLiveTicketPath, std::make_unique<RedeemRoute>());

@@ -1,6 +1,4 @@
 // The ways into live queries: the WebSocket, server-sent events, and tickets for those.
-//
-//   a live ticket  32 hex digits; in a cluster also a dot and the id of the node that has issued it
 
 #include "base/json_text.h"
 #include "base/percent.h"
@@ -33,14 +31,15 @@ IssuerAnswer RedeemAt(const ServerDeps& deps, uint64_t node, const std::string& 
 // Empty: it stands for no token, or another node has to be asked first.
 std::string TokenOfTicket(Exchange* x, std::string ticket) {
   const ServerDeps& deps = x->context->deps;
-  const size_t dot = ticket.find('.');
-  if (deps.cluster != nullptr && dot != std::string::npos) {
-    const uint64_t node = ParseWhole<uint64_t>(ticket.substr(dot + 1)).value_or(0);
-    ticket.resize(dot);
-    if (node != deps.cluster->options().id) {
-      x->ask_issuer = [&deps, node, ticket] { return RedeemAt(deps, node, ticket); };
+  if (deps.cluster != nullptr) {
+    const cluster::NodeOptions& self = deps.cluster->options();
+    const auto opened = ClusterLiveTicket::Open(ticket, self.key, deps.clock->WallMillis() / 1000);
+    if (!opened) return {};
+    if (opened->node != self.id) {
+      x->ask_issuer = [&deps, t = *opened] { return RedeemAt(deps, t.node, t.ticket); };
       return {};
     }
+    ticket = opened->ticket;
   }
   return x->context->clients->live_tickets.Redeem(ticket, IoLoop::NowMillis());
 }
@@ -150,8 +149,10 @@ class LiveTicketRoute final : public Route {
           EnvelopeError(*x, 503, "INTERNAL_ERROR", "Too many tickets wait for their use");
       return x->Answer(std::move(busy));
     }
-    if (const cluster::Gate* const gate = x->context->deps.cluster)
-      ticket += fmt::format(".{}", gate->options().id);
+    if (const ServerDeps& deps = x->context->deps; deps.cluster != nullptr) {
+      const cluster::NodeOptions& self = deps.cluster->options();
+      ticket = ClusterLiveTicket{ticket, self.id}.Seal(self.key, deps.clock->WallMillis() / 1000);
+    }
     x->Answer(Response::Json(200, fmt::format(R"({{"ticket":"{}","expires_in":{}}})", ticket,
                                               LiveTickets::kLifeMillis / 1000)));
   }

@@ -44,7 +44,7 @@ struct RouteDeps {
   cluster::CopySource* copy = nullptr;  // for nodes that join; null: this server is alone
   // What this node answers when the leader asks for its subscriptions, or ends one. They run on a
   // worker. Empty: this build has no live queries.
-  std::function<std::string()> list_live;
+  std::function<std::string(std::string_view after)> list_live;
   std::function<std::string(std::string_view live_id)> kill_live;
 };
 

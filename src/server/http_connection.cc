@@ -20,8 +20,7 @@ constexpr size_t kLargeBody = 32768;  // sent from where it lies, without a copy
 std::optional<Response> TakeSocket(Exchange* x, std::string_view rest) {
   if (x->context->deps.sessions == nullptr) return Protect(*x).value_or(Response::Empty(404));
   // An address that is banned is told nothing about its tokens.
-  if (auto refusal = RefuseLive(x->context, x->head, x->client))
-    return x->route->RefuseSocket(*std::move(refusal));
+  if (auto refusal = RefuseLive(*x)) return x->route->RefuseSocket(*std::move(refusal));
   std::optional<Response> refusal = x->route->Admit(x);
   if (!refusal && (x->head.chunked || x->head.content_length != 0))
     refusal = x->route->RefuseBody(*x, BodyFault::kTooLarge);
@@ -200,7 +199,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   }
   exchange.issuer_answer = std::move(issuer_answer_);
   const bool anew = exchange.issuer_answer != nullptr;
-  // Messages between cluster nodes, ten a second, do not count as client requests.
+  // Messages between cluster nodes do not count as client requests.
   exchange.from_node = from_node_ = IsFromNode(exchange);
   if (node_only_ && !from_node_) {
     Fail(NoFreeConnection());

@@ -9,6 +9,7 @@ namespace kalamdb::server {
 namespace {
 
 constexpr std::string_view kShuttingDown = "Server shutting down";
+constexpr std::string_view kNodeChanges = "The node has changed its role, or lost its leader";
 constexpr uint64_t kSlowClientsPerLogLine = 10;
 // A session bounds its own queue far below this; beyond it the connection is beyond help.
 constexpr size_t kMaxQueuedBytes = size_t{128} << 20;
@@ -133,8 +134,9 @@ void LiveConnection::OnClose() {
 }
 
 void LiveConnection::OnShutdown() {
-  Close(ws::kGoingAway, kShuttingDown);
-  if (loop_->context()->has_successor && Flush()) Stream::Close();
+  const bool changes = loop_->context()->has_successor;
+  Close(ws::kGoingAway, changes ? kNodeChanges : kShuttingDown);
+  if (changes && Flush()) Stream::Close();
 }
 
 }  // namespace kalamdb::server

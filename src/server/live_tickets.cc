@@ -1,11 +1,49 @@
 #include "server/live_tickets.h"
 
+#include <fmt/format.h>
+
 #include <iterator>
 #include <utility>
 
+#include "base/bytes.h"
 #include "base/id_source.h"
+#include "base/sha256.h"
+#include "base/whole_number.h"
 
 namespace kalamdb::server {
+namespace {
+
+constexpr size_t kSealBytes = 16;
+
+std::string SealOf(std::string_view text, std::string_view key) {
+  const auto digest = HmacSha256(key, fmt::format("live ticket {}", text));
+  return HexEncode(AsBytes(digest).substr(0, kSealBytes));
+}
+
+}  // namespace
+
+std::string ClusterLiveTicket::Seal(std::string_view cluster_key, int64_t now_seconds) const {
+  // The issuer enforces the real life. This one allows for clocks that differ.
+  constexpr int64_t kLifeSeconds = LiveTickets::kLifeMillis / 1000 + 60;
+  const std::string text = fmt::format("{}.{}.{}.", ticket, node, now_seconds + kLifeSeconds);
+  return text + SealOf(text, cluster_key);
+}
+
+std::optional<ClusterLiveTicket> ClusterLiveTicket::Open(std::string_view text,
+                                                         std::string_view cluster_key,
+                                                         int64_t now_seconds) {
+  if (text.size() <= 2 * kSealBytes) return std::nullopt;
+  std::string_view rest = text.substr(0, text.size() - 2 * kSealBytes);
+  if (!SameBytes(text.substr(rest.size()), SealOf(rest, cluster_key))) return std::nullopt;
+  const auto next = [&rest] {
+    const std::string_view part = rest.substr(0, rest.find('.'));
+    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+    return part;
+  };
+  ClusterLiveTicket opened{std::string(next()), ParseWhole<uint64_t>(next()).value_or(0)};
+  if (ParseWhole<int64_t>(next()).value_or(0) < now_seconds) return std::nullopt;
+  return opened;
+}
 
 void LiveTickets::Trim(size_t keep, int64_t now_millis) {
   std::erase_if(held_, [&](const auto& entry) { return entry.second.until_millis < now_millis; });

@@ -1,12 +1,17 @@
 // Tickets that stand for an access token where a URL is all that a client can give. A URL is
 // written into logs: a ticket is good for one use within seconds.
+//
+//   ticket          32 hex digits
+//   cluster ticket  ticket . node . expiry (Unix seconds) . 32 hex digits of the HMAC of all before
 #pragma once
 
 #include <cstdint>
 #include <deque>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <string_view>
 
 namespace kalamdb::server {
 
@@ -40,6 +45,18 @@ class LiveTickets {
   std::map<std::string, Held> held_;
   std::map<std::string, std::deque<std::string>> by_user_;  // tickets, the oldest first
   int64_t next_trim_millis_ = 0;
+};
+
+// What the client of a cluster gets. Any node can tell that it is genuine and fresh before it asks the
+// issuer, so strangers cause no requests between nodes.
+struct ClusterLiveTicket {
+  std::string ticket;
+  uint64_t node = 0;  // that has issued it
+
+  [[nodiscard]] std::string Seal(std::string_view cluster_key, int64_t now_seconds) const;
+  // Nothing: it is forged, or long expired.
+  static std::optional<ClusterLiveTicket> Open(std::string_view text, std::string_view cluster_key,
+                                               int64_t now_seconds);
 };
 
 }  // namespace kalamdb::server

@@ -20,8 +20,10 @@ bool IsWebSocketHead(const net::RequestHead& head) {
          key.ends_with("==");
 }
 
-std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
-                                   const IpAddress& client) {
+std::optional<Response> RefuseLive(const Exchange& exchange) {
+  ServerContext* const context = exchange.context;
+  const net::RequestHead& head = exchange.head;
+  const IpAddress& client = exchange.client;
   const ServerConfig& config = context->config;
   const int64_t now = IoLoop::NowMillis();
   const bool guarded = config.rate_limit.enable_connection_protection && !client.loopback();
@@ -39,7 +41,9 @@ std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHea
       return refuse(TooManyConnections(current, config.rate_limit.max_connections_per_ip));
     }
     counted = true;
-    if (context->clients->addresses.OnRequest(client, now) != AddressGuard::Verdict::kAllowed) {
+    // A request that is restarted with the answer of an issuer was counted the first time.
+    if (exchange.issuer_answer == nullptr &&
+        context->clients->addresses.OnRequest(client, now) != AddressGuard::Verdict::kAllowed) {
       return refuse(TooManyRequests());
     }
   }

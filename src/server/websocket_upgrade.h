@@ -14,8 +14,7 @@ namespace kalamdb::server {
 
 // The admission checks for every live connection, whatever its protocol. Returns the refusal, or
 // nothing if it is granted. It then counts for the address and the server until ReleaseLiveSlot.
-std::optional<Response> RefuseLive(ServerContext* context, const net::RequestHead& head,
-                                   const IpAddress& client);
+std::optional<Response> RefuseLive(const Exchange& exchange);
 // Releases what a granted upgrade holds.
 void ReleaseLiveSlot(ServerContext* context, const IpAddress& client);
 [[nodiscard]] bool IsWebSocketHead(const net::RequestHead& head);

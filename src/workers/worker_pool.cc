@@ -117,6 +117,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
   void Loop() {
     pthread_setname_np(pthread_self(), options.name);
     if (options.niceness > 0) LowerThreadPriority(options.niceness);
+    if (!options.waits_for_log) Logger::NeverBlockThisThread();
     std::unique_lock lock(mutex);
     // A paused job that went on can leave one thread too many.
     while (threads - paused <= options.max_threads) {

@@ -31,7 +31,8 @@ struct PoolOptions {
   size_t max_queued_bytes_of_account_when_busy = 128 << 10;
   // Added to the niceness of the process. A thread cannot lower it again, so it is fixed per pool.
   int niceness = 0;
-  Logger* log = nullptr;  // logs exceptions that escape from a job; may be null
+  bool waits_for_log = true;  // false: see Logger::NeverBlockThisThread
+  Logger* log = nullptr;      // logs exceptions that escape from a job; may be null
 };
 
 struct Job {

@@ -72,6 +72,7 @@ PoolOptions PasswordPool(const char* name, Logger* log) {
   // bcrypt is nothing but computing. The two pools have half the processors, where there are
   // enough.
   o.max_threads = std::max(1, Cores() / 4);
+  o.waits_for_log = false;  // an administrator can log in while a disk hangs
   o.max_queued = kQueuedPasswords;
   o.max_queued_of_account_when_busy = kQueuedPasswordsOfAddressWhenBusy;
   o.max_queued_of_account = kQueuedPasswordsOfAddress;

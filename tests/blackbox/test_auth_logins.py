@@ -1,10 +1,12 @@
 """Whoever guesses passwords is slowed down; whoever knows theirs is not."""
 import concurrent.futures
 import json
+import os
 import threading
 import time
 import unittest
 
+from clusters import log_of, until
 from kalamdb import GENEROUS, PASSWORD, Server, sized
 
 HOME, ELSEWHERE = "198.51.100.7", "203.0.113.%d"
@@ -116,11 +118,22 @@ class TestLogins(unittest.TestCase):
             if {r[0] for r in rows} == wanted:
                 break
         self.assertEqual({tuple(r) for r in rows}, {(action, ELSEWHERE % 99) for action in wanted})
-        with open(self.server.directory + "/logs/server.log") as f:
-            log = f.read()
-        self.assertIn("login of 'watched' from %s refused: wrong password" % (ELSEWHERE % 99), log)
-        self.assertIn("login from %s refused: there is no such account" % (ELSEWHERE % 98), log)
-        self.assertNotIn("secret-word", log)
+        for line in ("login of 'watched' from %s refused: wrong password" % (ELSEWHERE % 99),
+                     "login from %s refused: there is no such account" % (ELSEWHERE % 98)):
+            until(lambda: line in log_of(self.server), line)
+        self.assertNotIn("secret-word", log_of(self.server))
+
+    def test_logins_go_on_while_the_log_hangs(self):
+        with Server() as server:
+            path = server.directory + "/logs/server.log"
+            os.remove(path)
+            os.mkfifo(path)  # the server cannot open it while nobody reads
+            try:
+                for password, status in (("not the right one", 401), (PASSWORD, 200)):
+                    body = json.dumps({"user": "root", "password": password})
+                    self.assertEqual(server.request("POST", "/v1/api/auth/login", body, {"Content-Type": "application/json"}, timeout=10)[0], status)
+            finally:
+                self.addCleanup(os.close, os.open(path, os.O_RDONLY | os.O_NONBLOCK))
 
     def test_a_login_succeeds_while_the_same_password_is_set_again(self):
         user = self.account("steady")

@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import signal
+import time
 import unittest
 
 from clusters import Cluster, log_of, until
@@ -52,9 +53,25 @@ class TestClusterLive(unittest.TestCase):
                 ticket = ticket_of(issuer, self.root.token)
                 self.assertEqual(first_event(node, ticket), "subscription_ack")
                 self.assertEqual([first_event(other, ticket) for other in nodes], [401] * 3)
-        digits = ticket_of(nodes[0], self.root.token).split(".")[0]
-        for forged in (".", "x.", ".1", digits + ".99", digits + ".-1", "%s.%d" % (digits, self.cluster.number(nodes[2]))):
-            self.assertEqual(first_event(nodes[1], forged), 401, forged)
+
+    def test_a_forged_ticket_is_refused_without_a_question_to_its_node(self):
+        leader, follower, third = self.serve()
+        digits, _, expiry, seal = ticket_of(leader, self.root.token).split(".")
+        third.pause()
+        self.addCleanup(third.process.send_signal, signal.SIGCONT)
+        began = time.monotonic()
+        for forged in ("", ".", digits, "%s.%d.%s.%s" % (digits, self.cluster.number(third), expiry, seal)) * 5:
+            self.assertEqual(first_event(follower, forged), 401, forged)
+        self.assertLess(time.monotonic() - began, 5)  # each question would take two seconds
+
+    def test_long_lists_come_in_pages(self):
+        leader, follower, _ = self.serve()
+        for node in [leader, follower] * 4:
+            live = self.enterContext(contextlib.closing(Live(node, self.root.token)))
+            for i in range(10):
+                live.subscribe("SELECT id FROM default.t /* %s */" % ("x" * 30000), sub_id="long%d" % i)
+        self.assertEqual(self.root.rows("SELECT CAST(COUNT(*) AS INT), CAST(COUNT(DISTINCT live_id) AS INT) FROM system.live WHERE subscription_id LIKE 'long%' GROUP BY node_id"),
+                         [[40, 40]] * 2)
 
     def test_a_ticket_outlives_a_hand_over_but_not_its_node(self):
         leader, follower, third = self.serve()
@@ -90,6 +107,8 @@ class TestClusterLive(unittest.TestCase):
         paused = self.cluster.number(nodes[2])
         self.assertEqual(listed(), [row for row in rows if row[0] != paused])
         self.assertIn("system.live lacks the rows of node %d" % paused, log_of(nodes[0]))
+        hidden = next(live_id for number, _, live_id in rows if number == paused)
+        self.assertIn("Node %d may have the live query" % paused, admin.error("KILL LIVE QUERY '%s'" % hidden).message)
         for number, _, live_id in listed():
             admin.sql("KILL LIVE QUERY '%s'" % live_id)
             self.assertEqual(subscriptions[number].next()["code"], "SUBSCRIPTION_FAILED")

@@ -154,10 +154,10 @@ class LiveTest : public query::QueryTest {
     hub_.reset();
   }
 
-  void Connect(Role role) {
+  void Connect(Role role, const std::string& suffix = "") {
     if (session_ != nullptr) session_->OnClosed();
     auth::User user;
-    user.id = fmt::format("{}", RoleName(role));
+    user.id = fmt::format("{}{}", RoleName(role), suffix);
     user.role = role;
     ASSERT_TRUE(users_->Create(user).ok());
     SessionRequest request;

@@ -202,6 +202,26 @@ TEST_F(LiveTest, AReadThatEndsAfterItsConnectionIsForgotten) {
   EXPECT_EQ(outbox_.messages, Texts());
 }
 
+TEST_F(LiveTest, TheListOfSubscriptionsComesInPagesOfBoundedSize) {
+  constexpr size_t kConnections = 60, kQueryBytes = 30'000;
+  std::vector<std::unique_ptr<Session>> sessions;
+  for (size_t i = 0; i < kConnections; ++i) {
+    Subscribe("s", fmt::format("SELECT id FROM app.t /* {} */", std::string(kQueryBytes, 'x')));
+    sessions.push_back(std::move(session_));
+    Connect(Role::kUser, std::to_string(i));
+  }
+  size_t listed = 0;
+  std::string after;
+  for (auto page = hub_->List(); !page.empty(); page = hub_->List(after)) {
+    EXPECT_LE(page.size(), Hub::kListPageBytes / kQueryBytes + 1);
+    for (const LiveInfo& info : page)
+      EXPECT_LT(std::exchange(after, info.position()), info.position());
+    listed += page.size();
+  }
+  EXPECT_EQ(listed, kConnections);
+  for (const auto& session : sessions) session->OnClosed();
+}
+
 TEST_F(LiveTest, AResubscribeWhoseFirstPageFailsLeavesTheOneBefore) {
   Subscribe("s", "SELECT id FROM app.t");
   Change("INSERT INTO t (id, n) VALUES (1, 0)");

@@ -162,6 +162,22 @@ TEST(LiveTickets, AreBoundedHoweverManyAccountsAsk) {
   EXPECT_NE(tickets.Issue("ann", "token", LiveTickets::kLifeMillis + 1), "");
 }
 
+TEST(ClusterLiveTicket, OpensOnlyUnchangedWithItsKeyAndForAWhile) {
+  const std::string text = ClusterLiveTicket{"0a1b", 7}.Seal("key", 1000);
+  const auto opened = ClusterLiveTicket::Open(text, "key", 1030);
+  ASSERT_TRUE(opened);
+  EXPECT_EQ(opened->ticket, "0a1b");
+  EXPECT_EQ(opened->node, 7u);
+  EXPECT_FALSE(ClusterLiveTicket::Open(text, "another key", 1030));
+  EXPECT_FALSE(ClusterLiveTicket::Open(text, "key", 1100));
+  for (size_t i = 0; i < text.size(); ++i) {
+    std::string changed = text;
+    changed[i] ^= 1;
+    EXPECT_FALSE(ClusterLiveTicket::Open(changed, "key", 1030)) << i;
+    EXPECT_FALSE(ClusterLiveTicket::Open(text.substr(0, i), "key", 1030)) << i;
+  }
+}
+
 TEST(FileBudget, KeepsFilesForTheStoreHoweverManyClientsAreAllowed) {
   ServerConfig config;
   EXPECT_EQ(ShareOutFiles(255, config).code(), ErrorCode::kInvalidOperation);
