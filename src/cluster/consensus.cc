@@ -351,6 +351,7 @@ Status Consensus::StepAsVoter(raft_event* event, int64_t now) {
 
 Status Consensus::OnTime(int64_t now) {
   if (role() == Role::kFollower && now >= due()) ForgetLeader(raft_.get());
+  if (role() == Role::kCandidate && now >= due()) BeginWithPreVote(raft_.get());
   raft_event event{};
   event.type = RAFT_TIMEOUT;
   return Step(&event, now);

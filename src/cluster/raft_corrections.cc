@@ -90,6 +90,11 @@ void DisableTracer(raft* r) { r->tracer = nullptr; }
 // The leader's address may stay: the library reads it only within a call that stores entries.
 void ForgetLeader(raft* r) { r->follower_state.current_leader.id = 0; }
 
+void BeginWithPreVote(raft* r) {
+  r->candidate_state.in_pre_vote = true;
+  r->candidate_state.disrupt_leader = false;  // a hand-over allows one election
+}
+
 std::optional<int> ExchangeOwnRole(raft* r, int role) {
   const std::span servers(r->configuration.servers, r->configuration.n);
   const auto self = std::ranges::find(servers, r->id, &raft_server::id);

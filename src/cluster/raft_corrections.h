@@ -44,6 +44,11 @@ void DisableTracer(raft* r);
 // refuse every vote. `r` must follow.
 void ForgetLeader(raft* r);
 
+// The library repeats a lost election without a pre-vote. A candidate that cannot win would raise the
+// term again and again and vote for itself, just ahead of one that can. `r` must be a candidate whose
+// time is up.
+void BeginWithPreVote(raft* r);
+
 // Gives this replica a role, in its memory only. Returns the former one; none: it is no member.
 std::optional<int> ExchangeOwnRole(raft* r, int role);
 

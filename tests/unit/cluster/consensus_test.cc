@@ -172,6 +172,20 @@ TEST_F(FollowerTest, TellsItsTermWhenItRefusesAPreVote) {
   EXPECT_EQ(answer.term, 5U);
 }
 
+TEST_F(FollowerTest, RaisesItsTermOnlyOnceForEachPreVoteThatItWins) {
+  const uint64_t before = replica_->term();
+  ASSERT_TRUE(replica_->OnTime(replica_->due()).ok());
+  raft_message granted{};
+  granted.type = RAFT_REQUEST_VOTE_RESULT;
+  granted.request_vote_result.term = before + 1;
+  granted.request_vote_result.vote_granted = granted.request_vote_result.pre_vote = true;
+  ASSERT_TRUE(replica_->Receive(1, {{EncodeMessage(granted, {})}}, replica_->due() - 1).ok());
+  ASSERT_EQ(replica_->term(), before + 1);
+  for (int lost = 0; lost < 5; ++lost) ASSERT_TRUE(replica_->OnTime(replica_->due()).ok());
+  EXPECT_EQ(replica_->term(), before + 1);
+  EXPECT_TRUE(DecodeMessage(2, "b", sent_to_[1])->message.request_vote.pre_vote);
+}
+
 TEST_F(FollowerTest, WaitsOnAfterABareHeartbeatAndClaimsNoEntry) {
   Receive({Append(1, 1, {Record("a")})});
   const int64_t due = replica_->due();
