@@ -23,8 +23,9 @@ constexpr int64_t kMostSteps = 200'000;
 
 class Inference {
  public:
-  Inference(const Sources& sources, const std::string& ns, std::vector<DataType>* types)
-      : sources_(sources), ns_(ns), types_(*types) {}
+  Inference(const Sources& sources, const std::string& ns, Role reader,
+            std::vector<DataType>* types)
+      : sources_(sources), ns_(ns), reader_(reader), types_(*types) {}
 
   void Visit(const sql::Select& select, const std::vector<DataType>& written_into = {}) {
     if (!Spend(1)) return;
@@ -114,7 +115,7 @@ class Inference {
         return table;
       }
     }
-    const Result<TableLookup> found = FindSource(sources_, schema, name, ns_);
+    const Result<TableLookup> found = FindReadable(sources_, schema, name, ns_, reader_);
     if (!found.ok()) {
       Table view = OfView(schema.empty() ? ns_ : schema, name, table.name);
       view.ns = schema.empty() ? ns_ : schema;
@@ -137,7 +138,7 @@ class Inference {
     const Result<sql::SelectPtr> select = ParseView(**view);
     if (!select.ok()) return {alias, {}};
     std::vector<DataType> no_parameters;
-    Inference inner(sources_, (*view)->default_ns, &no_parameters);
+    Inference inner(sources_, (*view)->default_ns, reader_, &no_parameters);
     inner.steps_left_ = steps_left_;
     inner.views_ = views_ + 1;
     Table table = inner.Columns(alias, **select, (*view)->columns);
@@ -531,6 +532,7 @@ class Inference {
   int views_ = 0;  // around the current query
   const Sources& sources_;
   const std::string& ns_;
+  const Role reader_;
   std::vector<DataType>& types_;
   std::vector<Table> tables_;  // that names may mean, the nearest last
   std::vector<Table> common_;  // of WITH
@@ -541,11 +543,11 @@ class Inference {
 }  // namespace
 
 std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sources& sources,
-                                     const std::string& default_ns, std::vector<DataType> known,
-                                     size_t count) {
+                                     const std::string& default_ns, Role reader,
+                                     std::vector<DataType> known, size_t count) {
   std::vector<DataType> types = std::move(known);
   types.resize(std::max(count, types.size()));
-  Inference inference(sources, default_ns, &types);
+  Inference inference(sources, default_ns, reader, &types);
   if (const auto* select = std::get_if<sql::SelectPtr>(&statement.body)) {
     inference.Visit(**select);
   } else if (const auto* insert = std::get_if<sql::Insert>(&statement.body)) {

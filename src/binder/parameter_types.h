@@ -12,9 +12,10 @@
 namespace kalamdb::query {
 
 // `known`: the types that the client declared for the first parameters; kNull: not declared.
-// Returns one type for each of `count` parameters; TEXT where none can be inferred.
+// Returns one type for each of `count` parameters; TEXT where none can be inferred. Tables that
+// `reader` may not read count as unknown, because the types would reveal their columns.
 std::vector<DataType> ParameterTypes(const sql::Statement& statement, const Sources& sources,
-                                     const std::string& default_ns, std::vector<DataType> known,
-                                     size_t count);
+                                     const std::string& default_ns, Role reader,
+                                     std::vector<DataType> known, size_t count);
 
 }  // namespace kalamdb::query

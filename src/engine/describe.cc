@@ -65,7 +65,8 @@ Result<std::vector<DataType>> ParametersOf(const StatementSteps& steps,
     known.resize(std::max(known.size(), place + 1));
     if (known[place].kind == TypeKind::kNull) known[place] = DataType::Of(TypeKind::kText);
   }
-  return query::ParameterTypes(statement, steps.deps().sources, steps.scope().ns, std::move(known),
+  return query::ParameterTypes(statement, steps.deps().sources, steps.scope().ns,
+                               steps.scope().role, std::move(known),
                                static_cast<size_t>(statement.max_param));
 }
 
