@@ -178,11 +178,13 @@ Status HotStore::Impl::Open(const std::string& path, const StoreOptions& options
       options.log->Error("storage", "writes are lost, and this start accepts it: {}",
                          logs.message());
     }
+    if (options.before_losing_writes) KDB_RETURN_IF_ERROR(options.before_losing_writes());
   }
 
   rocksdb::DB* opened = nullptr;
   rocksdb::Status s = families.Open(db_options, path, options, cache, &opened);
   if (s.IsCorruption() && options.accept_lost_writes) {
+    if (options.before_losing_writes) KDB_RETURN_IF_ERROR(options.before_losing_writes());
     // One family was written to a file after the damage. The others take what can be read.
     db_options.wal_recovery_mode = rocksdb::WALRecoveryMode::kSkipAnyCorruptedRecords;
     s = families.Open(db_options, path, options, cache, &opened);

@@ -30,6 +30,8 @@ struct StoreOptions {
   // Opens a store whose write-ahead log is missing or damaged: what was written from there on is
   // lost, and said in the log.
   bool accept_lost_writes = false;
+  // Called before such a store is opened, and so before the traces of the loss are gone. May be empty.
+  std::function<Status()> before_losing_writes;
   // The pause between two attempts to recover, because a failed attempt costs files and syncs.
   int64_t recovery_pause_millis = 500;
   Logger* log = nullptr;  // outlives the store; null: none

@@ -156,10 +156,15 @@ class LostLogs(unittest.TestCase):
             os.rename(log + ".away", log)
             server.start()
             self.assertEqual(server.login().rows("SELECT v FROM n.t"), [["answered"]])
+            token = {"Authorization": "Bearer " + server.login().token}
+            server.kill()
+            # The option alone ends no login. A lost write may have been a logout.
+            server.options = ["--accept-lost-writes"]
+            self.assertEqual(server.start().request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, token)[0], 200)
+            server.login().sql("INSERT INTO n.t (id, v) VALUES (2, 'lost')")
             server.kill()
             os.remove(max(glob.glob(server.directory + "/data/rocksdb/*.log")))
-            server.options = ["--accept-lost-writes"]
-            server.start()
+            self.assertEqual(server.start().request("POST", "/v1/api/sql", {"sql": "SELECT 1"}, token)[0], 401)
             server.options = []
             self.assertEqual(server.stop(), 0)
             server.start()
