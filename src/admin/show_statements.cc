@@ -26,7 +26,7 @@ namespace kalamdb::admin {
 
 namespace {
 
-using RowFilter = std::function<bool(std::span<const Datum>)>;
+using RowFilter = std::function<Result<bool>(std::span<const Datum>)>;
 
 Datum TextOrNull(const std::string& text) {
   return text.empty() ? Datum::Null(TypeKind::kText) : Datum::Text(text);
@@ -63,8 +63,9 @@ Status EmitSystemTable(const Deps& deps, const Scope& scope, std::string_view na
                        query::ResultSink& rows, const RowFilter& filter = nullptr) {
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", name));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
-  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
-    return !filter || filter(cells) ? rows.Row(cells) : Status();
+  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) -> Status {
+    KDB_ASSIGN_OR_RETURN(const bool shown, filter ? filter(cells) : Result<bool>(true));
+    return shown ? rows.Row(cells) : Status();
   });
 }
 
@@ -144,12 +145,14 @@ Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& r
 }
 
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
-                  query::ResultSink& rows) {
+                  const StopToken& stop, query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const size_t ns, OrdinalOf(deps, "system", "schemas", "namespace_id"));
   KDB_ASSIGN_OR_RETURN(const size_t latest, OrdinalOf(deps, "system", "schemas", "is_latest"));
-  return EmitSystemTable(deps, scope, "schemas", rows, [&](std::span<const Datum> cells) {
-    return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
-  });
+  return EmitSystemTable(
+      deps, scope, "schemas", rows, [&](std::span<const Datum> cells) -> Result<bool> {
+        KDB_RETURN_IF_ERROR(stop.Check());  // most rows may be of former versions
+        return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
+      });
 }
 
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows) {

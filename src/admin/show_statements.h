@@ -9,7 +9,7 @@ namespace kalamdb::admin {
 
 Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& rows);
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
-                  query::ResultSink& rows);
+                  const StopToken& stop, query::ResultSink& rows);
 Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows);
 // Roles other than dba and system see only their own scopes.
 Status ShowManifest(const Deps& deps, const Scope& scope, query::ResultSink& rows);

@@ -68,7 +68,7 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
   KDB_ASSIGN_OR_RETURN(std::vector<std::string> scopes, eraser.Scopes());
   KDB_ASSIGN_OR_RETURN(const auto dropped, cold::DroppedTablesWithFiles(*deps.sources.store));
   for (const TableId id : dropped) scopes.push_back(storage::OwnerPrefix(id, user));
-  if (deps.sources.storages != nullptr) deps.sources.storages->DropUnfinishedCopies();
+  deps.sources.storages->DropUnfinishedCopies();
   // One storage that fails does not keep the files in the others.
   Status first_failure;
   if (deps.uploads != nullptr) {

@@ -293,7 +293,10 @@ Status RemoveExport(const storage::DataDirectory& data, cold::FileReplicas* repl
   // The whole directory, even if it is empty here: a former leader may have left an archive in it.
   if (replicas != nullptr)
     KDB_RETURN_IF_ERROR(replicas->Remove(directory.lexically_relative(data.root())));
-  return DeleteFiles(data, nullptr, files);
+  KDB_RETURN_IF_ERROR(DeleteFiles(data, nullptr, files));
+  std::error_code error;
+  fs::remove(directory, error);  // its name is the account's
+  return error ? FileError("delete", directory, error) : Status();
 }
 
 }  // namespace kalamdb::backup

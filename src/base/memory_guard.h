@@ -36,6 +36,7 @@ class MemoryGuard {
     if (now_micros >= next &&
         next_check_micros_.compare_exchange_strong(next, now_micros + kPeriodMicros)) {
       const uint64_t used = ReadAnonymousBytes();
+      if (used == 0) return room_.load(std::memory_order_relaxed);  // no descriptor was free to ask
       room_.store(used > budget_ / 32 * 31   ? Room::kNone
                   : used > budget_ / 8 * 7   ? Room::kLittle
                   : used > budget_ / 16 * 13 ? Room::kEnough

@@ -39,10 +39,11 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
   return {};
 }
 
-// Whether the file has rows that an interrupted flush left in it, or other columns than the table
-// has now. The file keeps the values of dropped columns, and DuckDB cannot convert every type.
-bool IsOutdated(const catalog::TableInfo& table, const Segment& segment) {
-  if (segment.until < segment.file_until) return true;
+// Whether the file lies in a former storage, has rows that an interrupted flush left in it, or other
+// columns than the table has now. The file keeps the values of dropped columns, and DuckDB cannot convert every type.
+bool IsOutdated(const catalog::TableInfo& table, const std::string& storage_id,
+                const Segment& segment) {
+  if (segment.storage_id != storage_id || segment.until < segment.file_until) return true;
   const Schema* const written = table.version(segment.schema_version);
   if (segment.rows == 0 || written == nullptr) return false;
   const auto is_same = [](const Column& a, const Column& b) {
@@ -134,11 +135,17 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   // Full files do not count, or else each flush of a large part would rewrite its last file.
   if (count - (groups.size() - 1) <= max_segments) return {};
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
+  std::string storage_id;  // of new files
+  if (asked_for) {
+    KDB_ASSIGN_OR_RETURN(const auto storage,
+                         deps_.storages->For(*table, part.owner, deps_.storage_of_user));
+    storage_id = storage.id;
+  }
   bool merged = false;
   for (const Group& group : groups) {
     const bool worthwhile =
         group.segments.size() > 1 ||
-        (asked_for && (group.superseded != 0 || IsOutdated(*table, group.segments[0])));
+        (asked_for && (group.superseded != 0 || IsOutdated(*table, storage_id, group.segments[0])));
     if (!worthwhile) continue;
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(

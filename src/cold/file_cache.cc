@@ -81,7 +81,8 @@ void FileCache::EvictTo(uint64_t bytes) {
 }
 
 bool FileCache::MakeRoom(uint64_t bytes) {
-  EvictTo(most_bytes_ - std::min(bytes, most_bytes_));
+  if (bytes > most_bytes_) return false;
+  EvictTo(most_bytes_ - bytes);
   return bytes_ + bytes <= most_bytes_;
 }
 

@@ -176,7 +176,9 @@ struct Actions {
   Shown operator()(const sql::ShowCreateTable& s) const {
     return admin::ShowCreateTable(d, scope, s, rows);
   }
-  Shown operator()(const sql::ShowTables& s) const { return admin::ShowTables(d, scope, s, rows); }
+  Shown operator()(const sql::ShowTables& s) const {
+    return admin::ShowTables(d, scope, s, stop, rows);
+  }
   Shown operator()(const sql::ShowNamespaces&) const {
     return admin::ShowNamespaces(d, scope, rows);
   }

@@ -36,16 +36,19 @@ Status FillNamespaces(const ScanContext& context, RowWriter& rows) {
   return {};
 }
 
-// The stored tables, then the persisted ones of this room as tables of kind SYSTEM. They are as old
+// The stored tables that the reader may read, then the persisted ones of this room as tables of kind SYSTEM. They are as old
 // as the namespace `default`: both came with the data directory.
 Status ForEachCatalogTable(const ScanContext& context,
                            const std::function<bool(const TableInfo&)>& visit) {
   catalog::Catalog* catalog = context.catalog;
   if (catalog == nullptr) return {};
   bool more = true;
-  const auto all = [](const catalog::TableOutline&) { return true; };
-  KDB_RETURN_IF_ERROR(
-      catalog->ForEachTable("", all, [&](const TableInfo& table) { return more = visit(table); }));
+  // SHOW TABLES is for everybody.
+  const auto readable = [&](const catalog::TableOutline& t) {
+    return query::MayRead(t, context.role);
+  };
+  KDB_RETURN_IF_ERROR(catalog->ForEachTable(
+      "", readable, [&](const TableInfo& table) { return more = visit(table); }));
   if (!more) return {};
   KDB_ASSIGN_OR_RETURN(const std::optional<catalog::NamespaceInfo> first,
                        catalog->FindNamespace("default"));
@@ -59,7 +62,7 @@ Status ForEachCatalogTable(const ScanContext& context,
     table.schema = SchemaOf(spec);
     table.versions = {table.schema};
     table.version_millis = {table.created_millis};
-    return visit(table);
+    return !readable(table) || visit(table);
   });
   return {};
 }
@@ -123,7 +126,6 @@ bool EmitSchema(const TableInfo& table, size_t version, RowWriter& rows) {
 
 Status FillSchemas(const ScanContext& context, RowWriter& rows) {
   return ForEachCatalogTable(context, [&](const TableInfo& table) {
-    if (!query::MayRead(table, context.role)) return true;  // SHOW TABLES is for everybody
     for (size_t version = 1; version <= table.versions.size(); ++version) {
       if (!EmitSchema(table, version, rows)) return false;
     }

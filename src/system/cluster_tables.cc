@@ -65,7 +65,8 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Number(cluster.last - m.match)
         .Null()
         .TextOrNull(m.version);
-    for (int i = 0; i < 7; ++i) rows.Null();  // a node knows these figures only of itself
+    for (int i = 0; i < 7; ++i)
+      rows.Null();  // the wire has these columns; this server keeps no such figures
     if (!rows.Emit()) break;
   }
   return {};

@@ -100,7 +100,7 @@ Status RecordStatsSnapshot(const SystemSources& sources, shard::CommandExecutor*
 
 namespace {
 
-// Gives an erasure what the writer needs to remove the row's index entries.
+// Attaches the stored row to the write that erases it, so that the writer can remove its index entries.
 Status AttachIndexedRow(const storage::ReadView& view, const catalog::TableInfo& table,
                         std::string_view key, WorkMeter* work, shard::RowWrite* write) {
   KDB_RETURN_IF_ERROR(view.Get(key, &write->replaced, work).status());

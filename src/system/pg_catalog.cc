@@ -310,7 +310,7 @@ Status FillPgTables(const ScanContext& context, RowWriter& rows) {
     return rows.Text(r.ns)
         .Text(r.name)
         .Text(r.owner)
-        .Bool(true)
+        .Bool(!PgIndexes(*r.table).empty())
         .Bool(r.table->row_security)
         .Rest()
         .Emit();

@@ -314,6 +314,15 @@ class TestBackups(MistakeTest):
         self.root = self.server.start().login()
         self.assertEqual(self.ids(), [1, 2])
 
+    def test_an_erasure_leaves_no_directory_of_exports_with_the_name(self):
+        self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE USER TABLE notes (id INT PRIMARY KEY)" % PASSWORD)
+        ann = self.server.login("ann")
+        ann.sql("INSERT INTO notes VALUES (1)")
+        ended(self.root, job_of(ann.sql("EXPORT USER DATA")))
+        self.assertEqual(len(os.listdir(self.server.directory + "/data/exports")), 1)
+        ended(self.root, job_of(self.root.sql("DROP USER ann CASCADE")))
+        self.assertEqual(os.listdir(self.server.directory + "/data/exports"), [])
+
     def test_an_export_does_not_outlive_its_account_by_a_restore(self):
         self.backup()
         self.root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user; CREATE USER TABLE notes (id INT PRIMARY KEY)" % PASSWORD)

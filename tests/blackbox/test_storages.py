@@ -133,6 +133,17 @@ class Storages(unittest.TestCase):
             status, body = root.post({"sql": "BEGIN; DROP SEQUENCE default.s; COMMIT", "transaction": "begin"})
             self.assertEqual(status, 200, body)
 
+    def test_a_compaction_moves_a_single_segment_out_of_a_former_storage(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE STORAGE old TYPE filesystem PATH '%s/old'; ALTER USER root SET STORAGE 'old'" % server.directory)
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'USER', USE_USER_STORAGE = TRUE); INSERT INTO t VALUES (1)")
+            flush(root, "default.t")
+            root.sql("ALTER USER root SET STORAGE 'local'")
+            compact(root, "default.t")
+            wait_for(lambda: root.post({"sql": "DROP STORAGE old"})[0] == 200)
+            self.assertEqual(root.rows("SELECT id FROM t"), [[1]])
+
     def test_a_part_that_returns_to_its_storage_keeps_its_manifest(self):
         with Server() as server:
             root, directory = server.login(), server.directory + "/old"

@@ -57,6 +57,13 @@ TEST_F(FileCacheTest, TheLongestUnusedFileGoesFirst) {
   EXPECT_FALSE(There("s/b"));
 }
 
+TEST_F(FileCacheTest, AFileThatCannotFitEvictsNoOther) {
+  FileCache cache(path_, 30);
+  ASSERT_TRUE(Get(&cache, "s/small", 10).ok());
+  EXPECT_FALSE(Get(&cache, "s/large", 31).ok());
+  EXPECT_TRUE(There("s/small"));
+}
+
 TEST_F(FileCacheTest, SmallFilesAreBoundedByTheirNumber) {
   FileCache cache(path_, 1 << 30);
   for (size_t i = 0; i <= FileCache::kMostFiles; ++i) {
