@@ -67,7 +67,7 @@ endif()
 kdb_room(catalog DEPS expr storage)
 include(${CMAKE_SOURCE_DIR}/cmake/pg-query-nodes.cmake)
 kdb_room(sql DEPS expr LINK libpg_query.a
-         SELDOM ".*_statements" "alter_.*" clone column_spec create_table file_placeholders named_type redact storage_ddl table_options)
+         SELDOM ".*_statements" "alter_.*" clone column_spec create_table file_placeholders named_type redact repeated_argument storage_ddl table_options)
 target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
 # The linker must take them before it reaches the library.
 target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
@@ -127,7 +127,7 @@ kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry 
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql
-         SELDOM array_constants catalog_words column_labels errors group_keys repeated_argument rewriter "session_(commands|copy|statements)"
+         SELDOM array_constants catalog_words column_labels errors group_keys rewriter "session_(commands|copy|statements)"
          set_functions settings translation)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page telemetry)
 kdb_room(postgres_server DEPS server postgres SELDOM login)

@@ -3,6 +3,7 @@
 #include "analytics/call_spelling.h"
 #include "analytics/duckdb_functions.h"
 #include "base/ascii.h"
+#include "types/decimal.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -140,9 +141,9 @@ Result<Fragment> SpellSum(const AggregateCall& call) {
   if (!value.Is(TypeKind::kFloat) && !IsDecimalWithDigits(value)) return SpellUsual(call);
   const std::string sum = ApplyToArguments(call, "sum");
   if (value.Is(TypeKind::kFloat)) return Fragment::Of("CAST(" + sum + " AS FLOAT)", value.type);
-  const int grown = std::min<int>(value.type->precision + 10, kMaxDecimalPrecision);
-  return Fragment::Of(fmt::format("CAST({} AS DECIMAL({},{}))", sum, grown, value.type->scale),
-                      DataType::Decimal(static_cast<uint8_t>(grown), value.type->scale));
+  const DataType result = SumType(*value.type);
+  return Fragment::Of(
+      fmt::format("CAST({} AS DECIMAL({},{}))", sum, result.precision, result.scale), result);
 }
 
 Result<Fragment> SpellAverage(const AggregateCall& call) {
@@ -150,11 +151,7 @@ Result<Fragment> SpellAverage(const AggregateCall& call) {
   if (value.Is(TypeKind::kFloat)) return SpellByTable(call, DataType::Of(TypeKind::kDouble));
   if (!IsDecimalWithDigits(value)) return SpellUsual(call);
   // DuckDB averages decimals through doubles; the exact quotient is ours.
-  const auto widened = [](int digits) {
-    return static_cast<uint8_t>(std::min<int>(digits + kAverageDigits, kMaxDecimalPrecision));
-  };
-  const DataType result =
-      DataType::Decimal(widened(value.type->precision), widened(value.type->scale));
+  const DataType result = AverageType(*value.type);
   return Fragment::Of(fmt::format("CAST({}({}, {}) AS DECIMAL({},{}))", kAverageFunction,
                                   ApplyToArguments(call, "sum"), ApplyToArguments(call, "count"),
                                   result.precision, result.scale),

@@ -30,7 +30,7 @@ bool IsNumberLiteral(const sql::Expr& e) {
 
 int Digits(const DataType& type) {
   if (type.kind == TypeKind::kDecimal) return type.precision > 0 ? type.precision : 38;
-  return type.kind == TypeKind::kSmallInt ? 5 : type.kind == TypeKind::kInt ? 10 : 19;
+  return IntegerDigits(type.kind);
 }
 
 // DuckDB knows no difference of times.

@@ -204,7 +204,7 @@ Status RegisterIntervals(const DuckDbApi& api, duckdb_connection connection) {
   for (const Function& f : functions) {
     Registration function(api, f.name.data(), f.result, f.body);
     function.Parameter(f.value).Parameter(f.operand);
-    // The last one is a tag: see SqlWriter::WriteIntervals.
+    // The last one is a tag: see WriteIntervals.
     KDB_RETURN_IF_ERROR(function.Parameter(DUCKDB_TYPE_BIGINT).Register(connection));
   }
   return Status::Ok();

@@ -19,6 +19,7 @@
 #include "expr/functions.h"
 #include "libduckdb/duckdb_errors.h"
 #include "types/convert.h"
+#include "types/decimal.h"
 #include "types/json_cell.h"
 #include "types/type_marks.h"
 
@@ -447,18 +448,11 @@ Status Average(const DuckDbApi& api, duckdb_data_chunk input, duckdb_vector outp
       writer.Write(i, Datum::Null(TypeKind::kText));
       continue;
     }
-    Int128 scaled = sum.decimal();
-    for (int digit = 0; digit < kAverageDigits; ++digit) {
-      if (__builtin_mul_overflow(scaled, Int128{10}, &scaled)) {
-        return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
-      }
-    }
-    Int128 quotient = scaled / count.i;
-    const Int128 rest = scaled % count.i;
-    const Int128 magnitude = rest < 0 ? -rest : rest;
-    if (magnitude * 2 >= count.i) quotient += scaled < 0 ? -1 : 1;
+    Int128 average = 0;
+    if (!AverageOfDecimals(sum.decimal(), sum.scale, count.i, &average))
+      return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
     std::string text;
-    AppendDecimalText(&text, quotient, static_cast<uint8_t>(sum.scale + kAverageDigits));
+    AppendDecimalText(&text, average, AverageScale(sum.scale));
     writer.Write(i, Datum::Text(text));
   }
   return Status::Ok();

@@ -32,10 +32,9 @@ inline constexpr std::string_view kLaterFunction = "kdb_later";
 inline constexpr std::string_view kEarlierFunction = "kdb_earlier";
 inline constexpr std::string_view kLaterThanDateFunction = "kdb_later_than_date";
 inline constexpr std::string_view kEarlierThanDateFunction = "kdb_earlier_than_date";
-// kdb_average(sum of decimals, count): the quotient as text with kAverageDigits more digits,
+// kdb_average(sum of decimals, count): the quotient as text at the scale of AverageType,
 // rounded half away from zero.
 inline constexpr std::string_view kAverageFunction = "kdb_average";
-inline constexpr int kAverageDigits = 4;
 
 // kdb_bounded(text): the text, or an error if the texts of one vector are longer in total than
 // DuckDB's own functions can process in half a second.

@@ -138,10 +138,9 @@ Result<Fragment> SqlWriter::WriteCast(const sql::Expr& e, const Scope& scope) {
   } else if (IsInteger(e.type.kind)) {
     // Rounded as the decimal number that is written: CAST(2.5 AS INT) is 3.
     const std::string spelling = query::FractionSpelling(operand);
-    const size_t point = spelling.find('.');
-    const size_t scale = point == std::string::npos ? 0 : spelling.size() - point - 1;
-    if (!spelling.empty() && spelling.size() <= kMaxDecimalPrecision) {
-      const auto exact = DataType::Decimal(kMaxDecimalPrecision, static_cast<uint8_t>(scale));
+    if (!spelling.empty() && query::FitsDecimal(spelling)) {
+      const auto exact =
+          DataType::Decimal(kMaxDecimalPrecision, query::SpelledDecimal(spelling).scale);
       arg = Fragment::Of(fmt::format("CAST({} AS {})", QuoteText(spelling), DuckDbTypeName(exact)),
                          exact);
     }

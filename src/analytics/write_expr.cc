@@ -52,10 +52,7 @@ int WholeDigits(const sql::Expr& ast, const Fragment& arg) {
   if (arg.Is(TypeKind::kDecimal)) return arg.type->precision - arg.type->scale;
   if (const std::optional<int64_t> literal = ast.whole_number())
     return static_cast<int>(fmt::format_int(*literal).size()) - (*literal <= 0 ? 1 : 0);
-  return arg.Is(TypeKind::kBigInt)     ? 19
-         : arg.Is(TypeKind::kInt)      ? 10
-         : arg.Is(TypeKind::kSmallInt) ? 5
-                                       : 0;
+  return arg.type && IsInteger(arg.type->kind) ? IntegerDigits(arg.type->kind) : 0;
 }
 
 // Whether the operands of a comparison have more digits together than DuckDB's numbers.

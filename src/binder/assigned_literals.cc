@@ -130,7 +130,7 @@ class AssignedLiterals {
     const auto has_room = [&](size_t whole) {
       return whole + std::max<size_t>(places, column_.scale) < kMaxDecimalPrecision;
     };
-    // For the sake of their neighbours, literals are cast only if none of their digits is lost.
+    // Literals that a DOUBLE holds are cast only beside a long number, and only if they keep all digits.
     if (!loses && !(meets_long_number_ && has_room(own_whole))) return;
     const bool widens = mixed_ && (loses || has_room(column_whole));
     const size_t whole = widens ? std::max(own_whole, column_whole) : own_whole;
@@ -138,7 +138,7 @@ class AssignedLiterals {
     const size_t scale = std::min(places, kMaxDecimalPrecision - std::min(whole, column_whole));
     const size_t precision = std::min<size_t>(whole + scale + 1, kMaxDecimalPrecision);
     for (sql::Expr* const literal : found_) {
-      // It may never be chosen, and then is no error.
+      // A literal that is too large stays as it is: its branch may never be taken, and must not fail.
       if (DigitsOf(literal->text).whole + scale > precision) continue;
       *literal = std::move(*sql::BuildCast(
           std::make_unique<sql::Expr>(std::move(*literal)),

@@ -30,8 +30,7 @@ bool Unifies(std::string_view name) {
 Result<ExprPtr> DecimalConstant(const std::string& spelling) {
   const DataType type = SpelledDecimal(spelling);
   Int128 unscaled = 0;
-  if (std::ranges::count_if(spelling, IsDigit) > kMaxDecimalPrecision ||
-      !ParseDecimal(spelling, type.scale, &unscaled)) {
+  if (!FitsDecimal(spelling) || !ParseDecimal(spelling, type.scale, &unscaled)) {
     return Status(ErrorCode::kExecution, "number '" + spelling + "' is out of range",
                   Reason::kOutOfRange);
   }
@@ -83,7 +82,7 @@ Result<ExprPtr> Concatenate(std::span<const ExprPtr> pieces) {
   return expr::MakeCall("||", {std::move(left), std::move(right)});
 }
 
-// Of a WorkMeter. A pattern is compiled when it is bound, and its repetitions are written out.
+// In the units of a WorkMeter. A pattern is compiled when it is bound, and its repetitions are written out.
 uint64_t UnitsToBind(const sql::Expr& ast) {
   constexpr uint64_t kUnitsPerNode = 200, kUnitsPerPattern = 100'000;
   const bool pattern =

@@ -56,6 +56,10 @@ DataType SpelledDecimal(std::string_view spelling) {
                            static_cast<uint8_t>(std::min(fraction, precision)));
 }
 
+bool FitsDecimal(std::string_view spelling) {
+  return std::ranges::count_if(spelling, IsDigit) <= kMaxDecimalPrecision;
+}
+
 DataType DecimalOfParameter(uint8_t scale) {
   constexpr uint8_t kLeastPlaces = 10;
   return DataType::Decimal(kMaxDecimalPrecision, std::max(scale, kLeastPlaces));

@@ -18,6 +18,8 @@ std::string FractionSpelling(const sql::Expr& ast);
 std::string RoundedSpelling(const sql::Expr& ast);
 // The DECIMAL with just the digits of a FractionSpelling, but at most kMaxDecimalPrecision.
 DataType SpelledDecimal(std::string_view spelling);
+// Whether that DECIMAL has all of the digits.
+bool FitsDecimal(std::string_view spelling);
 // The type that a DOUBLE parameter gets beside DECIMALs, of which the longest has `scale` places.
 DataType DecimalOfParameter(uint8_t scale);
 

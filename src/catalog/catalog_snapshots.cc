@@ -8,7 +8,7 @@ namespace kalamdb::catalog {
 
 namespace {
 
-// Of a WorkMeter.
+// In the units of a WorkMeter.
 constexpr uint64_t kUnitsPerDefinitionByte = 4, kUnitsPerView = 4096;
 
 // A table that the snapshot lacks has no rows there. That is wrong only if a name of that time

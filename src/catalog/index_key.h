@@ -64,7 +64,7 @@ class RowTerms {
   // A condition without text holds for every row.
   Result<bool> Holds(const StoredExpr& condition);
 
-  // Of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
+  // In the units of a WorkMeter, for all expressions together: some 20 microseconds, for which every other write
   // waits, and what a long row takes to be read.
   static constexpr uint64_t kUnits = 16 << 10;
 

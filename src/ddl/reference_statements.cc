@@ -179,7 +179,7 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
     reference.table = other->id;
   }
   reference.on_delete = spec.on_delete;
-  // The column that the storage goes by never changes.
+  // Only a PRIMARY KEY of one column never changes, so the action is never needed.
   if (spec.follows_updates && reference.key != 0) {
     return NotImplemented(
         "ON UPDATE with CASCADE or SET NULL is for references to a PRIMARY KEY of one column, "

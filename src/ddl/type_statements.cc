@@ -61,7 +61,7 @@ Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
   return {};
 }
 
-// Adds to `change` what gives the table's columns of `type` this condition, unless they have it.
+// Sets the checks of the table's columns of `type` to this condition, as a part of `change`.
 Status AddCondition(const Deps& deps, const Scope& scope, TableId id, const std::string& type,
                     const std::string& condition, catalog::MetaChange* change) {
   catalog::Catalog& catalog = *deps.sources.catalog;

@@ -72,7 +72,7 @@ class InsertPlan final : public DmlPlan {
 // Turns rows of values into writes. Fed by VALUES and, as a sink, by a SELECT.
 class InsertPlan::Builder final : public ResultSink {
  public:
-  // Of a WorkMeter, to encode a row.
+  // In the units of a WorkMeter, to encode a row.
   static constexpr uint64_t kUnitsPerInsert = 512;
 
   // `rules`: of the table, or null.
@@ -505,8 +505,7 @@ class InsertPlanner {
       options.written_into.push_back(type);
     }
     KDB_ASSIGN_OR_RETURN(plan_->source_, PlanSelect(*exact, plan_->sources_, analytics_, options));
-    const size_t width = plan_->source_->columns().size();
-    return width == 0 ? Status::Ok() : FitWidth(width);
+    return FitWidth(plan_->source_->ExpectedColumns().size());
   }
 
   Status BindValues(const sql::Select& source) {

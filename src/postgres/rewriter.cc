@@ -2,11 +2,11 @@
 
 #include <map>
 
-#include "postgres/repeated_argument.h"
 #include "sql/build.h"
 #include "sql/clone.h"
 #include "sql/each_expr.h"
 #include "sql/parser.h"
+#include "sql/repeated_argument.h"
 
 namespace kalamdb::postgres {
 
@@ -71,7 +71,7 @@ void Rewriter::Derive(sql::TableRef* table, const std::string& name, const std::
 
 ExprPtr Rewriter::Copy(ExprPtr* e) {
   if (!error_.ok()) return BuildLiteral({});
-  error_ = CheckMayRepeat(e);
+  error_ = sql::CheckMayRepeat(e);
   EachExpr([this](ExprPtr* part) {
     const Expr& node = **part;
     const Datum& value = node.value.datum();

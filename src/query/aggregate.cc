@@ -6,6 +6,7 @@
 
 #include "expr/functions.h"
 #include "scan/sort.h"
+#include "types/decimal.h"
 
 namespace kalamdb::query {
 
@@ -98,11 +99,7 @@ Result<ExprPtr> AggregateBinder::Add(const sql::Expr& call) {
       } else if (IsFloating(in.kind)) {
         bound.type = sum ? in : DataType::Of(TypeKind::kDouble);
       } else if (in.kind == TypeKind::kDecimal) {
-        const int grown = in.precision + (sum ? 10 : 4);
-        const int scale = in.scale + (sum ? 0 : 4);
-        bound.type =
-            DataType::Decimal(static_cast<uint8_t>(std::min<int>(grown, kMaxDecimalPrecision)),
-                              static_cast<uint8_t>(std::min<int>(scale, kMaxDecimalPrecision)));
+        bound.type = sum ? SumType(in) : AverageType(in);
       } else {
         return NeedsAnalytics("sums of other types");
       }
@@ -261,20 +258,9 @@ Result<Datum> AggregateRun::Total(const Aggregate& aggregate, const State& state
     return Datum::BigInt(static_cast<int64_t>(state.exact));
   }
   Int128 total = state.exact;
-  if (!sum) {
-    if (__builtin_mul_overflow(total, PowerOfTen(aggregate.type.scale - in.scale), &total)) {
-      return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
-    }
-    const Int128 half = state.count / 2;
-    const Int128 rest = total % state.count;
-    total /= state.count;
-    // Half away from zero; an odd divisor has no exact half.
-    const bool odd = state.count % 2 != 0;
-    if (rest > half || (rest == half && !odd)) ++total;
-    if (-rest > half || (-rest == half && !odd)) --total;
-  }
-  const Int128 bound = PowerOfTen(aggregate.type.precision);
-  if (total >= bound || total <= -bound)
+  const bool computed =
+      sum || AverageOfDecimals(state.exact, in.scale, static_cast<int64_t>(state.count), &total);
+  if (!computed || !FitsPrecision(total, aggregate.type.precision))
     return ExecutionError("numeric field overflow", Reason::kNumericOverflow);
   return Datum::Decimal(total, aggregate.type.scale);
 }

@@ -334,7 +334,7 @@ class PathChooser {
     probe.values = std::move(list.values);
     const size_t subject = *list.subject;
     if (subject == pk_ && !only_index) return probe;
-    // Stands for each value. No other key is the same object.
+    // It stands for each value of the list. Its address tells it from the other keys of the path.
     const ExprPtr each = expr::MakeColumn(subject, TypeOf(subject));
     const Bounds before = std::exchange(Of(subject), Bounds{subject, each, each, each});
     const bool found = FindIndex(subject == pk_ ? nullptr : Find(*pk_), &probe.path, only_index);

@@ -30,8 +30,8 @@ std::optional<DataType> WiderKey(const DataType& column, const DataType& value) 
   if (IsDateTimeKind(column.kind) && value.kind == TypeKind::kDate) return column;
   const bool exact = IsInteger(value.kind) || (value.kind == TypeKind::kDecimal &&
                                                value.precision > 0 && value.scale < column.scale);
-  constexpr int kBigIntDigits = 19;
-  const int whole = IsInteger(value.kind) ? kBigIntDigits : value.precision - value.scale;
+  const int whole =
+      IsInteger(value.kind) ? IntegerDigits(TypeKind::kBigInt) : value.precision - value.scale;
   if (column.kind != TypeKind::kDecimal || !exact || whole + column.scale > kMaxDecimalPrecision)
     return std::nullopt;
   return DataType::Decimal(kMaxDecimalPrecision, column.scale);

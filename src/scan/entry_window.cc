@@ -9,7 +9,7 @@
 namespace kalamdb::query {
 namespace {
 
-// Of a WorkMeter.
+// In the units of a WorkMeter.
 constexpr uint64_t kUnitsPerEntry = 300, kUnitsPerSeek = 4000, kUnitsPerIterator = 12000;
 // This many steps cost as much as one seek.
 constexpr size_t kStepsPerSeek = 24;

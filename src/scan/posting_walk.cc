@@ -11,7 +11,7 @@
 namespace kalamdb::query {
 namespace {
 
-// Of a WorkMeter.
+// In the units of a WorkMeter.
 constexpr uint64_t kUnitsPerKept = 200, kUnitsPerDocument = 200;
 // The windows of a query with so few words keep their iterators (entry_window.h).
 constexpr size_t kFewWords = 4;

@@ -10,7 +10,7 @@ namespace kalamdb::query {
 namespace {
 
 constexpr size_t kMaxProbedBytes = 8 << 20;
-// Of a WorkMeter.
+// In the units of a WorkMeter.
 constexpr uint64_t kUnitsPerProbe = 4 * kUnitsPerRow, kUnitsPerProbedKey = kUnitsPerRow / 4;
 
 }  // namespace

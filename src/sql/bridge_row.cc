@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "sql/bridge.h"
+#include "sql/repeated_argument.h"
 
 namespace kalamdb::sql {
 
@@ -51,6 +52,9 @@ ExprPtr Bridge::RowComparison(std::string_view op, const PgNode* left, const PgN
   ExprPtr e = compare(op, a.size() - 1);
   for (size_t i = a.size() - 1; i-- > 0 && !failed();) {
     ExprPtr equal = compare("=", i);
+    if (!failed() && !CheckMayRepeat(&equal).ok())
+      Unsupported(
+          "a function like random() before the last member of rows that are compared by order");
     ExprPtr rest = MakeOperator("and", location, std::move(equal), std::move(e));
     ExprPtr before = compare(op.substr(0, 1), i);
     e = MakeOperator("or", location, std::move(before), std::move(rest));

@@ -365,6 +365,7 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   ColumnSpec& spec = column->spec;
   Result<std::string> name = ParseConstraintName(cursor);
   if (!name.ok()) return name.status();
+  if (*name == "not" && cursor->Is("NULL")) return cursor->Expected("a name for the constraint");
   if (const bool not_null = cursor->AcceptAll({"NOT", "NULL"});
       not_null || cursor->Accept("NULL")) {
     if (column->nullability_given && spec.not_null != not_null) {
@@ -418,6 +419,9 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   } else if (cursor->Accept("COLLATE")) {
     column->without_effect.emplace_back("COLLATE");
     if (Result<std::string> name = cursor->Name("a collation"); !name.ok()) return name.status();
+  } else if (!name->empty()) {
+    // In CONSTRAINT UNIQUE, the keyword was taken for the name.
+    return cursor->Expected(fmt::format("a constraint behind its name '{}'", *name));
   } else {
     return false;
   }

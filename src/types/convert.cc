@@ -404,10 +404,6 @@ Result<Datum> CastDatum(const Datum& d, const DataType& to, Arena* arena) {
 
 bool IsWidening(const DataType& from, const DataType& to) {
   if (from == to) return true;
-  // Decimal digits that hold every value of an integer type.
-  const auto digits = [](TypeKind k) {
-    return k == TypeKind::kSmallInt ? 5 : k == TypeKind::kInt ? 10 : 19;
-  };
   switch (to.kind) {
     case TypeKind::kInt:
       return from.kind == TypeKind::kSmallInt;
@@ -419,7 +415,7 @@ bool IsWidening(const DataType& from, const DataType& to) {
       return from.kind == TypeKind::kFloat || from.kind == TypeKind::kSmallInt ||
              from.kind == TypeKind::kInt;
     case TypeKind::kDecimal:
-      if (IsInteger(from.kind)) return to.precision - to.scale >= digits(from.kind);
+      if (IsInteger(from.kind)) return to.precision - to.scale >= IntegerDigits(from.kind);
       return from.kind == TypeKind::kDecimal && to.scale >= from.scale &&
              to.precision - to.scale >= from.precision - from.scale;
     case TypeKind::kTimestamp:

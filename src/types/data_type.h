@@ -67,6 +67,10 @@ inline bool IsInteger(TypeKind k) {
 inline int IntegerBytes(TypeKind k) {
   return k == TypeKind::kSmallInt ? 2 : k == TypeKind::kInt ? 4 : 8;
 }
+// The decimal digits that hold every value of an integer kind.
+inline int IntegerDigits(TypeKind k) {
+  return k == TypeKind::kSmallInt ? 5 : k == TypeKind::kInt ? 10 : 19;
+}
 inline bool IsFloating(TypeKind k) { return k == TypeKind::kFloat || k == TypeKind::kDouble; }
 inline bool IsNumeric(TypeKind k) {
   return IsInteger(k) || IsFloating(k) || k == TypeKind::kDecimal;

@@ -23,6 +23,29 @@ bool RescaleDecimal(Int128 v, uint8_t from, uint8_t to, Int128* out) {
   return FitsPrecision(quotient, kMaxDecimalPrecision);
 }
 
+DataType SumType(const DataType& decimal) {
+  constexpr int kMoreDigits = 10;
+  const int precision = std::min<int>(decimal.precision + kMoreDigits, kMaxDecimalPrecision);
+  return DataType::Decimal(static_cast<uint8_t>(precision), decimal.scale);
+}
+
+uint8_t AverageScale(uint8_t scale) {
+  constexpr int kMorePlaces = 4;
+  return static_cast<uint8_t>(std::min<int>(scale + kMorePlaces, kMaxDecimalPrecision));
+}
+
+DataType AverageType(const DataType& decimal) {
+  return DataType::Decimal(AverageScale(decimal.precision), AverageScale(decimal.scale));
+}
+
+bool AverageOfDecimals(Int128 sum, uint8_t scale, int64_t count, Int128* out) {
+  Int128 scaled = 0;
+  if (__builtin_mul_overflow(sum, kPowersOfTen[AverageScale(scale) - scale], &scaled)) return false;
+  *out = scaled / count;
+  if (MagnitudeOf(scaled % count) * 2 >= static_cast<UInt128>(count)) *out += scaled < 0 ? -1 : 1;
+  return MagnitudeOf(*out) <= static_cast<UInt128>(kMaxDecimal);
+}
+
 double DecimalToDouble(Int128 v, uint8_t scale) {
   // Up to 2^53 over up to 10^22 both sides are exact, so the division rounds once.
   if (scale <= 22 && MagnitudeOf(v) <= (UInt128{1} << 53)) {

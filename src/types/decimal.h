@@ -29,6 +29,14 @@ inline bool FitsPrecision(Int128 v, uint8_t precision) {
 // Brings a value from one scale (0..38) to another, half away from zero. False when the result has
 // more than 38 digits.
 bool RescaleDecimal(Int128 v, uint8_t from, uint8_t to, Int128* out);
+// The types of SUM and AVG of a DECIMAL, in both engines.
+DataType SumType(const DataType& decimal);
+DataType AverageType(const DataType& decimal);
+// The average of `count` > 0 values with this sum, at the scale of AverageType, half away from zero.
+// False: it does not fit.
+bool AverageOfDecimals(Int128 sum, uint8_t scale, int64_t count, Int128* out);
+// The scale of AverageType.
+uint8_t AverageScale(uint8_t scale);
 // The nearest double.
 double DecimalToDouble(Int128 v, uint8_t scale);
 

@@ -40,7 +40,8 @@ bool IsUnreadableFileRef(std::string_view text);
 // Nothing unless `text` is the digits of a positive number.
 std::optional<int64_t> ParseFileId(std::string_view text);
 
-// The extension in lower case; "bin" when the name has no plain extension.
+// The extension in lower case; "bin" when the name has no dot or no plain extension, and empty when it
+// ends with the dot.
 std::string FileExtension(std::string_view name);
 // "123-my-photo.png". Clients work this name out themselves, so the rule cannot change.
 std::string StoredFileName(int64_t id, std::string_view name);

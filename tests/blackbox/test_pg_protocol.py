@@ -31,6 +31,20 @@ class TestLogins(PgTest):
         for sql in ("SELECT * FROM hidden", "COPY hidden TO STDOUT", "COPY hidden FROM STDIN", 'LISTEN "SELECT * FROM public.hidden"'):
             self.assertEqual(self.state(sql, db=self.session("ann")), "42501", sql)
 
+    def test_the_types_of_parameters_reveal_no_column_of_a_hidden_table(self):
+        self.db.execute("CREATE TABLE wages (id INT PRIMARY KEY, salary BIGINT)")
+        wire = Wire(self.server, "ann")
+        self.addCleanup(wire.close)
+        answers = [wire.ask(parse("SELECT 1 FROM wages WHERE %s = $1 AND $1 < $2" % column), bind(b"x", b"x"), execute(), SYNC)
+                   for column in ("salary", "missing")]
+        self.assertEqual(answers[0], answers[1])
+
+    def test_a_query_of_either_engine_may_leave_out_a_last_identity(self):
+        self.db.execute("CREATE TABLE counted (a INT, id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY)")
+        self.db.execute("INSERT INTO counted SELECT x FROM generate_series(7, 8) x")
+        self.assertEqual(self.rows("SELECT a, id FROM counted ORDER BY id"), [(7, 1), (8, 2)])
+        self.assertEqual(self.state("INSERT INTO counted SELECT x, x FROM generate_series(7, 8) x"), "428C9")
+
     def test_extracted_json_is_json(self):
         self.db.execute("CREATE TABLE docs (id INT PRIMARY KEY, doc jsonb); INSERT INTO docs VALUES (1, '{\"a\": {\"b\": \"c\"}}')")
         for source in ("docs", "docs JOIN (SELECT 1) one ON true"):

@@ -206,3 +206,10 @@ CREATE TABLE stamps (id INT PRIMARY KEY, m INT UNIQUE, CONSTRAINT stamps_m_idx F
 
 statement message stamps_m_idx2
 CREATE INDEX ON stamps (m)
+
+# A keyword must not be taken for the name, and the constraint lost.
+statement error a constraint behind its name 'unique'
+CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT UNIQUE)
+
+statement error a name for the constraint
+CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT NOT NULL)

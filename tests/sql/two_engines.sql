@@ -184,3 +184,30 @@ WITH nested AS (SELECT id, ROW(ARRAY[id]::embedding(1), 1) AS r FROM t) SELECT t
 ----
 NULL
 {"f1":[2.0],"f2":1}
+
+# Both engines average and round decimals by the same rules.
+statement ok
+CREATE TABLE tiny (id INT PRIMARY KEY, d DECIMAL(38, 35)); INSERT INTO tiny VALUES (1, '0.00000001'), (2, '0.00000002')
+
+query
+SELECT AVG(d) FROM tiny
+----
+0.00000001500000000000000000000000000000
+
+query
+SELECT AVG(d) FROM tiny GROUP BY id > 0
+----
+0.00000001500000000000000000000000000000
+
+query
+SELECT CAST(2.5000000000000000000000000000000000000 AS INT) FROM generate_series(1, 1)
+----
+3
+
+statement error before the last member
+SELECT id FROM tiny WHERE (random(), id) < (0.5, 2)
+
+query
+SELECT id FROM tiny WHERE (id, random()) < (1, 2)
+----
+1
