@@ -38,6 +38,7 @@ Ending::Ending(int signals, Logger* log, int orderly_millis)
 }
 
 Ending::~Ending() {
+  log_->Flush();  // within the time limit, because the disk may hang
   if (thread_.joinable()) {
     eventfd_write(done_, 1);
     thread_.join();

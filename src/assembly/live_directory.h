@@ -26,7 +26,7 @@ struct LiveDirectory {
   const StopToken* stop;
   Logger* log;
 
-  // See system::LiveView. It leaves out a node that does not answer, and logs that.
+  // See system::LiveView. It leaves out the rows that a node does not send, and logs that.
   Status ForEach(const std::function<bool(const system::LiveRow&)>& visit) const;
   // kNotFound: no node has its connection. kUnavailable: a node that may have it does not answer.
   Status Kill(std::string_view live_id) const;

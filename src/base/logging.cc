@@ -134,7 +134,7 @@ std::unique_ptr<Logger> Logger::Null() {
 
 Logger::~Logger() {
   if (writer_.joinable()) writer_.join();
-  RunWriter();  // in case no thread could be started for the last lines
+  Flush();  // in case no thread could be started for the last lines
   if (fd_ >= 0) close(fd_);
 }
 
@@ -228,14 +228,18 @@ void Logger::Enqueue(Line line) {
   writer_runs_ = true;
 }
 
+void Logger::Flush() noexcept {
+  try {
+    const std::lock_guard lock(mutex_);
+    WriteQueued();
+  } catch (const std::exception&) {
+    // See Log.
+  }
+}
+
 void Logger::RunWriter() {
   for (;;) {
-    try {
-      const std::lock_guard lock(mutex_);
-      WriteQueued();
-    } catch (const std::exception&) {
-      // See Log.
-    }
+    Flush();
     const std::lock_guard lock(queue_mutex_);
     writer_runs_ = !queued_.empty() || dropped_lines_ != 0;
     if (!writer_runs_) return;

@@ -51,6 +51,8 @@ class Logger {
   // kMostQueuedBytes are only counted.
   static void NeverBlockThisThread();
   static constexpr size_t kMostQueuedBytes = 1 << 20;
+  // Returns when the queued lines are written. It may block.
+  void Flush() noexcept;
 
   // The listener is called for every line that is written, under the logger's lock. It may be null.
   using Listener =

@@ -22,8 +22,7 @@ client::Timeouts QuestionTimeouts();
 Result<std::string> AskNode(const NodeOptions& options, client::HttpClient* http,
                             const char* method, std::string path, std::string body);
 // The same for a POST to a member, over a new connection. It does not try one that is known to be
-// offline. It gives up when the leader changes,
-// because this node may then have to close its server.
+// offline. It gives up when the leader changes, because this node may then have to close its server.
 Result<std::string> AskMember(Gate* gate, uint64_t id, std::string_view path, std::string body);
 
 }  // namespace kalamdb::cluster

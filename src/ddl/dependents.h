@@ -31,7 +31,8 @@ struct Dependent {
   TableId table;
   std::string name;    // of the constraint, the index or the column; empty for policies and types
   std::string needed;  // the qualified name of the table, sequence or type
-  // It is a part of a table that the statement drops or alters itself, so it needs no CASCADE.
+  // It needs no CASCADE: its table is dropped too, or it is a constraint or an index of the dropped
+  // column's own table.
   bool internal = false;
 };
 using Dependents = std::vector<Dependent>;
@@ -54,9 +55,9 @@ Result<Dependents> DependentsOfType(const Deps& deps, const std::string& type);
 // The FOREIGN KEYs of other tables to this one.
 Result<Dependents> ReferrersOf(const Deps& deps, Role caller, const catalog::TableInfo& table);
 
-// Drops the dependents, or refuses the statement before it drops any. The sender needs the right to
-// alter their tables. Each one takes a change of its own, so call it in a transaction if `cascade` is
-// set or one is internal.
+// Drops the dependents, or refuses the statement. The sender needs the right to alter their tables. Each
+// one takes a change of its own, and a later one may fail: call it in a transaction if `cascade` is set
+// or one is internal.
 Status DropOrRefuse(const Deps& deps, const Scope& scope, const Dependents& dependents,
                     bool cascade);
 // The error of a statement that this dependent prevents. It names no table that `caller` may not read.

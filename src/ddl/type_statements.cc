@@ -11,6 +11,7 @@
 #include "ddl/dependents.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
+#include "scan/row_rules.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
 #include "sql/names.h"

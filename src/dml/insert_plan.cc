@@ -60,7 +60,6 @@ class InsertPlan final : public DmlPlan {
   Sources sources_;
   catalog::TablePtr table_;
   std::vector<size_t> targets_;  // ordinals that values are given for
-  bool all_columns_ = false;     // no columns were named: fewer values are the first ones'
   // VALUES: one list per row, as long as targets_; null: DEFAULT
   std::vector<std::vector<ExprPtr>> values_;
   SelectPlanPtr source_;  // INSERT ... SELECT
@@ -96,7 +95,6 @@ class InsertPlan::Builder final : public ResultSink {
   }
 
   Status Begin(const std::vector<ResultColumn>& columns) override {
-    if (plan_.all_columns_ && columns.size() < plan_.targets_.size()) return {};
     return CheckWidth(columns.size(), plan_.targets_.size());
   }
   Status Row(std::span<const Datum> cells) override {
@@ -433,7 +431,6 @@ class InsertPlanner {
  private:
   Status BindColumns() {
     const Schema& schema = *plan_->table_->schema;
-    plan_->all_columns_ = insert_.columns.empty();
     if (insert_.columns.empty()) {
       for (const size_t ordinal : schema.stored()) {
         if (!schema.column(ordinal).is_system()) plan_->targets_.push_back(ordinal);

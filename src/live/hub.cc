@@ -96,7 +96,7 @@ std::vector<LiveInfo> Hub::List(std::string_view after) const {
       for (const LiveSession* session : loop->sessions()) {
         if (session->subscriptions().empty()) continue;
         std::string position = LiveInfo::PositionOf(session->user(), session->connection_id());
-        if (position > after) visit(*session, std::move(position));
+        if (position.compare(after) > 0) visit(*session, std::move(position));
       }
     }
   };

@@ -20,6 +20,9 @@ constexpr std::string_view kBytesType = "application/octet-stream";
 // Room for the largest transaction and some overhead.
 constexpr size_t kMostMessages = 512 << 20;
 
+// Of a pool whose other queues are accounts, none with a slash. A slow copy delays no question.
+constexpr char kCopyQueue[] = "/cluster", kLiveQueue[] = "/live";
+
 class NodeRoute : public Route {
  public:
   NodeRoute() : Route({.for_nodes = true}) {}
@@ -48,9 +51,9 @@ class NodeRoute : public Route {
     return status.ok() ? Response::Empty(204) : Response::Text(503, status.message());
   }
   // Runs `make` where it may wait for the disk.
-  static void AnswerWithBytes(Exchange* x, std::function<Result<std::string>()> make) {
-    constexpr const char* kQueue = "/cluster";  // the other queues are accounts, none with a slash
-    x->AnswerFrom(&x->context->deps.workers->trusted_downloads, kQueue, [make = std::move(make)] {
+  static void AnswerWithBytes(Exchange* x, const char* queue,
+                              std::function<Result<std::string>()> make) {
+    x->AnswerFrom(&x->context->deps.workers->trusted_downloads, queue, [make = std::move(make)] {
       Result<std::string> body = make();
       return body.ok() ? Response{200, kBytesType, body.Take(), {}} : Say(body.status());
     });
@@ -113,7 +116,7 @@ class CopyRoute final : public NodeRoute {
       if (!ParseInt64(*text, &entry) || entry < 0) return x->Answer(Response::Empty(400));
       behind = static_cast<uint64_t>(entry);
     }
-    AnswerWithBytes(x, [source = source_, done, behind]() -> Result<std::string> {
+    AnswerWithBytes(x, kCopyQueue, [source = source_, done, behind]() -> Result<std::string> {
       if (done == 0) return source->Begin(behind);
       source->End(done);
       return std::string();
@@ -138,7 +141,8 @@ class ReadCopyRoute final : public NodeRoute {
     }
     std::string file(query.substr(name + 6));
     if (query.substr(name).starts_with("&file=")) file = PercentDecoded(file).value_or("");
-    AnswerWithBytes(x, [source = source_, from, file] { return source->Read(file, from); });
+    AnswerWithBytes(x, kCopyQueue,
+                    [source = source_, from, file] { return source->Read(file, from); });
   }
 
  private:
@@ -151,7 +155,8 @@ class LiveQuestionRoute final : public NodeRoute {
   using Answer = std::function<std::string(std::string_view body)>;
   explicit LiveQuestionRoute(Answer answer) : answer_(std::move(answer)) {}
   void Handle(Exchange* x) const override {
-    AnswerWithBytes(x, [answer = answer_, body = std::string(x->body)] { return answer(body); });
+    AnswerWithBytes(x, kLiveQueue,
+                    [answer = answer_, body = std::string(x->body)] { return answer(body); });
   }
 
  private:

@@ -1,5 +1,5 @@
 // What a server remembers of its clients between their requests. The node of a cluster hands it from
-// each of its servers to the next, so that a change of its role lifts no limit.
+// each of its servers to the next, so that a change of its role lifts none of these limits.
 #pragma once
 
 #include <chrono>

@@ -48,7 +48,7 @@ class LiveTickets {
 };
 
 // What the client of a cluster gets. Any node can tell that it is genuine and fresh before it asks the
-// issuer, so strangers cause no requests between nodes.
+// issuer, so an invented ticket causes no request between nodes.
 struct ClusterLiveTicket {
   std::string ticket;
   uint64_t node = 0;  // that has issued it

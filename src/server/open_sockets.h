@@ -25,8 +25,8 @@ struct ParkedConnection {
   // Who has used it last; see Stream::IsStranger.
   std::string account = {};
   bool from_node = false;
-  bool handled_before =
-      false;  // a route gave the first request of `input` back; its nonce is known
+  // A route gave the first request of `input` back, so its nonce is known.
+  bool handled_before = false;
 };
 
 struct OpenSockets {

@@ -65,8 +65,8 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Number(cluster.last - m.match)
         .Null()
         .TextOrNull(m.version);
-    for (int i = 0; i < 7; ++i)
-      rows.Null();  // the wire has these columns; this server keeps no such figures
+    // Clients expect these columns, but this server keeps no such figures.
+    for (int i = 0; i < 7; ++i) rows.Null();
     if (!rows.Emit()) break;
   }
   return {};

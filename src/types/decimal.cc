@@ -29,13 +29,15 @@ DataType SumType(const DataType& decimal) {
   return DataType::Decimal(static_cast<uint8_t>(precision), decimal.scale);
 }
 
-uint8_t AverageScale(uint8_t scale) {
+static uint8_t WithPlacesOfAverage(uint8_t digits) {
   constexpr int kMorePlaces = 4;
-  return static_cast<uint8_t>(std::min<int>(scale + kMorePlaces, kMaxDecimalPrecision));
+  return static_cast<uint8_t>(std::min<int>(digits + kMorePlaces, kMaxDecimalPrecision));
 }
 
+uint8_t AverageScale(uint8_t scale) { return WithPlacesOfAverage(scale); }
+
 DataType AverageType(const DataType& decimal) {
-  return DataType::Decimal(AverageScale(decimal.precision), AverageScale(decimal.scale));
+  return DataType::Decimal(WithPlacesOfAverage(decimal.precision), AverageScale(decimal.scale));
 }
 
 bool AverageOfDecimals(Int128 sum, uint8_t scale, int64_t count, Int128* out) {

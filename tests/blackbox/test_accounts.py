@@ -209,7 +209,7 @@ class TestSetup(unittest.TestCase):
     def test_a_weak_first_password_of_root_is_reported(self):
         for password, warnings in (("x", 1), ("long enough 1", 0)):
             with Server(extra=GENEROUS, env={"KALAMDB_ROOT_PASSWORD": password}) as server:
-                found = server.login("root", password).rows("SELECT message FROM system.server_logs WHERE message LIKE 'root is created%'")
+                found = server.login("root", password).rows("SELECT message FROM system.server_logs WHERE message LIKE 'root gets a weak password%'")
                 self.assertEqual(len(found), warnings)
 
     def test_root_takes_the_configured_password_as_long_as_it_has_none(self):

@@ -42,7 +42,7 @@ class TestClusterLive(unittest.TestCase):
 
     def wait_for_readers(self, node):
         def follows():
-            with contextlib.suppress(OSError, http.client.HTTPException):  # its server is changing
+            with contextlib.suppress(AssertionError, OSError, http.client.HTTPException):  # its server is changing, or behind
                 return first_event(node, ticket_of(node, self.root.token)) == "subscription_ack"
         until(follows, "the node takes live queries")
 
