@@ -27,7 +27,7 @@ class SelectPlan {
   virtual Status Run(const RunContext& context, ResultSink& sink, bool* truncated) const = 0;
   [[nodiscard]] virtual const std::vector<ResultColumn>& columns()
       const = 0;  // empty when known only by running
-  // The columns as far as planning knows them; an unknown type is kNull.
+  // All columns, with their types as far as planning knows them; an unknown one is kNull.
   [[nodiscard]] virtual std::vector<ResultColumn> ExpectedColumns() const { return columns(); }
   [[nodiscard]] virtual bool analytical() const = 0;
   [[nodiscard]] virtual bool stale() const = 0;  // a table it read was changed

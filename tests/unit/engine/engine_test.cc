@@ -207,6 +207,7 @@ class StarvedEngine final : public query::AnalyticalEngine, public query::Select
     return LimitExceeded("no memory", Reason::kQueryMemory);
   }
   const std::vector<query::ResultColumn>& columns() const override { return columns_; }
+  std::vector<query::ResultColumn> ExpectedColumns() const override { return {{"n", DataType()}}; }
   bool analytical() const override { return true; }
   bool stale() const override { return false; }
   void ForEachTable(const TableVisitor&) const override {}

@@ -207,6 +207,7 @@ TEST_F(LiveTest, TheListOfSubscriptionsComesInPagesOfBoundedSize) {
   std::vector<std::unique_ptr<Session>> sessions;
   for (size_t i = 0; i < kConnections; ++i) {
     Subscribe("s", fmt::format("SELECT id FROM app.t /* {} */", std::string(kQueryBytes, 'x')));
+    RunJobs();  // a worker binds a long query
     sessions.push_back(std::move(session_));
     Connect(Role::kUser, std::to_string(i));
   }

@@ -323,6 +323,7 @@ TEST_F(SystemTablesTest, LiveShowsTheSubscriptionsThatTheHubTells) {
   row.query = "SELECT * FROM chat.messages";
   row.created_millis = row.last_update_millis = row.last_ping_millis = kNowMillis;
   row.changes = 7;
+  row.node_id = 1;
   live_ = {row};
   EXPECT_EQ(Read("system", "live"),
             (std::vector<Row>{{"alice-c1-s1", "c1", "s1", "chat", "messages", "alice",
