@@ -208,6 +208,7 @@ TEST_F(LiveTest, TheListOfSubscriptionsComesInPagesOfBoundedSize) {
   for (size_t i = 0; i < kConnections; ++i) {
     Subscribe("s", fmt::format("SELECT id FROM app.t /* {} */", std::string(kQueryBytes, 'x')));
     RunJobs();  // a worker binds a long query
+    ASSERT_NE(outbox_.Take().at(0).find("subscription_ack"), std::string::npos);
     sessions.push_back(std::move(session_));
     Connect(Role::kUser, std::to_string(i));
   }
