@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -11,11 +12,15 @@ namespace kalamdb::client {
 
 inline constexpr uint16_t kDefaultPort = 8080;
 
+class TrustStore;
+
 struct Endpoint {
   bool tls = false;
   std::string host;  // a name or an address; IPv6 without brackets
   uint16_t port = kDefaultPort;
   std::string prefix;  // path before /v1, without a trailing slash; mostly empty
+  // Null: each connection reads the trusted certificates itself.
+  std::shared_ptr<TrustStore> trust = {};
 
   // host:port, brackets around IPv6: the Host header and what a prompt shows.
   [[nodiscard]] std::string Authority() const;

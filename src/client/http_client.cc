@@ -2,6 +2,7 @@
 #include "client/http_client.h"
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include <algorithm>
 
@@ -21,9 +22,10 @@ std::string Head(const Endpoint& endpoint, const HttpRequest& request) {
   if (!request.bearer.empty()) out += "Authorization: Bearer " + request.bearer + "\r\n";
   out += request.headers;
   if (request.method != "GET") {
-    if (!request.body.empty() && !request.content_type.empty())
+    const uint64_t bytes = request.file ? request.file->bytes : request.body.size();
+    if (bytes != 0 && !request.content_type.empty())
       out += "Content-Type: " + request.content_type + "\r\n";
-    out += fmt::format("Content-Length: {}\r\n", request.body.size());
+    out += fmt::format("Content-Length: {}\r\n", bytes);
   }
   out += "\r\n";
   return out;
@@ -48,7 +50,6 @@ Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
                                    interrupt_fd_));
       if (timeouts_.delivery.count() != 0) socket_.LimitDelivery(timeouts_.delivery);
     }
-    reached_ = true;
     bool unanswered = false;
     Result<HttpResponse> response = Exchange(request, deadline, &unanswered);
     if (response.ok()) {
@@ -64,16 +65,35 @@ Status HttpClient::Write(const HttpRequest& request, Deadline deadline) {
   std::string head = Head(endpoint_, request);
   std::string_view body;
   if (request.method != "GET") body = request.body;
-  if (body.size() <= kSmallBodyBytes) {
+  const bool has_file = request.file && request.file->bytes != 0;
+  if (body.size() <= kSmallBodyBytes && !has_file) {
     head += body;
+    reached_ = true;
     return socket_.Write(head, deadline, interrupt_fd_);
   }
   KDB_RETURN_IF_ERROR(socket_.Write(head, deadline, interrupt_fd_));
+  if (has_file) return WriteFile(*request.file);
   for (size_t sent = 0; sent < body.size();) {
     const std::string_view piece = body.substr(sent, kPieceBytes);
-    KDB_RETURN_IF_ERROR(socket_.Write(piece, deadline, interrupt_fd_));
     sent += piece.size();
+    if (sent == body.size()) reached_ = true;
+    KDB_RETURN_IF_ERROR(socket_.Write(piece, deadline, interrupt_fd_));
     if (request.progress) request.progress(sent);
+  }
+  return Status::Ok();
+}
+
+Status HttpClient::WriteFile(const HttpRequest::File& file) {
+  std::string piece;
+  for (uint64_t sent = 0; sent < file.bytes;) {
+    if (socket_.IsStale()) return {ErrorCode::kUnavailable, "the server takes no more of the body"};
+    piece.resize(std::min<uint64_t>(kPieceBytes, file.bytes - sent));
+    const ssize_t n = pread(file.fd, piece.data(), piece.size(), static_cast<off_t>(sent));
+    if (n <= 0) return StorageError("cannot read the body of a request");
+    piece.resize(static_cast<size_t>(n));
+    sent += piece.size();
+    if (sent == file.bytes) reached_ = true;
+    KDB_RETURN_IF_ERROR(socket_.Write(piece, In(timeouts_.send), interrupt_fd_));
   }
   return Status::Ok();
 }
@@ -88,6 +108,7 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
     *unanswered = false;
     return sent;
   }
+  if (request.file) deadline = In(timeouts_.request + request.extra_wait);
   HttpResponseParser parser(/*in_pieces=*/request.take_piece != nullptr);
   char buffer[16384];
   bool sends = sent.ok();
@@ -115,6 +136,10 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
                                        : "Command cancelled; the server may have carried it out");
     }
     if (arrival->kind == Socket::Arrival::Kind::kTimeout) {
+      if (sent.ok() && request.keeps_waiting && request.keeps_waiting()) {
+        deadline = In(timeouts_.request + request.extra_wait);
+        continue;
+      }
       *unanswered = false;
       const auto& waited = silence < deadline ? timeouts_.receive : timeouts_.request;
       return Status(ErrorCode::kTimeout,

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,12 @@ struct HttpRequest {
   std::string headers;  // further lines, each with its CRLF
   std::string content_type = "application/json";  // of a body; empty: not said
   std::string body;
+  // Instead of `body`: the first `bytes` of an open file. Each piece has the time of Timeouts::send.
+  struct File {
+    int fd = -1;
+    uint64_t bytes = 0;
+  };
+  std::optional<File> file;
   // Called repeatedly with the number of body bytes sent so far. May be empty.
   std::function<void(size_t sent)> progress;
   // Called whenever a piece of a long answer has arrived, and may take the body received so far;
@@ -26,6 +33,8 @@ struct HttpRequest {
   std::function<bool(HttpResponse* partial)> take_piece;
   // How much longer than usual the server may take, and keep silent.
   std::chrono::milliseconds extra_wait{0};
+  // Asked when that time is over: true grants it once more. May be empty.
+  std::function<bool()> keeps_waiting;
   // For a proxy: becomes true when its own client has stopped sending, or has gone. The server is
   // then told the same, and decides whether it goes on. May be null.
   const std::atomic<bool>* client_ended = nullptr;
@@ -47,8 +56,10 @@ class HttpClient {
   // An answer is no longer waited for once `fd` is readable; -1: nothing interrupts.
   void SetInterrupt(int fd) { interrupt_fd_ = fd; }
   [[nodiscard]] int interrupt() const { return interrupt_fd_; }
-  // Whether the last request, or a part of it, may have reached the server.
+  // Whether all of the last request may have reached the server.
   [[nodiscard]] bool reached() const { return reached_; }
+  // After an answer with the status 101: the connection, which now carries another protocol.
+  [[nodiscard]] Socket TakeSocket() { return std::move(socket_); }
   [[nodiscard]] const Endpoint& endpoint() const { return endpoint_; }
   [[nodiscard]] const Timeouts& timeouts() const { return timeouts_; }
 
@@ -56,6 +67,7 @@ class HttpClient {
   // *unanswered: the connection failed before anything of the answer came.
   Result<HttpResponse> Exchange(const HttpRequest& request, Deadline deadline, bool* unanswered);
   Status Write(const HttpRequest& request, Deadline deadline);
+  Status WriteFile(const HttpRequest::File& file);
 
   Endpoint endpoint_;
   Timeouts timeouts_;

@@ -108,6 +108,8 @@ Result<Socket> Socket::Connect(const Endpoint& endpoint, std::chrono::millisecon
         if (x509_st* certificate = socket.tls_->PeerCertificate()) inspect(certificate);
       }
       if (status.code() == ErrorCode::kTimeout) return late;
+      // Its issuer may have been added since.
+      if (status.code() == ErrorCode::kExecution && endpoint.trust) endpoint.trust->Forget();
       KDB_RETURN_IF_ERROR(status);
     }
     return socket;
@@ -204,6 +206,11 @@ void Socket::LimitDelivery(std::chrono::milliseconds time) {
 }
 
 void Socket::EndSending() { shutdown(fd_, SHUT_WR); }
+
+std::pair<int, ssl_st*> Socket::Release() {
+  const std::unique_ptr<TlsChannel> tls = std::move(tls_);
+  return {std::exchange(fd_, -1), tls != nullptr ? tls->Release() : nullptr};
+}
 
 void Socket::Close() {
   if (tls_ != nullptr) tls_->SendCloseNotify();

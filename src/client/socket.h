@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "client/endpoint.h"
@@ -54,6 +55,9 @@ class Socket {
   // Tells the peer that nothing more is sent. Reading goes on.
   void EndSending();
   void Close();
+  // Gives the connection up without closing it. The caller owns the descriptor and its TLS state,
+  // which is null for a plain connection.
+  [[nodiscard]] std::pair<int, ssl_st*> Release();
 
  private:
   explicit Socket(int fd) : fd_(fd) {}

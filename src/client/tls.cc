@@ -87,9 +87,6 @@ bool IsAddress(const std::string& host) {
   return address != nullptr;
 }
 
-struct ContextDeleter {
-  void operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
-};
 struct SslDeleter {
   void operator()(SSL* ssl) const { SSL_free(ssl); }
 };
@@ -106,20 +103,36 @@ bool ExpectHost(SSL* ssl, const std::string& host) {
 
 }  // namespace
 
-TlsChannel::~TlsChannel() { SSL_free(ssl_); }
-
-Result<std::unique_ptr<TlsChannel>> TlsChannel::Make(int fd, const Endpoint& endpoint) {
+Result<std::shared_ptr<SSL_CTX>> TrustStore::Context() {
+  const std::lock_guard lock(mutex_);
+  if (context_ != nullptr) return context_;
   ERR_clear_error();
-  const std::unique_ptr<SSL_CTX, ContextDeleter> context(SSL_CTX_new(TLS_client_method()));
+  std::shared_ptr<SSL_CTX> context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
   if (context == nullptr) return SetupFailure("cannot begin");
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER, nullptr);
-  SSL_CTX_set_mode(context.get(),
-                   SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+  SSL_CTX_set_mode(context.get(), SSL_MODE_ENABLE_PARTIAL_WRITE |
+                                      SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+                                      SSL_MODE_RELEASE_BUFFERS);
   if (SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION) != 1 ||
       SSL_CTX_set_default_verify_paths(context.get()) != 1) {
     return SetupFailure("cannot read the store of trusted certificates");
   }
   // Left by files of the store that are not there: they are no error.
+  ERR_clear_error();
+  return context_ = std::move(context);
+}
+
+void TrustStore::Forget() {
+  const std::lock_guard lock(mutex_);
+  context_ = nullptr;
+}
+
+TlsChannel::~TlsChannel() { SSL_free(ssl_); }
+
+Result<std::unique_ptr<TlsChannel>> TlsChannel::Make(int fd, const Endpoint& endpoint) {
+  TrustStore own;
+  TrustStore& trust = endpoint.trust != nullptr ? *endpoint.trust : own;
+  KDB_ASSIGN_OR_RETURN(const std::shared_ptr<SSL_CTX> context, trust.Context());
   ERR_clear_error();
   std::unique_ptr<SSL, SslDeleter> ssl(SSL_new(context.get()));
   const BIO_METHOD* method = SocketMethod();

@@ -4,12 +4,15 @@
 
 #include <cstddef>
 #include <memory>
+#include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "base/status.h"
 #include "client/endpoint.h"
 
+struct ssl_ctx_st;
 struct ssl_st;
 struct x509_st;
 
@@ -27,6 +30,19 @@ struct Transfer {
   size_t bytes = 0;
   short events = 0;
   Status status = {};  // of kFailed
+};
+
+// The trusted certificates, for many connections. Reading them takes tens of milliseconds and a
+// megabyte. They are read when the first connection needs them, and again after a certificate was
+// refused. Thread-safe.
+class TrustStore {
+ public:
+  Result<std::shared_ptr<ssl_ctx_st>> Context();
+  void Forget();
+
+ private:
+  std::mutex mutex_;
+  std::shared_ptr<ssl_ctx_st> context_;  // under mutex_
 };
 
 // Does not own the descriptor, which outlives it. Not for two threads at once.
@@ -51,6 +67,8 @@ class TlsChannel {
   [[nodiscard]] bool IsQuiet();
   // Sends the TLS close notification, if that is possible without waiting.
   void SendCloseNotify();
+  // The caller owns the result. The channel may only be destroyed afterwards.
+  [[nodiscard]] ssl_st* Release() { return std::exchange(ssl_, nullptr); }
 
  private:
   TlsChannel(ssl_st* ssl, std::string host) : ssl_(ssl), host_(std::move(host)) {}

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "client/endpoint.h"
+#include "client/tls.h"
 
 namespace kalamdb::cluster {
 namespace {
@@ -28,6 +28,7 @@ Gate::Gate(const NodeOptions* options, uint64_t history, const Clock* clock, Wak
       started_(Now()),
       wakeup_(wakeup),
       read_barrier_(read_barrier),
+      trust_(std::make_shared<client::TrustStore>()),
       watch_(options->id, static_cast<uint64_t>(clock->WallMicros())),
       contacts_({options->id, options->address}) {}
 
@@ -93,9 +94,19 @@ std::string Gate::LeaderAddress() const {
   return contacts_.AddressOf(published_.leader);
 }
 
-int64_t Gate::MillisWithoutLeader() const {
+bool Gate::HearsLeader() const {
   const std::lock_guard lock(mutex_);
-  return Now() - std::max(led_at_, started_);
+  return Now() - std::max(led_at_, started_) <= LeaderWatch::kLeaderWait.count();
+}
+
+bool Gate::IsWorthWaitingForLeader(std::chrono::steady_clock::time_point since) const {
+  return std::chrono::steady_clock::now() <= since + LeaderWatch::kLeaderWait && HearsLeader();
+}
+
+Result<client::Endpoint> Gate::EndpointOf(std::string_view address) const {
+  KDB_ASSIGN_OR_RETURN(client::Endpoint endpoint, client::ParseServerUrl(address));
+  endpoint.trust = trust_;
+  return endpoint;
 }
 
 NodeStatus Gate::status() const {

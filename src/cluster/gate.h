@@ -9,12 +9,14 @@
 #include <chrono>
 #include <condition_variable>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
+#include "client/endpoint.h"
 #include "cluster/catch_up.h"
 #include "cluster/contacts.h"
 #include "cluster/envelope.h"
@@ -71,7 +73,12 @@ class Gate {
   [[nodiscard]] bool IsCurrent() const;
   // URL of the leader's API; empty: nobody is known to lead, or this node is not ready to.
   [[nodiscard]] std::string LeaderAddress() const;
-  [[nodiscard]] int64_t MillisWithoutLeader() const;
+  // Whether a leader was heard of within LeaderWatch::kLeaderWait, or this node has just started.
+  [[nodiscard]] bool HearsLeader() const;
+  // Whether a request that arrived at `since` may go on waiting for a leader.
+  [[nodiscard]] bool IsWorthWaitingForLeader(std::chrono::steady_clock::time_point since) const;
+  // Of another node's API. All of them share one copy of the trusted certificates.
+  [[nodiscard]] Result<client::Endpoint> EndpointOf(std::string_view address) const;
   LeaderWatch& watch() { return watch_; }
   [[nodiscard]] NodeStatus status() const;
 
@@ -135,6 +142,7 @@ class Gate {
   const int64_t started_;
   Wakeup* const wakeup_;
   ReadBarrier* const read_barrier_;
+  const std::shared_ptr<client::TrustStore> trust_;
   LeaderWatch watch_;
   std::atomic<bool> met_foreign_member_ = false;
 

@@ -45,6 +45,11 @@ std::optional<LeaderWatch::Attempt> LeaderWatch::NextAttempt() {
       {self_, leader_.term, next_number_++}, committed_, leader_.id, leader_.address, give_up_};
 }
 
+uint64_t LeaderWatch::term() const {
+  const std::lock_guard lock(mutex_);
+  return leader_.term;
+}
+
 bool LeaderWatch::LeadsHere(uint64_t term) const {
   const std::lock_guard lock(mutex_);
   return leader_.id == self_ && leader_.term == term;

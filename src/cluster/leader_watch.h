@@ -20,6 +20,11 @@ class LeaderWatch {
   // about to answer.
   static constexpr std::chrono::milliseconds kHandOverGrace{300};
 
+  // A request waits so long for a leader: enough for several elections.
+  static constexpr std::chrono::milliseconds kLeaderWait{5000};
+  // Between two looks at what this class does not announce: leases, commits, a leader's port.
+  static constexpr std::chrono::milliseconds kLookAgain{20};
+
   struct Leader {
     uint64_t term = 0;
     uint64_t id = 0;  // 0: unknown
@@ -47,6 +52,7 @@ class LeaderWatch {
   std::optional<Attempt> NextAttempt();
   // Attempt::give_up, for a request to any node. It fails when no descriptor is free.
   Result<std::shared_ptr<Alarm>> GiveUpAlarm();
+  [[nodiscard]] uint64_t term() const;
   [[nodiscard]] bool LeadsHere(uint64_t term) const;
   // Rises with each change and interruption.
   [[nodiscard]] uint64_t version() const;

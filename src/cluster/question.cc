@@ -34,8 +34,7 @@ Result<std::string> AskMember(Gate* gate, uint64_t id, std::string_view path, st
       status.members, [id](const NodeStatus::Other& other) { return other.member.id == id; });
   if (found == status.members.end()) return NotFound(fmt::format("node {} is no member", id));
   if (found->away) return Status(ErrorCode::kUnavailable, "it is offline");
-  KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint,
-                       client::ParseServerUrl(found->member.address));
+  KDB_ASSIGN_OR_RETURN(const client::Endpoint endpoint, gate->EndpointOf(found->member.address));
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<Alarm> give_up, gate->watch().GiveUpAlarm());
   client::HttpClient http(endpoint, QuestionTimeouts());
   http.SetInterrupt(give_up->fd());

@@ -26,6 +26,10 @@ struct Ticket {
   uint64_t number = 0;  // rises with each request of that node
 };
 
+// The HTTP status with which a node refuses what is meant for the leader of a term that it does not
+// lead: Misdirected Request. The request has had no effect.
+inline constexpr int kDeclined = 421;
+
 std::string TicketHeader(const Ticket& ticket, std::string_view key);
 // Nothing: the header is malformed, or lacks the key.
 std::optional<Ticket> ParseTicket(std::string_view header, std::string_view key);

@@ -31,4 +31,8 @@ class Socket {
   int fd_ = -1;
 };
 
+// For connections that are idle for hours: the kernel probes whether the peer is still there.
+// Accepted sockets inherit this from the listening one.
+void KeepAlive(int fd);
+
 }  // namespace kalamdb::net

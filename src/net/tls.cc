@@ -62,7 +62,7 @@ bool IsValidNow(const SSL_CTX* context) {
 
 }  // namespace
 
-TlsSession::TlsSession(SSL* ssl, int fd) : ssl_(ssl), fd_(fd) {
+TlsSession::TlsSession(SSL* ssl, int fd) : ssl_(ssl), fd_(fd), greeted_(!shaking_hands()) {
   SSL_set_msg_callback(ssl, OnMessage);
   SSL_set_msg_callback_arg(ssl, this);
 }

@@ -24,6 +24,7 @@ namespace kalamdb::net {
 // edge of the socket both may go on: either direction can wait for the other.
 class TlsSession {
  public:
+  // Owns `ssl`: the server's end of a new connection, or a client's end after its handshake.
   TlsSession(ssl_st* ssl, int fd);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
@@ -48,7 +49,7 @@ class TlsSession {
   ssl_st* const ssl_;
   const int fd_;
   int key_updates_ = 0;  // that the peer asked for
-  bool greeted_ = false;
+  bool greeted_;
   bool broken_ = false;
 };
 

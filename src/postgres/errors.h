@@ -30,6 +30,8 @@ inline constexpr std::string_view kTooManyConnections = "53300";
 inline constexpr std::string_view kNotSupported = "0A000";
 
 inline constexpr std::string_view kCancelledByUser = "canceling statement due to user request";
+inline constexpr std::string_view kEndedByAdministrator =
+    "terminating connection due to administrator command";
 
 Status SessionsHoldTooMuch();
 

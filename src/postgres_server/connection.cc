@@ -69,6 +69,19 @@ void PostgresConnection::Begin(PostgresSessions* sessions, IoLoop* loop, net::Tr
   c->WaitReadable();
 }
 
+// The follower has applied the limits for the client's address.
+void PostgresConnection::BeginRelayed(PostgresSessions* sessions, IoLoop* loop,
+                                      net::Transport transport, const RelayedClient& client) {
+  auto* c = new PostgresConnection(sessions, loop, std::move(transport), client.address);
+  net::KeepAlive(c->fd());
+  c->line_ = client.has_private_line ? Line::kRelayedPrivately : Line::kRelayed;
+  if (!c->Open(/*handed_over=*/true)) return;
+  c->ArmRead(DeadlineClass::kFirstByte);
+  c->queue_.Append(
+      "HTTP/1.1 101 Switching Protocols\r\nupgrade: postgresql\r\nconnection: Upgrade\r\n\r\n");
+  if (c->Flush()) c->ChooseWait();
+}
+
 PostgresConnection::PostgresConnection(PostgresSessions* sessions, IoLoop* loop,
                                        net::Transport transport, const IpAddress& peer)
     : AnsweredStream(loop, std::move(transport), peer), sessions_(sessions) {
@@ -387,7 +400,7 @@ void PostgresConnection::OnClose() {
 
 void PostgresConnection::OnShutdown() {
   if (phase_ == Phase::kEnding || (session_ != nullptr && session_->busy())) return;
-  Refuse(postgres::kAdminShutdown, "terminating connection due to administrator command");
+  Refuse(postgres::kAdminShutdown, postgres::kEndedByAdministrator);
   if (FlushAnswers()) ChooseWait();
 }
 

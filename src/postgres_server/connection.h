@@ -11,6 +11,7 @@
 #include "base/memory_share.h"
 #include "postgres/session.h"
 #include "postgres_server/channels.h"
+#include "postgres_server/leader_link.h"
 #include "postgres_server/sessions.h"
 #include "server/answered_stream.h"
 #include "workers/worker_pool.h"
@@ -22,6 +23,8 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   // See SessionPort::Begin.
   static void Begin(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
                     const IpAddress& peer, bool crowded);
+  static void BeginRelayed(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
+                           const RelayedClient& client);
   // Ends the statement that runs, unless the writer has it already.
   void CancelStatement();
   // Tries the statement again that waits for the account's rate.
@@ -42,10 +45,12 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     kChallenge,  // the client's first message of SCRAM
     kProof,      // its last
     kPassword,   // a password in plain text
-    kChecking,   // a worker compares, or the login waits for its turn
+    kChecking,   // a worker compares or connects to the leader, or the login waits for its turn
     kOpen,
     kEnding  // what is queued leaves, and then the connection ends
   };
+  // How the client reaches this server.
+  enum class Line : uint8_t { kDirect, kRelayed, kRelayedPrivately };
   // What is needed until the client is known.
   struct Login {
     postgres::StartUp start;
@@ -54,6 +59,9 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
     auth::LoginResult result;
     int waits = 0;                                  // so far; see WaitForTurn
     void (PostgresConnection::*retry)() = nullptr;  // the step that waits
+    // At a follower of a cluster.
+    std::string greeting;  // the client's whole start-up message
+    std::optional<Result<LeaderLink>> link;
   };
 
   struct Throttled {
@@ -100,6 +108,9 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   // --- login.cc
   void OnGreeting(std::string_view body);
   void BeginLogin(postgres::StartUp start);
+  // Has a worker connect to the leader, which then reads the greeting in this node's place.
+  void FindLeader();
+  void Relay(Login* login);
   void AskForPassword();
   // Calls `step` again a little later, or refuses a login that has waited for some seconds.
   void WaitForTurn(void (PostgresConnection::*step)());
@@ -110,7 +121,10 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   void OpenSession(Login* login);
 
   // Whether a password may travel in plain text.
-  [[nodiscard]] bool has_private_line() const { return encrypted() || peer_.loopback(); }
+  [[nodiscard]] bool has_private_line() const {
+    return line_ == Line::kDirect ? encrypted() || peer_.loopback()
+                                  : line_ == Line::kRelayedPrivately;
+  }
   [[nodiscard]] bool AccountChanged() const;
   // The reason why the account may not continue; empty: it may.
   [[nodiscard]] std::string_view ReasonToDisconnect() const;
@@ -125,6 +139,7 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
 
   PostgresSessions* const sessions_;  // of the server, which outlives its connections
   Phase phase_ = Phase::kGreeting;
+  Line line_ = Line::kDirect;
   bool in_result_ = false;        // a streamed result has begun, and its end is not queued
   bool revoked_ = false;          // its account has changed: it ends when it is idle
   uint32_t access_ = 0;           // auth::User::oldest_access at the login

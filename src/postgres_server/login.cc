@@ -1,6 +1,7 @@
 // A connection of PostgreSQL's wire until its client is known: encryption, start-up, password.
 #include "auth/login_reporter.h"
 #include "postgres_server/connection.h"
+#include "postgres_server/relay.h"
 #include "server/file_budget.h"
 #include "server/server_context.h"
 
@@ -34,6 +35,16 @@ void PostgresConnection::OnGreeting(std::string_view body) {
   Result<postgres::StartUp> start = postgres::ReadStartUp(body);
   if (!start.ok()) return Refuse(postgres::kProtocolViolation, start.status().message());
   ServerContext& context = *loop_->context();
+  if (start->kind == Kind::kSession && context.deps.tls != nullptr && !has_private_line()) {
+    return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
+  }
+  if (context.deps.follows && (start->kind == Kind::kSession || start->kind == Kind::kCancel)) {
+    login_ = std::make_shared<Login>();
+    login_->start.kind = start->kind;
+    AppendBigEndian32(&login_->greeting, static_cast<uint32_t>(sizeof(uint32_t) + body.size()));
+    login_->greeting += body;
+    return FindLeader();
+  }
   switch (start->kind) {
     case Kind::kCancel:
       // No answer, whether there was such a statement or not.
@@ -60,7 +71,6 @@ void PostgresConnection::OnGreeting(std::string_view body) {
 
 void PostgresConnection::BeginLogin(postgres::StartUp start) {
   constexpr int32_t kMajor = 3;
-  ServerContext& context = *loop_->context();
   loop_->CountRequest();
   if (start.version >> 16 != kMajor) {
     return Refuse(postgres::kNotSupported, "unsupported frontend protocol: this server has 3.0");
@@ -70,23 +80,53 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
     message.Int32(kMajor << 16).Int32(static_cast<int64_t>(start.unknown_options.size()));
     for (const std::string& option : start.unknown_options) message.Text(option);
   }
-  if (context.deps.tls != nullptr && !has_private_line()) {
-    return Refuse("28000", "this server takes encrypted connections only", "Use sslmode=require.");
-  }
-  if (context.deps.follows) {
-    return Refuse(
-        postgres::kCannotConnect,
-        fmt::format("this node of the cluster follows {}", context.deps.cluster->LeaderAddress()),
-        "Name all nodes in the connection string: clients try one after the other.");
-  }
   login_ = std::make_shared<Login>();
   Login& login = *login_;
   login.start = std::move(start);
   login.attempt.user = login.start.user;
   login.attempt.network = peer_.Network().ToString();
-  login.attempt.local = peer_.loopback();
+  login.attempt.local = line_ == Line::kDirect && peer_.loopback();
   login.attempt.connects = true;
   AskForPassword();
+}
+
+void PostgresConnection::FindLeader() {
+  ServerContext& context = *loop_->context();
+  if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::FindLeader);
+  loop_->CountRequest();
+  phase_ = Phase::kChecking;
+  DisarmRead();
+  const auto connect = [login = login_, &deps = context.deps,
+                        client = RelayedClient{peer_, has_private_line()},
+                        since = std::chrono::steady_clock::now()] {
+    login->link = ConnectToLeader(deps.cluster, client, since, deps.stopping);
+  };
+  if (!RunOn(&context.deps.workers->anonymous_forwards, {ClientKey({}, peer_), connect}))
+    WaitForTurn(&PostgresConnection::FindLeader);
+}
+
+// Clients that know several nodes try the next one after kCannotConnect.
+void PostgresConnection::Relay(Login* login) {
+  ServerContext& context = *loop_->context();
+  Result<LeaderLink>& link = *login->link;
+  if (!link.ok()) {
+    return Refuse(postgres::kCannotConnect,
+                  fmt::format("this node of the cluster cannot reach its leader: {}",
+                              link.status().message()));
+  }
+  const bool is_full = context.MemoryIsShort() ||
+                       context.websockets + sessions_->size() + 2 > context.max_websockets;
+  // A request to cancel ends at once.
+  if (is_full && login->start.kind == postgres::StartUp::Kind::kSession) {
+    return Refuse(postgres::kCannotConnect,
+                  "this node of the cluster has no room for another session");
+  }
+  if (context.shutting_down) return Refuse(postgres::kCannotConnect, "the server is shutting down");
+  if (!FlushAnswers()) return;
+  if (blocked()) return Close();  // the client has not read the answer to its first message
+  login->greeting += kept_;
+  const bool counted = std::exchange(counted_, false);
+  BeginRelay(sessions_, loop_, {Release(), peer_, counted}, link.Take(), login->greeting);
 }
 
 // A pool opens all its connections at once, and drivers do not try again.
@@ -165,6 +205,7 @@ void PostgresConnection::Compare() {
 void PostgresConnection::FinishLogin() {
   if (const auto step = std::exchange(login_->retry, nullptr)) return (this->*step)();
   const std::shared_ptr<Login> login = std::exchange(login_, nullptr);
+  if (login->link) return Relay(login.get());
   const auth::LoginResult& result = login->result;
   switch (result.failure) {
     case AuthFailure::kNone:

@@ -12,6 +12,11 @@ void PostgresSessions::Begin(IoLoop* loop, net::Transport transport, const IpAdd
   PostgresConnection::Begin(this, loop, std::move(transport), peer, crowded);
 }
 
+void PostgresSessions::BeginRelayed(IoLoop* loop, net::Transport transport,
+                                    const RelayedClient& client) {
+  PostgresConnection::BeginRelayed(this, loop, std::move(transport), client);
+}
+
 std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
                                                size_t most, postgres::Account* account) {
   // An ordinary account gets 1/parts of the sessions and of their memory.

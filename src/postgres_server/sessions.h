@@ -32,7 +32,8 @@ class PostgresSessions final : public SessionPort,
 
   // --- SessionPort
   void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded) override;
-  [[nodiscard]] size_t size() const override { return size_.load(std::memory_order_relaxed); }
+  void BeginRelayed(IoLoop* loop, net::Transport transport, const RelayedClient& client) override;
+  [[nodiscard]] size_t size() const override { return size_ + relay_sockets_; }
   [[nodiscard]] uint64_t memory_bytes() const override { return memory_->taken(); }
   void OnRightsChanged(std::string_view user) override;
 
@@ -40,6 +41,8 @@ class PostgresSessions final : public SessionPort,
   std::optional<CancelKey> Add(IoLoop* loop, PostgresConnection* connection, size_t most,
                                postgres::Account* account);
   void Remove(uint32_t process);
+  void OnRelaySocketOpened() { ++relay_sockets_; }
+  void OnRelaySocketClosed() { --relay_sockets_; }
 
   // Calls Resume of the session after a pause; on its thread.
   void ResumeLater(uint32_t process);
@@ -69,7 +72,7 @@ class PostgresSessions final : public SessionPort,
   void Visit(uint32_t process, std::function<void(PostgresConnection*)> visit);
 
   const std::shared_ptr<MemoryBudget> memory_;
-  std::atomic<size_t> size_{0};
+  std::atomic<size_t> size_{0}, relay_sockets_{0};
   std::mutex mutex_;
   Accounts accounts_;
   std::map<uint32_t, Place> places_;  // by process

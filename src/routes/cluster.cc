@@ -8,6 +8,7 @@
 #include "cluster/question.h"
 #include "cluster/store_copy.h"
 #include "routes/routers.h"
+#include "server/http_connection.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "types/convert.h"
@@ -25,7 +26,8 @@ constexpr char kCopyQueue[] = "/cluster", kLiveQueue[] = "/live";
 
 class NodeRoute : public Route {
  public:
-  NodeRoute() : Route({.for_nodes = true}) {}
+  explicit NodeRoute(bool takes_socket = false)
+      : Route({.for_nodes = true, .takes_socket = takes_socket}) {}
   std::optional<Response> Admit(Exchange* x) const override {
     if (!x->from_node)
       return Response::Text(401,
@@ -173,6 +175,29 @@ class RedeemRoute final : public NodeRoute {
   }
 };
 
+// See kRelayPath.
+class RelayRoute final : public NodeRoute {
+ public:
+  RelayRoute() : NodeRoute(/*takes_socket=*/true) {}
+  [[nodiscard]] size_t body_limit(const net::RequestHead&) const override { return 0; }
+  void Handle(Exchange* x) const override {
+    const auto parameter = [x](std::string_view name) {
+      return QueryParameter(x->head.query(), name).value_or("");
+    };
+    const std::optional<IpAddress> client = IpAddress::Parse(parameter("client"));
+    int64_t term = 0;
+    if (!client || !ParseInt64(parameter("term"), &term) || x->head.chunked)
+      return x->Answer(Response::Empty(400));
+    const ServerDeps& deps = x->context->deps;
+    if (deps.follows || x->context->shutting_down || !deps.cluster->HoldsLeaderLease() ||
+        !deps.cluster->watch().LeadsHere(static_cast<uint64_t>(term))) {
+      return x->Answer(Response::Empty(cluster::kDeclined));
+    }
+    if (deps.postgres == nullptr) return x->Answer(Response::Text(503, "it has no postgres.port"));
+    x->connection->BecomeRelayedSession({*client, parameter("private") == "1"});
+  }
+};
+
 }  // namespace
 
 void AddClusterRoutes(Router* router, const RouteDeps& deps) {
@@ -182,6 +207,7 @@ void AddClusterRoutes(Router* router, const RouteDeps& deps) {
   router->Add(net::Method::kPost, cluster::kJoinPath, std::make_unique<JoinRoute>());
   router->Add(net::Method::kPost, cluster::kCopyPath, std::make_unique<CopyRoute>(copy));
   router->Add(net::Method::kGet, cluster::kCopyPath, std::make_unique<ReadCopyRoute>(copy));
+  router->Add(net::Method::kGet, kRelayPath, std::make_unique<RelayRoute>());
   if (!deps.list_live) return;
   router->Add(net::Method::kPost, cluster::kListLivePath,
               std::make_unique<LiveQuestionRoute>(deps.list_live));

@@ -6,12 +6,13 @@
 #include "routes/forwarder.h"
 #include "routes/routers.h"
 #include "routes/setup.h"
-#include "routes/sql_form.h"
+#include "routes/spooled_form.h"
 #include "server/bearer.h"
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/request_memory.h"
 #include "server/server_context.h"
+#include "server/staging_budget.h"
 #include "topics/wire.h"
 
 namespace kalamdb::server {
@@ -61,6 +62,35 @@ int64_t WaitOfFetch(const Exchange& x) {
   const bool moves = fetch->group.empty() && fetch->start.kind == topics::Start::Kind::kLatest;
   return moves ? 0 : fetch->wait_millis;
 }
+
+ForwardedRequest ForwardedRequestOf(const Exchange& x) {
+  ForwardedRequest request;
+  request.http.method = net::MethodName(x.head.method);
+  request.http.path = x.head.target;
+  request.http.content_type = x.head.value(net::Header::kContentType);
+  request.http.body = x.body;
+  request.head = x.head_bytes;
+  request.chunked = x.head.chunked;
+  request.ticket = TicketOf(*x.context, x.head);
+  constexpr std::pair<net::Header, const char*> kPassed[] = {
+      {net::Header::kAuthorization, "Authorization"},
+      {net::Header::kCookie, "Cookie"},
+      {net::Header::kRequestId, "X-Request-ID"},
+      {net::Header::kContentEncoding, "Content-Encoding"},
+      {net::Header::kTraceParent, "traceparent"},
+      {net::Header::kIfNoneMatch, "If-None-Match"},
+      {net::Header::kRange, "Range"},
+      {net::Header::kIfRange, "If-Range"}};
+  for (const auto& [header, name] : kPassed) {
+    if (!x.head.has(header)) continue;
+    request.http.headers += fmt::format("{}: {}\r\n", name, x.head.value(header));
+  }
+  request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x.client.ToString());
+  if (SecureCookies(x)) request.http.headers += "X-Forwarded-Proto: https\r\n";
+  return request;
+}
+
+bool IsLongForm(const Exchange& x) { return MayUpload(x) && !FitsInMemory(x); }
 
 // One request from its arrival to its answer. The destructor answers if nothing else has.
 struct Forwarding : std::enable_shared_from_this<Forwarding> {
@@ -116,17 +146,24 @@ class ForwardRoute final : public Route {
       : Route({.unpacks = true, .takes_files = for_sql, .runs_once = for_sql, .forwards = true}),
         forwarder_(forwarder) {}
 
-  // A request is forwarded whole, and again should the lead change: it has to fit into the memory.
-  // As on the leader, only a small body is read without a valid token.
+  // A request is forwarded whole, and again should the lead change. As on the leader, only
+  // a small body is read without a valid token.
   std::optional<Response> Admit(Exchange* x) const override {
     const net::RequestHead& head = x->head;
-    if (IsForAuth(head) || (!head.chunked && head.content_length <= AuthRoute::kMaxBody)) {
-      return Identify(x);
-    }
+    const bool is_small = !head.chunked && head.content_length <= AuthRoute::kMaxBody;
+    if (IsForAuth(head) || (is_small && !IsLongForm(*x))) return Identify(x);
     if (auto refusal = RequireBearer(x)) return refusal;
-    const bool fits = !head.chunked && head.content_length <= LimitBody(*x, kMaxFormBytes);
-    if (fits || !MayUpload(*x)) return std::nullopt;
+    const bool spools = x->context->deps.follows && !TicketOf(*x->context, head) &&
+                        head.content_length <= x->context->staging->account_limit();
+    if (spools || !IsLongForm(*x)) return std::nullopt;
     return NotLeader(*x);
+  }
+  std::shared_ptr<BodyStream> OpenStream(Exchange* x) const override {
+    if (!IsLongForm(*x)) return nullptr;
+    return std::make_shared<BodyStream>(
+        MakeSpooledForm(*x, forwarder_, ForwardedRequestOf(*x), NotLeader(*x)),
+        &x->context->deps.workers->uploads, x->identity.user, MemoryFor(*x),
+        RefuseBody(*x, BodyFault::kNoMemory));
   }
   [[nodiscard]] size_t body_limit(const net::RequestHead& head) const override {
     return IsForAuth(head) ? AuthRoute::kMaxBody : kMostForwarded;
@@ -137,38 +174,13 @@ class ForwardRoute final : public Route {
   }
 
   void Handle(Exchange* x) const override {
-    // This node led when the upload began.
-    if (x->stream != nullptr) return x->Answer(NotLeader(*x));
+    if (x->stream != nullptr) {
+      if (x->context->deps.follows) return x->stream->Finish(x->Defer());
+      return x->Answer(NotLeader(*x));  // this node led when the upload began
+    }
     if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
     if (auto refusal = RefuseLogoutByForeignPage(*x)) return x->Answer(std::move(*refusal));
-    ForwardedRequest request;
-    request.http.method = net::MethodName(x->head.method);
-    request.http.path = x->head.target;
-    request.http.content_type = x->head.value(net::Header::kContentType);
-    request.http.body = x->body;
-    request.head = x->head_bytes;
-    request.chunked = x->head.chunked;
-    // The semicolons of a packed body cannot be counted, so its length stands in for them.
-    request.statements += x->head.has(net::Header::kContentEncoding)
-                              ? x->body.size()
-                              : static_cast<size_t>(std::ranges::count(x->body, ';'));
-    request.ticket = TicketOf(*x->context, x->head);
-    constexpr std::pair<net::Header, const char*> kPassed[] = {
-        {net::Header::kAuthorization, "Authorization"},
-        {net::Header::kCookie, "Cookie"},
-        {net::Header::kRequestId, "X-Request-ID"},
-        {net::Header::kContentEncoding, "Content-Encoding"},
-        {net::Header::kTraceParent, "traceparent"},
-        {net::Header::kIfNoneMatch, "If-None-Match"},
-        {net::Header::kRange, "Range"},
-        {net::Header::kIfRange, "If-Range"}};
-    for (const auto& [header, name] : kPassed) {
-      if (!x->head.has(header)) continue;
-      request.http.headers += fmt::format("{}: {}\r\n", name, x->head.value(header));
-    }
-    request.http.headers += fmt::format("X-Forwarded-For: {}\r\n", x->client.ToString());
-    if (SecureCookies(*x)) request.http.headers += "X-Forwarded-Proto: https\r\n";
-    const auto forwarding = std::make_shared<Forwarding>(x, forwarder_, std::move(request));
+    const auto forwarding = std::make_shared<Forwarding>(x, forwarder_, ForwardedRequestOf(*x));
     if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
   }
 

@@ -2,20 +2,17 @@
 
 #include "base/error_words.h"
 #include "server/error_reply.h"
+#include "server/protection.h"
 
 namespace kalamdb::server {
 namespace {
 
+using cluster::kDeclined;
+using cluster::LeaderWatch;
+
 constexpr size_t kMostIdle = 64;
-// A request waits so long for a leader: enough for several elections.
-constexpr std::chrono::milliseconds kLeaderWait{5000};
-constexpr std::chrono::milliseconds kLongestBatch = std::chrono::hours(1);
 // For the answers to running requests: a little less than their connections get (http_server.cc).
 constexpr std::chrono::milliseconds kShutdownGrace{2200};
-// Between two looks at what LeaderWatch does not announce: leases, commits, a leader's port.
-constexpr std::chrono::milliseconds kLookAgain{20};
-// What a node answers to a ticket of a term that it does not lead: Misdirected Request.
-constexpr int kDeclined = 421;
 // What is of the connection, or is written anew.
 constexpr std::string_view kOwnHeaders[] = {
     "content-length", "connection", "keep-alive", "transfer-encoding", "date", "server", "vary"};
@@ -52,13 +49,13 @@ std::string BytesOfRequest(ForwardedRequest request) {
 
 void Forwarder::Stop(bool has_successor) {
   state_ = has_successor ? State::kChanges : State::kEnds;
-  gate_->watch().Interrupt(has_successor ? cluster::LeaderWatch::kHandOverGrace : kShutdownGrace);
+  gate_->watch().Interrupt(has_successor ? LeaderWatch::kHandOverGrace : kShutdownGrace);
 }
 
 Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }
 
 void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
-  cluster::LeaderWatch& watch = gate_->watch();
+  LeaderWatch& watch = gate_->watch();
   for (;;) {
     const uint64_t version = watch.version();
     if (request.ticket && !watch.LeadsHere(request.ticket->term)) break;
@@ -67,15 +64,14 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
         request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
     if (state_ == State::kEnds) break;
     if (state_ == State::kChanges || gate_->HoldsLeaderLease()) {
+      if (request.http.file)
+        return reply->Complete(Refusal(503, "NOT_LEADER", NotLeaderMessage(*gate_)));
       return reply->BeginAgain({BytesOfRequest(std::move(request))});
     }
     if (attempt && Try(*attempt, &request, reply)) return;
     if (watch.version() != version && attempt) continue;
-    if (std::chrono::steady_clock::now() > request.arrived + kLeaderWait ||
-        gate_->MillisWithoutLeader() > kLeaderWait.count()) {
-      break;
-    }
-    watch.WaitForChange(version, kLookAgain);
+    if (!gate_->IsWorthWaitingForLeader(request.arrived)) break;
+    watch.WaitForChange(version, LeaderWatch::kLookAgain);
   }
   reply->Complete(request.ticket ? Response::Empty(kDeclined) : Failed());
 }
@@ -100,7 +96,7 @@ std::string Forwarder::TicketLine(const Attempt& attempt) const {
 }
 
 bool Forwarder::HadNoEffect(const Attempt& attempt) {
-  const auto deadline = std::chrono::steady_clock::now() + kLeaderWait;
+  const auto deadline = std::chrono::steady_clock::now() + LeaderWatch::kLeaderWait;
   for (;;) {
     const uint64_t version = gate_->watch().version();
     const bool last = state_ != State::kRuns || std::chrono::steady_clock::now() > deadline;
@@ -108,7 +104,7 @@ bool Forwarder::HadNoEffect(const Attempt& attempt) {
     if (last || outcome != cluster::TicketOutcome::kOpen) {
       return outcome == cluster::TicketOutcome::kNoEffect;
     }
-    gate_->watch().WaitForChange(version, kLookAgain);
+    gate_->watch().WaitForChange(version, LeaderWatch::kLookAgain);
   }
 }
 
@@ -123,11 +119,11 @@ std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& lea
     idle_.pop_back();
     return http;
   }
-  const Result<client::Endpoint> endpoint = client::ParseServerUrl(leader);
+  const Result<client::Endpoint> endpoint = gate_->EndpointOf(leader);
   if (leader.empty() || !endpoint.ok()) return nullptr;
   client::Timeouts timeouts;
   timeouts.connect = std::chrono::milliseconds(1000);
-  timeouts.request = timeouts.receive = wait_limit_;
+  timeouts.request = timeouts.receive = timeouts.delivery = wait_limit_;
   return std::make_unique<client::HttpClient>(*endpoint, timeouts);
 }
 
@@ -139,8 +135,7 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
   const size_t own_headers = request->headers.size();
   request->headers += TicketLine(attempt);
   request->client_ended = &reply->client_gone();
-  request->extra_wait =
-      std::min(kLongestBatch, wait_limit_ * static_cast<int64_t>(forwarded->statements - 1));
+  request->keeps_waiting = [&] { return !reply->client_gone() && gate_->HearsLeader(); };
   bool streams = false;
   request->take_piece = [&](client::HttpResponse* partial) {
     if (!std::exchange(streams, true)) {

@@ -19,7 +19,6 @@ struct ForwardedRequest {
   client::HttpRequest http;  // for the leader
   std::string head;          // as the client sent it
   bool chunked = false;
-  size_t statements = 1;                  // at most; each has its own time limit
   std::optional<cluster::Ticket> ticket;  // another node has forwarded it; it goes no further
   std::chrono::steady_clock::time_point arrived = std::chrono::steady_clock::now();
   // Whether the client is not to get this answer, because the request will be sent again. May be
@@ -34,14 +33,16 @@ class Forwarder {
   // Reads from the log what became of an attempt; may block.
   using Outcome = std::function<cluster::TicketOutcome(const Attempt&)>;
 
-  // `gate` outlives it. `patience`: for the leader's answer to one statement. `follows` false: the
-  // server is a leader's. It forwards nothing, and keeps requests for the node's next server.
+  // `gate` outlives it. `follows` false: the server is a leader's. It forwards nothing, and keeps
+  // requests for the node's next server. A request waits for its answer as long as its client does
+  // and the leader is heard; both are checked each time that `patience` has passed.
   Forwarder(cluster::Gate* gate, Outcome outcome, bool follows, std::chrono::milliseconds patience)
       : gate_(gate), outcome_(std::move(outcome)), follows_(follows), wait_limit_(patience) {}
 
   // Replies with the leader's answer, or has the request begin again when this node or
   // its next server is to look at it again. 503 FORWARD_FAILED: no leader took it. 500
-  // OUTCOME_UNKNOWN: a leader may have done it, and did not answer.
+  // OUTCOME_UNKNOWN: a leader may have done it, and did not answer. A request whose body is a
+  // file cannot begin again, and gets 503 NOT_LEADER instead.
   void Ask(ForwardedRequest request, ReplyChannel* reply);
   static Response Failed();
   // Shows the token to the leader, which makes the account of an OpenID token if it may. False also

@@ -1,19 +1,17 @@
 #include "routes/sql_form.h"
 
-#include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <set>
 
 #include "base/ascii.h"
-#include "base/descriptors.h"
-#include "base/durable_file.h"
 #include "base/id_source.h"
 #include "base/json_text.h"
 #include "base/sha256.h"
 #include "engine/file_service.h"
 #include "net/multipart.h"
+#include "routes/append_to_file.h"
 #include "routes/json_answer.h"
 #include "routes/media_types.h"
 #include "routes/sql_body.h"
@@ -29,14 +27,6 @@ namespace {
 constexpr std::string_view kFilePart = "file:";
 // The most parts that a form may have in addition to its files.
 constexpr size_t kMaxFormParts = 128;
-
-// Opens the file each time: a client that sends slowly keeps no descriptor.
-Status AppendToFile(const std::string& path, std::string_view bytes) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-  bool good = fd >= 0 && WriteAll(fd, bytes);
-  if (fd >= 0 && close(fd) != 0) good = false;
-  return good ? Status() : ErrnoError("write", path);
-}
 
 class SqlForm final : public BodyReader, private net::FormVisitor {
  public:

@@ -11,9 +11,6 @@
 
 namespace kalamdb::server {
 
-// The largest form that is held in memory. In a streamed form, the files do not count towards it.
-inline constexpr size_t kMaxFormBytes = 10 << 20;
-
 // `service` is null if the server stores no files. `caller` is a request in which only the sender
 // is filled in. `most_text` limits the bytes of the form that are not the content of a file. Only a
 // form with files may outlast its token.

@@ -21,6 +21,7 @@ enum class DeadlineClass : uint8_t {
   kSocketPong,   // WebSocket: our ping is unanswered
   kSocketSlow,   // WebSocket: the socket is full
   kSocketClose,  // WebSocket: our close frame is unanswered
+  kRelayCheck,   // a relayed session: whether its leader still leads
   kAcceptPause,  // after the system refused a connection
   kCount
 };

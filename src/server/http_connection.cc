@@ -237,7 +237,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   if (Cors::IsPreflight(head)) {
     return refuse(context.cors.AnswerPreflight(head, &answer_.allowed_origin));
   }
-  if (takes_socket) {
+  if (takes_socket && !exchange.route->traits.for_nodes) {
     if (auto refusal = TakeSocket(&exchange, rest)) return refuse(std::move(*refusal));
     return in.size();
   }

@@ -20,6 +20,7 @@
 #include "server/body_stream.h"
 #include "server/response.h"
 #include "server/route.h"
+#include "server/session_port.h"
 
 namespace kalamdb::server {
 
@@ -42,6 +43,7 @@ class HttpConnection final : public AnsweredStream {
   // Instead of an answer, for a route that takes the socket.
   void BecomeWebSocket(const Exchange& exchange);
   void BecomeEventStream(const Exchange& exchange, const live::SubscribeRequest& subscription);
+  void BecomeRelayedSession(const RelayedClient& client);
 
  private:
   struct Pending {

@@ -14,6 +14,10 @@ void HttpConnection::AnswerAsLeader(Exchange* x) {
   if (admitted_) x->route = deps.leader_router->Find(x->head.method, x->head.path());
 }
 
+void HttpConnection::BecomeRelayedSession(const RelayedClient& client) {
+  loop_->context()->deps.postgres->BeginRelayed(loop_, HandOver(), client);
+}
+
 void HttpConnection::Park() {
   if (pending_ && pending_->exchange.stream != nullptr) {
     // What has arrived of it does not pass to the next server.

@@ -67,16 +67,6 @@ Result<net::Socket> Listen(const std::string& host, uint16_t port, int backlog) 
   return listening;
 }
 
-// Connections of applications are idle for hours, so the kernel probes whether the client is still
-// there. Accepted sockets inherit the option.
-void KeepAlive(int fd) {
-  const int on = 1, idle_seconds = 60, seconds_between = 10, probes = 3;
-  setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &idle_seconds, sizeof idle_seconds);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds_between, sizeof seconds_between);
-  setsockopt(fd, IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
-}
-
 Status OutOfDescriptors() {
   return InternalError(fmt::format("cannot wait for sockets: {}", std::strerror(errno)));
 }
@@ -218,7 +208,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
     if (!sockets.postgres.open()) {
       KDB_ASSIGN_OR_RETURN(sockets.postgres, Listen(config.server.host, config.postgres.port,
                                                     config.performance.backlog));
-      KeepAlive(sockets.postgres.fd());
+      net::KeepAlive(sockets.postgres.fd());
     }
     impl->acceptors.push_back(std::make_unique<Acceptor>(std::move(sockets.postgres),
                                                          Wire::kPostgres, &impl->loops, &context));

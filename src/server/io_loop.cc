@@ -60,6 +60,7 @@ IoLoop::IoLoop(int index, ServerContext* context) : index_(index), context_(cont
   seconds(DeadlineClass::kSocketPong, c.websocket.heartbeat_interval_secs);
   seconds(DeadlineClass::kSocketSlow, c.websocket.slow_client_secs);
   seconds(DeadlineClass::kSocketClose, 5);
+  deadlines_.set_duration(DeadlineClass::kRelayCheck, 500);
   deadlines_.set_duration(DeadlineClass::kAcceptPause, 200);
   void* pages =
       mmap(nullptr, kScratchBytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

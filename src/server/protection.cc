@@ -71,16 +71,25 @@ size_t LimitBody(const Exchange& x, size_t limit) {
 
 size_t BodyLimit(const Exchange& x) { return LimitBody(x, x.route->body_limit(x.head)); }
 
-bool MayUpload(const Exchange& x) {
-  return x.route != nullptr && x.route->traits.takes_files && net::HasFormBody(x.head) &&
-         !x.head.has(net::Header::kContentEncoding) && !x.head.has(net::Header::kTicket);
+bool FitsInMemory(const Exchange& x) {
+  return !x.head.chunked && x.head.content_length <= LimitBody(x, kMaxFormBytes);
 }
 
-Response NotLeader(const Exchange& exchange) {
-  const std::string leader = exchange.context->deps.cluster->LeaderAddress();
-  return EnvelopeError(
-      exchange, 503, "NOT_LEADER",
-      "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader));
+bool MayUpload(const Exchange& x) {
+  if (x.route == nullptr || !x.route->traits.takes_files || !net::HasFormBody(x.head)) return false;
+  // The leader collects a short form of another node, so that it outlives a change of its role.
+  return !x.head.has(net::Header::kContentEncoding) &&
+         !(x.head.has(net::Header::kTicket) && FitsInMemory(x));
+}
+
+std::string NotLeaderMessage(const cluster::Gate& gate) {
+  const std::string leader = gate.LeaderAddress();
+  return "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader);
+}
+
+Response NotLeader(const Exchange& x) {
+  if (TicketOf(*x.context, x.head)) return Response::Empty(cluster::kDeclined);
+  return EnvelopeError(x, 503, "NOT_LEADER", NotLeaderMessage(*x.context->deps.cluster));
 }
 
 std::optional<Response> Protect(const Exchange& x) {

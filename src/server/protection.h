@@ -4,12 +4,15 @@
 #include <optional>
 
 #include "base/memory_share.h"
-#include "cluster/ticket.h"
+#include "cluster/gate.h"
 #include "net/client_address.h"
 #include "net/request.h"
 #include "server/response.h"
 
 namespace kalamdb::server {
+
+// The largest form that is held in memory. In a streamed form, the files do not count towards it.
+inline constexpr size_t kMaxFormBytes = 10 << 20;
 
 struct Exchange;
 struct ServerContext;
@@ -24,13 +27,17 @@ std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net:
 size_t LimitBody(const Exchange& exchange, size_t limit);
 // The same with the limit of the request's route.
 size_t BodyLimit(const Exchange& exchange);
+// Whether the body has a length that a follower of a cluster holds in memory to forward it.
+bool FitsInMemory(const Exchange& exchange);
 // Whether it is a form that may carry files: the limits of [files] bound it then, and not those of
 // bodies.
 bool MayUpload(const Exchange& exchange);
 // Returns the refusal of the request, or nothing if it may go on.
 std::optional<Response> Protect(const Exchange& exchange);
-// The answer to an upload that this node of a cluster cannot pass on. It names the leader.
+// The answer to an upload that this node of a cluster cannot pass on. It names the leader, unless
+// another node has forwarded the upload: that node then looks for the leader itself.
 Response NotLeader(const Exchange& exchange);
+std::string NotLeaderMessage(const cluster::Gate& gate);
 Response TooManyRequests();
 Response AddressBanned(int64_t seconds);
 Response NoFreeConnection();

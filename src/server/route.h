@@ -98,7 +98,8 @@ struct RouteTraits {
   // The nodes of a cluster call it. With the cluster's key, the limits for clients do not apply.
   bool for_nodes = false;
   // Handle takes the socket for a live connection, and gets the bytes behind the head as `body`.
-  // The limits for live connections apply instead of those for requests.
+  // The limits for live connections apply instead of those for requests. With `for_nodes`, Handle
+  // takes it for a relayed session, under the limits for requests.
   bool takes_socket = false;
 };
 

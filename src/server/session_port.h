@@ -12,6 +12,16 @@ namespace kalamdb::server {
 
 class IoLoop;
 
+// A follower of a cluster asks the leader here to take the connection of a client that it relays:
+// GET ?term=<the leader's>&client=<address>&private=<0 or 1>. After the answer 101, the connection
+// carries the client's start-up message and all that follows it (docs/decisions/090).
+inline constexpr char kRelayPath[] = "/v1/api/cluster/postgres";
+
+struct RelayedClient {
+  IpAddress address;
+  bool has_private_line = false;  // to the follower; a password may then travel in plain text
+};
+
 // Thread-safe. It serves one HttpServer.
 class SessionPort {
  public:
@@ -20,7 +30,11 @@ class SessionPort {
   // it may have, and this one is told so.
   virtual void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer,
                      bool crowded) = 0;
-  // The sessions that have logged in. They share one limit with WebSockets.
+  // Likewise for a connection of HTTP that has asked kRelayPath. It is sent the answer 101.
+  virtual void BeginRelayed(IoLoop* loop, net::Transport transport,
+                            const RelayedClient& client) = 0;
+  // The sessions that have logged in, and the sockets of those that this node relays. They share
+  // one limit with WebSockets.
   [[nodiscard]] virtual size_t size() const = 0;
   // Of what the sessions keep: prepared statements, portals and their rows.
   [[nodiscard]] virtual uint64_t memory_bytes() const = 0;

@@ -41,10 +41,10 @@ def log_of(node):
 
 class Cluster:
     """`with Cluster(3) as c`: c.nodes are Servers, all of them members. `network`: each on a host of its own there.
-    `settings`: more lines of [cluster], for each node. Further arguments are those of Server."""
+    `settings`: more lines of [cluster], for each node. `server`: the class of the nodes, which gets the further arguments."""
 
-    def __init__(self, count=3, extra=GENEROUS, network=None, settings=None, **more):
-        self.nodes = [Server(extra, under=network.enter(i), host=network.address(i)) if network else Server(extra, **more) for i in range(count)]
+    def __init__(self, count=3, extra=GENEROUS, network=None, settings=None, server=Server, **more):
+        self.nodes = [server(extra, under=network.enter(i), host=network.address(i)) if network else server(extra, **more) for i in range(count)]
         for i, node in enumerate(self.nodes):
             peers = [(j, other) for j, other in enumerate(self.nodes) if j != i]
             node.extra += SECTION % (i + 1, node.host, node.port) + (settings[i] if settings else "")

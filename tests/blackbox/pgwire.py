@@ -24,7 +24,7 @@ class PgServer(Server):
         super().__init__("%s\n[postgres]\nport = %d\n%s\n" % (extra, self.pg_port, postgres), **more)
 
     def url(self, user="root", database="kalam"):
-        return "postgresql://%s:%s@127.0.0.1:%d/%s" % (user, PASSWORD, self.pg_port, database)
+        return "postgresql://%s:%s@%s:%d/%s" % (user, PASSWORD, self.host, self.pg_port, database)
 
     def pg(self, user="root", database="kalam", autocommit=True, **more):
         return psycopg.connect(self.url(user, database), autocommit=autocommit, **more)

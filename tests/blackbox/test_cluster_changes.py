@@ -463,12 +463,12 @@ class TestHistory(ClusterTest):
             until(running, "it runs")
         until(lambda: not running(), "it ends")
 
-    def test_a_follower_gives_each_statement_of_a_batch_its_time(self):
+    def test_a_follower_waits_for_a_batch_as_long_as_its_client_does(self):
         leader, follower, _ = self.serve(extra=GENEROUS + "[execution]\nhandler_timeout_seconds = 2\n")
         self.cluster.hand_to(leader)
         query, begun = "SELECT sum(i % 7) FROM generate_series(1, 3000000) g(i);", time.monotonic()
         self.root.sql(query * 10)
-        count = int(10 * 12 / (time.monotonic() - begun))  # a follower waits 7 s for one statement
+        count = int(10 * 12 / (time.monotonic() - begun))  # a follower looks at its client every 7 s
         self.assertEqual(len(self.at(follower).sql(query * count)), count)
 
     def test_slow_downloads_at_a_follower_do_not_hold_up_statements(self):

@@ -534,8 +534,8 @@ class Elsewhere(unittest.TestCase):
             there = Client(follower, "root", root.token)
             root.sql("CREATE NAMESPACE app; CREATE USER TABLE app.t (id INT PRIMARY KEY, f FILE)")
             large, small = insert(root, "app.t", 1, LARGE[:600000]), insert(there, "app.t", 2, LARGE[:100000])
-            with self.assertRaisesRegex(SqlError, "503 NOT_LEADER: .*Leader: http://127.0.0.1:%d" % leader.port):
-                insert(there, "app.t", 3, LARGE[:600000])
+            with begin_form(there, 1 << 40) as s:  # more than a follower keeps
+                self.assertRegex(s.recv(1000), b"(?s)^HTTP/1.1 503.*NOT_LEADER.*Leader: http://127.0.0.1:%d" % leader.port)
             status, headers, body = download(there, "app.t", large, Range="bytes=5-")
             self.assertTrue((status, headers["content-length"], body) == (206, "599995", LARGE[5:600000]))
             self.assertEqual(there.get("/api" + address("app.t", small))[0], 200)

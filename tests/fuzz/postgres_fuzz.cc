@@ -58,6 +58,11 @@ void FuzzMessages(std::string_view bytes) {
   (void)ReadParse(bytes);
   (void)ReadBind(bytes);
   (void)LookForSync(bytes);
+  AnswerScanner whole, pieces;
+  bool ready = false;
+  for (size_t i = 0; i < bytes.size(); i += 3) ready = pieces.Feed(bytes.substr(i, 3)) || ready;
+  if (whole.Feed(bytes) != ready || whole.between_messages() != pieces.between_messages())
+    __builtin_trap();
 }
 
 }  // namespace

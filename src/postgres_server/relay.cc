@@ -1,0 +1,180 @@
+#include "postgres_server/relay.h"
+
+#include <utility>
+
+#include "postgres/errors.h"
+#include "postgres/messages.h"
+#include "server/server_context.h"
+#include "server/stream.h"
+
+namespace kalamdb::server {
+namespace {
+
+// One of the two sockets. It is read only while the other one has room, so a relay holds at most
+// one piece in each direction.
+class RelayEnd : public Stream {
+ public:
+  // Sends `bytes`, or queues what the socket does not take.
+  void Send(std::string_view bytes) {
+    queue_.Append(bytes, loop_->spare_queues());
+    Flush();
+  }
+
+ protected:
+  RelayEnd(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
+           const IpAddress& peer)
+      : Stream(loop, std::move(transport), peer), sessions_(sessions) {
+    sessions_->OnRelaySocketOpened();
+    send_class_ = DeadlineClass::kSocketSlow;
+  }
+
+  // False: at least one of them cannot be watched, and both end.
+  static bool Join(RelayEnd* client, RelayEnd* leader) {
+    client->other_ = leader;
+    leader->other_ = client;
+    if (client->Open(/*handed_over=*/true) && leader->Open()) return true;
+    client->Close();
+    leader->Close();
+    return false;
+  }
+
+  // Passes them to the other end, which is there.
+  virtual void Pass(std::string_view bytes) = 0;
+
+  void OnReadable() override {
+    constexpr size_t kPieceBytes = 16 << 10;
+    if (other_ == nullptr) return;
+    const ssize_t n = Receive(loop_->scratch(), kPieceBytes);
+    if (n < 0) return Close();
+    if (n > 0) Pass({loop_->scratch(), static_cast<size_t>(n)});
+    ChooseWait();
+  }
+  void OnDrained() override { (other_ != nullptr ? other_ : this)->ChooseWait(); }
+  void ChooseWait() override {
+    if (closed() || lingering()) return;
+    if (other_ == nullptr && !blocked()) return Linger();
+    if (other_ != nullptr && !other_->blocked()) WaitReadable();
+  }
+  void OnClose() override {
+    sessions_->OnRelaySocketClosed();
+    // So that a quiet step gives its memory back.
+    if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
+    RelayEnd* const other = std::exchange(other_, nullptr);
+    if (other == nullptr) return;
+    other->other_ = nullptr;
+    other->Guard([other] { other->ChooseWait(); });
+  }
+  [[nodiscard]] bool other_is_blocked() const { return other_ != nullptr && other_->blocked(); }
+
+  RelayEnd* other_ = nullptr;  // null: it is closed, and this end sends what it has and ends too
+
+ private:
+  PostgresSessions* const sessions_;
+};
+
+class ClientEnd final : public RelayEnd {
+ public:
+  ClientEnd(PostgresSessions* sessions, IoLoop* loop, ClientSocket socket)
+      : RelayEnd(sessions, loop, std::move(socket.transport), socket.peer),
+        counted_(socket.counted) {}
+
+  void Begin(RelayEnd* leader, std::string_view greeting) {
+    if (!Join(this, leader)) return;
+    leader->Send(greeting);
+    ChooseWait();
+  }
+  void SendAnswer(std::string_view bytes) {
+    if (answers_.Feed(bytes)) logged_in_ = idle_ = true;
+    Send(bytes);
+    if (other_ != nullptr && loop_->context()->shutting_down) OnShutdown();
+  }
+  // Only an idle client is told why. Any other sees its connection break, as when a server dies,
+  // because its statement may have been done.
+  void End(std::string_view why) {
+    if (idle_ && answers_.between_messages()) {
+      std::string error;
+      postgres::AppendError(
+          &error, {.severity = "FATAL", .state = postgres::kAdminShutdown, .message = why});
+      Send(error);
+    }
+    if (other_ != nullptr) other_->Close();
+  }
+
+ private:
+  void Pass(std::string_view bytes) override {
+    idle_ = false;
+    other_->Send(bytes);
+  }
+  void ChooseWait() override {
+    if (peer_ended() && !closed()) OnPeerEnded();
+    RelayEnd::ChooseWait();
+  }
+  // Nothing is read while the leader has no room, so no read finds the end of the input.
+  void OnPeerEnded() override {
+    if (other_is_blocked()) Close();
+  }
+  void OnReadDeadline(DeadlineClass) override { Close(); }
+  void OnSendStalled() override { CloseUnlessReading(); }
+  void OnClose() override {
+    if (counted_) loop_->context()->connections_per_address.Close(peer_);
+    RelayEnd::OnClose();
+  }
+  // A server that ends for good lets the running statement finish. One that changes its role does
+  // not, because the whole cluster may be waiting for it.
+  void OnShutdown() override {
+    if (other_ == nullptr || (loop_->context()->ends() && logged_in_ && !idle_)) return;
+    End(postgres::kEndedByAdministrator);
+  }
+  [[nodiscard]] bool IsStranger() const override { return !logged_in_; }
+
+  const bool counted_;
+  postgres::AnswerScanner answers_;
+  bool logged_in_ = false;
+  bool idle_ = false;  // the client has sent nothing since the leader was last ready for a query
+};
+
+class LeaderEnd final : public RelayEnd {
+ public:
+  LeaderEnd(PostgresSessions* sessions, IoLoop* loop, LeaderLink link)
+      : RelayEnd(sessions, loop, std::move(link.transport), {}), term_(link.term) {}
+
+  void Begin() {
+    if (other_ == nullptr) return;
+    ArmRead(DeadlineClass::kRelayCheck);
+    ChooseWait();
+  }
+
+ private:
+  [[nodiscard]] ClientEnd* client() const { return static_cast<ClientEnd*>(other_); }
+
+  void Pass(std::string_view bytes) override { client()->SendAnswer(bytes); }
+  void ChooseWait() override { other_ == nullptr&& blocked() ? Close() : RelayEnd::ChooseWait(); }
+  // A leader that is paused or cut off closes nothing. One that has handed its lead over gets one
+  // more period, to send its last answer and its own goodbye.
+  void OnReadDeadline(DeadlineClass) override {
+    if (std::exchange(outdated_, loop_->context()->deps.cluster->watch().term() != term_))
+      return client()->End("the cluster has another leader: connect again");
+    ArmRead(DeadlineClass::kRelayCheck);
+  }
+  // The leader reads little while a statement runs, which may take long.
+  void OnSendStalled() override {}
+  void OnShutdown() override {}  // the client's end decides
+
+  const uint64_t term_;
+  bool outdated_ = false;
+};
+
+}  // namespace
+
+void BeginRelay(PostgresSessions* sessions, IoLoop* loop, ClientSocket client, LeaderLink link,
+                std::string_view greeting) {
+  // The loop holds the references. An end whose partner cannot be made would wait for ever.
+  auto* const client_end = new ClientEnd(sessions, loop, std::move(client));
+  client_end->Guard([&] {
+    auto* const leader_end = new LeaderEnd(sessions, loop, std::move(link));
+    client_end->Begin(leader_end, greeting);
+    leader_end->Begin();
+  });
+}
+
+}  // namespace kalamdb::server
