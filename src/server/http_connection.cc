@@ -79,7 +79,7 @@ HttpConnection::~HttpConnection() = default;
 void HttpConnection::OnReadable() {
   char* scratch = loop_->scratch();
   const ssize_t n = Receive(scratch, IoLoop::kScratchBytes);
-  if (n == -1 && (!answered_ || blocked())) {
+  if (n == -1 && (has_request() || blocked())) {
     // The input has ended, and the client is probably gone. A client that closed only its sending
     // side still gets the pending answer.
     if (channel_) channel_->ClientEnded();
@@ -103,36 +103,29 @@ void HttpConnection::OnPeerEnded() {
 }
 
 void HttpConnection::DrivePending() {
-  if (!pending_ || pending_->bytes.empty()) return Drive({});
-  std::string hold = std::move(pending_->bytes);
-  pending_->bytes.clear();
-  const Hold alive(this);
-  loop_->driver = this;
-  const std::string_view rest = Consume(hold);
-  loop_->driver = nullptr;
-  if (!closed() && !rest.empty()) {
-    if (!pending_) pending_ = std::make_unique<Pending>();
-    if (rest.size() != hold.size()) hold.erase(0, hold.size() - rest.size());
-    pending_->bytes = std::move(hold);
-  }
-  SendAnswers();
+  std::string bytes = pending_ ? std::exchange(pending_->bytes, {}) : std::string();
+  Drive(bytes, &bytes);
 }
 
-void HttpConnection::Drive(std::string_view in) {
+void HttpConnection::Drive(std::string_view in, std::string* owner) {
   const Hold alive(this);
   loop_->driver = this;
   const std::string_view rest = Consume(in);
   loop_->driver = nullptr;
   if (!closed() && !rest.empty()) {
     if (!pending_) pending_ = std::make_unique<Pending>();
-    pending_->bytes.assign(rest);
+    if (owner != nullptr) {
+      pending_->bytes = std::move(owner->erase(0, owner->size() - rest.size()));
+    } else {
+      pending_->bytes.assign(rest);
+    }
   }
   SendAnswers();
 }
 
 std::string_view HttpConnection::Consume(std::string_view in) {
   InputTurn turn(loop_->context()->deps.clock);
-  for (bool first = true; !in.empty() && !ending_ && !closed() && answered_ && !blocked();
+  for (bool first = true; !in.empty() && state_ == State::kReading && !closed() && !blocked();
        first = false) {
     if (yielded() || (!first && turn.Over())) {
       Yield();
@@ -168,7 +161,7 @@ std::string_view HttpConnection::Consume(std::string_view in) {
     in.remove_prefix(BeginRequest(in, head_size));
     if (loop_->answers().size() >= kFlushAnswersAt) FlushAnswers();
   }
-  return ending_ || closed() ? std::string_view() : in;
+  return state_ == State::kEnding || closed() ? std::string_view() : in;
 }
 
 size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
@@ -207,7 +200,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   }
   if (!anew && !exchange.from_node) loop_->CountRequest();
   exchange.started_micros = context.deps.clock->MonotonicMicros();
-  answered_ = false;
+  state_ = State::kAnswering;
   answer_.keep_alive = head.keep_alive;
   answer_.http10 = head.http10;
   answer_.head_only = head.method == net::Method::kHead;
@@ -268,8 +261,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   return head_size;
 }
 
-void HttpConnection::EndRequest() {
-  answered_ = true;
+void HttpConnection::EndRequest(State next) {
+  state_ = next;
   answer_.span.reset();
   ReleaseAdmission();
 }
@@ -277,7 +270,7 @@ void HttpConnection::EndRequest() {
 void HttpConnection::AskIssuer(const Exchange& exchange) {
   const ServerDeps& deps = loop_->context()->deps;
   const std::shared_ptr<ReplyChannel> channel = Defer();
-  asks_issuer_ = true;
+  state_ = State::kAskingIssuer;
   const bool taken =
       deps.workers->identities.TryRun(exchange.network(), [channel, ask = exchange.ask_issuer] {
         const ChannelReply guard(channel);  // answers should this end with an exception
@@ -287,7 +280,6 @@ void HttpConnection::AskIssuer(const Exchange& exchange) {
 }
 
 net::Transport HttpConnection::HandOver() {
-  moved_ = true;
   ReleaseCounts();
   return Release();
 }
@@ -322,21 +314,19 @@ void HttpConnection::TakeBack() {
 }
 
 void HttpConnection::OnAnswer(Response&& response) {
-  if (answered_ || closed()) return;
+  if (!has_request() || closed()) return;
   if (channel_) TakeBack();
   handled_before_ = false;  // the request that was given back may have been refused before its body
   // The request is still unread but got another answer: it must not be answered twice.
-  if (std::exchange(asks_issuer_, false)) answer_.keep_alive = false;
+  if (state_ == State::kAskingIssuer) answer_.keep_alive = false;
   Write(std::move(response));
-  EndRequest();
-  if (!answer_.keep_alive) ending_ = true;
+  EndAnswer();
   if (loop_->driver != this) DrivePending();
 }
 
 void HttpConnection::OnRestart(Restart&& restart) {
-  if (answered_ || closed()) return;
+  if (!has_request() || closed()) return;
   TakeBack();
-  asks_issuer_ = false;
   issuer_answer_ = std::move(restart.issuer_answer);
   if (!restart.request.empty()) {
     handled_before_ = true;
@@ -349,7 +339,7 @@ void HttpConnection::OnRestart(Restart&& restart) {
 }
 
 void HttpConnection::OnStreamBegin(const Response& response) {
-  if (answered_ || closed() || !channel_) return;
+  if (!has_request() || closed() || !channel_) return;
   answer_ = std::move(channel_->answer());
   if (answer_.http10) answer_.keep_alive = false;
   RecordStatus(response.status);
@@ -361,7 +351,7 @@ void HttpConnection::OnStreamBegin(const Response& response) {
 }
 
 void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, bool broken) {
-  if (answered_ || closed() || !channel_) return;
+  if (!has_request() || closed() || !channel_) return;
   // The client must not take half an answer for a whole one.
   if (broken) return Close();
   const Hold alive(this);
@@ -370,8 +360,7 @@ void HttpConnection::OnStreamChunks(std::vector<std::string> chunks, bool end, b
   channel_->SetUnsent(queue_.bytes());
   if (Flush() && end) {
     DropChannel();
-    EndRequest();
-    if (!answer_.keep_alive) ending_ = true;
+    EndAnswer();
     DrivePending();
   }
 }
@@ -443,8 +432,7 @@ void HttpConnection::Fail(Response response) {
   if (pending_) answer_.allowed_origin = std::move(pending_->answer.allowed_origin);
   answer_.keep_alive = false;
   Write(std::move(response));
-  EndRequest();
-  ending_ = true;
+  EndAnswer();
   unread_ = true;
 }
 
@@ -454,16 +442,17 @@ void HttpConnection::GiveUp(Response response) {
 }
 
 void HttpConnection::ChooseWait() {
-  if (closed() || moved_ || lingering()) return;
+  if (closed() || lingering()) return;
   ChargeUnread(account_);
-  if (answered_ && loop_->context()->has_successor && (!ending_ || blocked())) return Park();
-  if (ending_) {
+  const bool ends = state_ == State::kEnding;
+  if (loop_->context()->has_successor && (ends ? blocked() : !has_request())) return Park();
+  if (ends) {
     pending_.reset();
     DisarmRead();
     if (blocked()) return;
     return unread_ ? Linger() : Close();
   }
-  if (!answered_ || blocked() || yielded()) {
+  if (has_request() || blocked() || yielded()) {
     DisarmRead();
     // Notices when the client goes while its answer is computed. What it sends ahead is kept once.
     if (channel_ && (!pending_ || pending_->bytes.empty())) WaitReadable();
@@ -496,14 +485,15 @@ void HttpConnection::OnReadDeadline(DeadlineClass which) {
 }
 
 void HttpConnection::OnClose() {
-  EndRequest();
+  EndRequest(State::kEnding);
   DropChannel();
   ReleaseCounts();
 }
 
 void HttpConnection::OnShutdown() {
   if (loop_->context()->has_successor) return ChooseWait();
-  if (answered_ && !blocked() && !(pending_ && pending_->reading_body()) && !lingering()) Close();
+  if (!has_request() && !blocked() && !(pending_ && pending_->reading_body()) && !lingering())
+    Close();
 }
 
 }  // namespace kalamdb::server

@@ -46,6 +46,14 @@ class HttpConnection final : public AnsweredStream {
   void BecomeRelayedSession(const RelayedClient& client);
 
  private:
+  // kReading -> kAnswering [-> kAskingIssuer] -> kReading, until an answer leads to kEnding.
+  enum class State : uint8_t {
+    kReading,       // waits for a request, or for the rest of its head or body
+    kAnswering,     // a route has the request
+    kAskingIssuer,  // the request lies unread, and begins anew with the answer of its token's issuer
+    kEnding,        // nothing more is read; it closes once the queue is empty
+  };
+
   struct Pending {
     ~Pending() {
       if (exchange.stream != nullptr) exchange.stream->Cancel();
@@ -89,7 +97,8 @@ class HttpConnection final : public AnsweredStream {
   }
 
   // One pass: parses and handles what can be, sends the answers, keeps the rest.
-  void Drive(std::string_view in);
+  // `owner`: the string that `in` views, if it may be kept instead of a copy.
+  void Drive(std::string_view in, std::string* owner = nullptr);
   void DrivePending();
   // The part of `in` that has to wait.
   std::string_view Consume(std::string_view in);
@@ -98,7 +107,12 @@ class HttpConnection final : public AnsweredStream {
   // Replaces a route that forwards by the leader's own, if this node may answer as the leader. The
   // cluster then counts the request until EndRequest.
   void AnswerAsLeader(Exchange* exchange);
-  void EndRequest();
+  [[nodiscard]] bool has_request() const {
+    return state_ == State::kAnswering || state_ == State::kAskingIssuer;
+  }
+  void EndRequest(State next = State::kReading);
+  // The answer is queued completely.
+  void EndAnswer() { EndRequest(answer_.keep_alive ? State::kReading : State::kEnding); }
   // The current request is no longer deferred.
   void TakeBack();
   // Suspends the current request until the issuer of its token has answered, then restarts it.
@@ -127,15 +141,12 @@ class HttpConnection final : public AnsweredStream {
   std::unique_ptr<Pending> pending_;
   // The issuer's answer for the next request's token; null: no issuer was asked.
   std::shared_ptr<const IssuerAnswer> issuer_answer_;
-  std::string account_;          // of the last request that was handled; empty: none
-  AnswerContext answer_;         // of the current request, while it is not deferred
-  bool answered_ = true;         // there is no current request
-  bool asks_issuer_ = false;     // the current request will be begun anew
+  std::string account_;   // of the last request that was handled; empty: none
+  AnswerContext answer_;  // of the current request, while it is not deferred
+  State state_ = State::kReading;
   bool handled_before_ = false;  // a route gave the next request back; its nonce is known
-  bool ending_ = false;          // nothing more is read; closed once the queue is empty
-  bool unread_ = false;          // ... and bytes of the client may lie unread: linger
+  bool unread_ = false;          // bytes of the client may lie unread, so it lingers when it ends
   bool sends_chunks_ = false;    // the current answer
-  bool moved_ = false;           // its socket has another owner
   bool node_only_ = false;       // by BeginIfNode
   bool from_node_ = false;       // the last request
 };

@@ -73,7 +73,7 @@ size_t HttpConnection::ContinueBody(std::string_view in) {
   if (!complete) return used;
   const std::unique_ptr<Pending> request = std::move(pending_);
   answer_ = std::move(request->answer);
-  answered_ = false;
+  state_ = State::kAnswering;
   Exchange& exchange = request->exchange;
   if (too_large || request->body.size() > request->body_limit) {
     answer_.keep_alive = false;

@@ -21,14 +21,14 @@ void HttpConnection::BecomeRelayedSession(const RelayedClient& client) {
 void HttpConnection::Park() {
   if (pending_ && pending_->exchange.stream != nullptr) {
     // What has arrived of it does not pass to the next server.
-    if (!ending_) Fail(NotLeader(pending_->exchange));
+    if (state_ != State::kEnding) Fail(NotLeader(pending_->exchange));
     pending_.reset();
     if (FlushAnswers()) ChooseWait();
     return;
   }
   ParkedConnection parked{HandOver(), peer_};
   parked.output = std::move(queue_);
-  parked.ending = ending_;
+  parked.ending = state_ == State::kEnding;
   parked.account = std::move(account_);
   parked.from_node = from_node_;
   parked.handled_before = handled_before_;
@@ -51,7 +51,7 @@ void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
   if (c == nullptr) return;
   c->Guard([&] {
     c->queue_ = std::move(parked.output);
-    c->ending_ = parked.ending;
+    if (parked.ending) c->state_ = State::kEnding;
     c->account_ = std::move(parked.account);
     c->from_node_ = parked.from_node;
     c->handled_before_ = parked.handled_before;
