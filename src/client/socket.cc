@@ -203,6 +203,11 @@ bool Socket::IsStale() {
 void Socket::LimitDelivery(std::chrono::milliseconds time) {
   const auto millis = static_cast<unsigned>(time.count());
   setsockopt(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, &millis, sizeof millis);
+  // Probes count as sent bytes, so a connection that only waits fails too, a minute later.
+  const int on = 1, seconds = 30;
+  setsockopt(fd_, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+  setsockopt(fd_, IPPROTO_TCP, TCP_KEEPIDLE, &seconds, sizeof seconds);
+  setsockopt(fd_, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof seconds);
 }
 
 void Socket::EndSending() { shutdown(fd_, SHUT_WR); }

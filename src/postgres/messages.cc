@@ -87,26 +87,6 @@ void ReadOptions(std::string_view options, StartUp* start) {
 
 }  // namespace
 
-bool AnswerScanner::Feed(std::string_view bytes) {
-  bool ready = false;
-  while (!bytes.empty()) {
-    if (head_bytes_ < sizeof head_) {
-      const size_t taken = bytes.copy(head_ + head_bytes_, sizeof head_ - head_bytes_);
-      bytes.remove_prefix(taken);
-      head_bytes_ += static_cast<uint8_t>(taken);
-      if (head_bytes_ < sizeof head_) break;
-      missing_ = std::max<uint32_t>(LoadBigEndian32(head_ + 1), 4) - 4;
-    }
-    const size_t skipped = std::min<size_t>(missing_, bytes.size());
-    bytes.remove_prefix(skipped);
-    missing_ -= static_cast<uint32_t>(skipped);
-    if (missing_ != 0) break;
-    ready = ready || head_[0] == 'Z';
-    head_bytes_ = 0;
-  }
-  return ready;
-}
-
 Result<StartUp> ReadStartUp(std::string_view body) {
   MessageReader in(body);
   StartUp start;

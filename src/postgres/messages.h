@@ -47,19 +47,6 @@ std::optional<Target> ReadTarget(MessageReader* in);
 enum class Sync : uint8_t { kComesNext, kDoesNot, kNotKnownYet };
 Sync LookForSync(std::string_view unread);
 
-// Finds the ends of a server's messages in a stream that arrives in pieces. It keeps no body.
-class AnswerScanner {
- public:
-  // Whether a ReadyForQuery ends within `bytes`.
-  bool Feed(std::string_view bytes);
-  [[nodiscard]] bool between_messages() const { return head_bytes_ == 0; }
-
- private:
-  char head_[5] = {};  // the type and the length of the current message
-  uint8_t head_bytes_ = 0;
-  uint32_t missing_ = 0;  // of its body
-};
-
 // While it lives, a message of that type grows at the end of `out`.
 class MessageWriter {
  public:

@@ -75,6 +75,7 @@ void PostgresConnection::BeginRelayed(PostgresSessions* sessions, IoLoop* loop,
   auto* c = new PostgresConnection(sessions, loop, std::move(transport), client.address);
   net::KeepAlive(c->fd());
   c->line_ = client.has_private_line ? Line::kRelayedPrivately : Line::kRelayed;
+  c->follower_is_full_ = client.follower_is_full;
   if (!c->Open(/*handed_over=*/true)) return;
   c->ArmRead(DeadlineClass::kFirstByte);
   c->queue_.Append(

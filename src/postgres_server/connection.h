@@ -140,14 +140,15 @@ class PostgresConnection final : public AnsweredStream, public postgres::Host {
   PostgresSessions* const sessions_;  // of the server, which outlives its connections
   Phase phase_ = Phase::kGreeting;
   Line line_ = Line::kDirect;
-  bool in_result_ = false;        // a streamed result has begun, and its end is not queued
-  bool revoked_ = false;          // its account has changed: it ends when it is idle
-  uint32_t access_ = 0;           // auth::User::oldest_access at the login
-  uint32_t process_ = 0;          // in sessions_; 0: not there
-  int64_t arrived_micros_ = 0;    // for the next SqlRequest, if a worker reads its message
-  std::string kept_;              // bytes that wait
-  MemoryShare memory_;            // of them
-  std::shared_ptr<Login> login_;  // a worker has it during kChecking
+  bool follower_is_full_ = false;  // see RelayedClient
+  bool in_result_ = false;         // a streamed result has begun, and its end is not queued
+  bool revoked_ = false;           // its account has changed: it ends when it is idle
+  uint32_t access_ = 0;            // auth::User::oldest_access at the login
+  uint32_t process_ = 0;           // in sessions_; 0: not there
+  int64_t arrived_micros_ = 0;     // for the next SqlRequest, if a worker reads its message
+  std::string kept_;               // bytes that wait
+  MemoryShare memory_;             // of them
+  std::shared_ptr<Login> login_;   // a worker has it during kChecking
   std::unique_ptr<postgres::Session> session_;
   std::unique_ptr<PostgresChannels> channels_;  // null: it listens to nothing
   std::unique_ptr<Throttled> throttled_;

@@ -18,8 +18,8 @@ Result<LeaderLink> TryLeader(const cluster::Gate& gate, const LeaderWatch::Attem
   http.SetInterrupt(attempt.give_up->fd());
   client::HttpRequest request;
   request.path = cluster::WithHistory(
-      fmt::format("{}?term={}&client={}&private={:d}", kRelayPath, attempt.ticket.term,
-                  client.address.ToString(), client.has_private_line),
+      fmt::format("{}?term={}&client={}&private={:d}&full={:d}", kRelayPath, attempt.ticket.term,
+                  client.address.ToString(), client.has_private_line, client.follower_is_full),
       gate.history());
   request.bearer = gate.options().key;
   request.headers = "Connection: Upgrade\r\nUpgrade: postgresql\r\n";

@@ -13,6 +13,7 @@ using auth::AuthFailure;
 using postgres::MessageWriter;
 
 constexpr std::string_view kMechanism = "SCRAM-SHA-256";
+constexpr std::string_view kNodeIsFull = "this node of the cluster has no room for another session";
 constexpr std::string_view kIoError = "58030";
 
 // 'R', with what the client is asked for.
@@ -92,12 +93,19 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
 
 void PostgresConnection::FindLeader() {
   ServerContext& context = *loop_->context();
-  if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::FindLeader);
+  const size_t taken = context.websockets + sessions_->size() + kSocketsOfRelay;
+  // A request to cancel ends at once, and its sender does not try again.
+  if (login_->start.kind == postgres::StartUp::Kind::kSession) {
+    if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::FindLeader);
+    if (taken > context.max_websockets + kSocketsOfRelay * kSocketsForAdmins)
+      return Refuse(postgres::kCannotConnect, kNodeIsFull);
+  }
+  const bool is_full = taken > context.max_websockets || context.MemoryIsShort();
   loop_->CountRequest();
   phase_ = Phase::kChecking;
   DisarmRead();
   const auto connect = [login = login_, &deps = context.deps,
-                        client = RelayedClient{peer_, has_private_line()},
+                        client = RelayedClient{peer_, has_private_line(), is_full},
                         since = std::chrono::steady_clock::now()] {
     login->link = ConnectToLeader(deps.cluster, client, since, deps.stopping);
   };
@@ -114,19 +122,11 @@ void PostgresConnection::Relay(Login* login) {
                   fmt::format("this node of the cluster cannot reach its leader: {}",
                               link.status().message()));
   }
-  const bool is_full = context.MemoryIsShort() ||
-                       context.websockets + sessions_->size() + 2 > context.max_websockets;
-  // A request to cancel ends at once.
-  if (is_full && login->start.kind == postgres::StartUp::Kind::kSession) {
-    return Refuse(postgres::kCannotConnect,
-                  "this node of the cluster has no room for another session");
-  }
   if (context.shutting_down) return Refuse(postgres::kCannotConnect, "the server is shutting down");
   if (!FlushAnswers()) return;
   if (blocked()) return Close();  // the client has not read the answer to its first message
-  login->greeting += kept_;
   const bool counted = std::exchange(counted_, false);
-  BeginRelay(sessions_, loop_, {Release(), peer_, counted}, link.Take(), login->greeting);
+  BeginRelay(sessions_, loop_, {Release(), peer_, counted}, link.Take(), login->greeting, kept_);
 }
 
 // A pool opens all its connections at once, and drivers do not try again.
@@ -246,11 +246,14 @@ void PostgresConnection::OpenSession(Login* login) {
   }
   if (!IsAdmin(user.role) && context.MemoryIsShort())
     return Refuse(postgres::kTooManyConnections, MemoryGuard::Refusal().message());
+  if (!IsAdmin(user.role) && follower_is_full_)
+    return Refuse(postgres::kCannotConnect, kNodeIsFull);
   postgres::Account account{user.id, user.role};
   const size_t most = context.max_websockets -
                       std::min(context.max_websockets, context.websockets.load()) +
                       (IsAdmin(user.role) ? kSocketsForAdmins : 0);
-  const std::optional<CancelKey> key = sessions_->Add(loop_, this, most, &account);
+  const std::optional<CancelKey> key =
+      sessions_->Add(loop_, this, most, line_ != Line::kDirect, &account);
   if (!key)
     return Refuse(postgres::kTooManyConnections, "too many sessions (performance.max_connections)");
   process_ = key->process;

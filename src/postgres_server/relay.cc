@@ -1,14 +1,22 @@
 #include "postgres_server/relay.h"
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+
 #include <utility>
 
+#include "postgres/conversation.h"
 #include "postgres/errors.h"
-#include "postgres/messages.h"
 #include "server/server_context.h"
 #include "server/stream.h"
 
 namespace kalamdb::server {
 namespace {
+
+// The kernel would keep megabytes for a slow client, and take more only in large steps. The leader
+// would then think that the client has stopped reading.
+constexpr int kMostUnsentToClient = 64 << 10, kMostUnreadFromLeader = 128 << 10;
 
 // One of the two sockets. It is read only while the other one has room, so a relay holds at most
 // one piece in each direction.
@@ -21,10 +29,8 @@ class RelayEnd : public Stream {
   }
 
  protected:
-  RelayEnd(PostgresSessions* sessions, IoLoop* loop, net::Transport transport,
-           const IpAddress& peer)
-      : Stream(loop, std::move(transport), peer), sessions_(sessions) {
-    sessions_->OnRelaySocketOpened();
+  RelayEnd(IoLoop* loop, net::Transport transport, const IpAddress& peer)
+      : Stream(loop, std::move(transport), peer) {
     send_class_ = DeadlineClass::kSocketSlow;
   }
 
@@ -40,6 +46,7 @@ class RelayEnd : public Stream {
 
   // Passes them to the other end, which is there.
   virtual void Pass(std::string_view bytes) = 0;
+  virtual void OnOtherClosed() { ChooseWait(); }
 
   void OnReadable() override {
     constexpr size_t kPieceBytes = 16 << 10;
@@ -56,54 +63,63 @@ class RelayEnd : public Stream {
     if (other_ != nullptr && !other_->blocked()) WaitReadable();
   }
   void OnClose() override {
-    sessions_->OnRelaySocketClosed();
-    // So that a quiet step gives its memory back.
-    if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
     RelayEnd* const other = std::exchange(other_, nullptr);
     if (other == nullptr) return;
     other->other_ = nullptr;
-    other->Guard([other] { other->ChooseWait(); });
+    other->Guard([other] { other->OnOtherClosed(); });
   }
   [[nodiscard]] bool other_is_blocked() const { return other_ != nullptr && other_->blocked(); }
 
   RelayEnd* other_ = nullptr;  // null: it is closed, and this end sends what it has and ends too
-
- private:
-  PostgresSessions* const sessions_;
 };
 
 class ClientEnd final : public RelayEnd {
  public:
   ClientEnd(PostgresSessions* sessions, IoLoop* loop, ClientSocket socket)
-      : RelayEnd(sessions, loop, std::move(socket.transport), socket.peer),
-        counted_(socket.counted) {}
+      : RelayEnd(loop, std::move(socket.transport), socket.peer),
+        sessions_(sessions),
+        counted_(socket.counted) {
+    setsockopt(fd(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kMostUnsentToClient, sizeof(int));
+  }
 
-  void Begin(RelayEnd* leader, std::string_view greeting) {
+  void Begin(RelayEnd* leader, std::string_view greeting, std::string_view rest) {
     if (!Join(this, leader)) return;
+    ArmRead(DeadlineClass::kFirstByte);
     leader->Send(greeting);
+    if (other_ != nullptr && !rest.empty()) Pass(rest);
     ChooseWait();
   }
   void SendAnswer(std::string_view bytes) {
-    if (answers_.Feed(bytes)) logged_in_ = idle_ = true;
-    Send(bytes);
-    if (other_ != nullptr && loop_->context()->shutting_down) OnShutdown();
-  }
-  // Only an idle client is told why. Any other sees its connection break, as when a server dies,
-  // because its statement may have been done.
-  void End(std::string_view why) {
-    if (idle_ && answers_.between_messages()) {
-      std::string error;
-      postgres::AppendError(
-          &error, {.severity = "FATAL", .state = postgres::kAdminShutdown, .message = why});
-      Send(error);
+    const bool was_stranger = IsStranger();
+    conversation_.FromServer(bytes);
+    if (was_stranger && !IsStranger()) {
+      sessions_->OnRelayBegun();
+      DisarmRead();
     }
-    if (other_ != nullptr) other_->Close();
+    Send(bytes);
+    if (loop_->context()->shutting_down) OnShutdown();
+  }
+  // `why` is static text.
+  void End(std::string_view why) {
+    why_ = why;
+    other_->Close();
   }
 
  private:
   void Pass(std::string_view bytes) override {
-    idle_ = false;
+    conversation_.FromClient(bytes);
     other_->Send(bytes);
+  }
+  // Only an idle client is told why. Any other sees its connection break, as when a server dies,
+  // because its statement may have been done.
+  void OnOtherClosed() override {
+    if (conversation_.idle()) {
+      std::string error;
+      postgres::AppendError(
+          &error, {.severity = "FATAL", .state = postgres::kAdminShutdown, .message = why_});
+      Send(error);
+    }
+    ChooseWait();
   }
   void ChooseWait() override {
     if (peer_ended() && !closed()) OnPeerEnded();
@@ -113,30 +129,36 @@ class ClientEnd final : public RelayEnd {
   void OnPeerEnded() override {
     if (other_is_blocked()) Close();
   }
-  void OnReadDeadline(DeadlineClass) override { Close(); }
+  // The leader limits the time of a login. The deadline only lets a full server close a stranger.
+  void OnReadDeadline(DeadlineClass which) override { ArmRead(which); }
   void OnSendStalled() override { CloseUnlessReading(); }
   void OnClose() override {
     if (counted_) loop_->context()->connections_per_address.Close(peer_);
+    if (!IsStranger()) sessions_->OnRelayEnded();
+    // So that a quiet step gives its memory back.
+    if (ActivityMonitor* const activity = loop_->context()->deps.activity) activity->Touch();
     RelayEnd::OnClose();
   }
   // A server that ends for good lets the running statement finish. One that changes its role does
   // not, because the whole cluster may be waiting for it.
   void OnShutdown() override {
-    if (other_ == nullptr || (loop_->context()->ends() && logged_in_ && !idle_)) return;
-    End(postgres::kEndedByAdministrator);
+    const bool finishes = loop_->context()->ends() && !IsStranger() && !conversation_.idle();
+    if (other_ != nullptr && !finishes) End(postgres::kEndedByAdministrator);
   }
-  [[nodiscard]] bool IsStranger() const override { return !logged_in_; }
+  [[nodiscard]] bool IsStranger() const override { return !conversation_.logged_in(); }
 
+  PostgresSessions* const sessions_;
   const bool counted_;
-  postgres::AnswerScanner answers_;
-  bool logged_in_ = false;
-  bool idle_ = false;  // the client has sent nothing since the leader was last ready for a query
+  postgres::Conversation conversation_;
+  std::string_view why_ = "the leader of the cluster is lost: connect again";
 };
 
 class LeaderEnd final : public RelayEnd {
  public:
-  LeaderEnd(PostgresSessions* sessions, IoLoop* loop, LeaderLink link)
-      : RelayEnd(sessions, loop, std::move(link.transport), {}), term_(link.term) {}
+  LeaderEnd(IoLoop* loop, LeaderLink link)
+      : RelayEnd(loop, std::move(link.transport), {}), term_(link.term) {
+    setsockopt(fd(), SOL_SOCKET, SO_RCVBUF, &kMostUnreadFromLeader, sizeof(int));
+  }
 
   void Begin() {
     if (other_ == nullptr) return;
@@ -167,12 +189,12 @@ class LeaderEnd final : public RelayEnd {
 }  // namespace
 
 void BeginRelay(PostgresSessions* sessions, IoLoop* loop, ClientSocket client, LeaderLink link,
-                std::string_view greeting) {
+                std::string_view greeting, std::string_view rest) {
   // The loop holds the references. An end whose partner cannot be made would wait for ever.
   auto* const client_end = new ClientEnd(sessions, loop, std::move(client));
   client_end->Guard([&] {
-    auto* const leader_end = new LeaderEnd(sessions, loop, std::move(link));
-    client_end->Begin(leader_end, greeting);
+    auto* const leader_end = new LeaderEnd(loop, std::move(link));
+    client_end->Begin(leader_end, greeting, rest);
     leader_end->Begin();
   });
 }

@@ -17,8 +17,8 @@ struct ClientSocket {
   bool counted = false;  // against the limit of its address; the relay gives that place back
 };
 
-// On the thread of `loop`. `greeting`: what the client has sent, from its start-up message on.
+// On the thread of `loop`. The client has sent the start-up message `greeting`, and then `rest`.
 void BeginRelay(PostgresSessions* sessions, IoLoop* loop, ClientSocket client, LeaderLink link,
-                std::string_view greeting);
+                std::string_view greeting, std::string_view rest);
 
 }  // namespace kalamdb::server

@@ -18,16 +18,18 @@ void PostgresSessions::BeginRelayed(IoLoop* loop, net::Transport transport,
 }
 
 std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection* connection,
-                                               size_t most, postgres::Account* account) {
+                                               size_t most, bool relayed,
+                                               postgres::Account* account) {
   // An ordinary account gets 1/parts of the sessions and of their memory.
   const size_t parts = !IsTrusted(account->role) ? 4 : 1;
+  const uint32_t weight = relayed && parts != 1 ? kSocketsOfRelay : 1;
   CancelKey key;
   RandomBytes(&key.secret, sizeof key.secret);
   const std::lock_guard lock(mutex_);
   if (places_.size() >= most) return std::nullopt;
   const auto [at, first] = accounts_.try_emplace(account->user);
   Shared& shared = at->second;
-  if (!first && shared.sessions >= most / parts) return std::nullopt;
+  if (!first && shared.sessions + weight > most / parts) return std::nullopt;
   if (shared.memory == nullptr) {
     const uint64_t for_trusted = IsTrusted(account->role) ? 0 : memory_->limit() / 8;
     // Statements hold this budget and may outlive the server, so it keeps its parent alive.
@@ -39,9 +41,9 @@ std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection*
     last_ = last_ % INT32_MAX + 1;
   } while (places_.contains(last_));
   key.process = last_;
-  places_.emplace(key.process, Place{key.secret, loop, connection, at});
+  places_.emplace(key.process, Place{key.secret, weight, loop, connection, at});
   size_ = places_.size();
-  ++shared.sessions;
+  shared.sessions += weight;
   account->memory = shared.memory;
   return key;
 }
@@ -49,10 +51,11 @@ std::optional<CancelKey> PostgresSessions::Add(IoLoop* loop, PostgresConnection*
 void PostgresSessions::Remove(uint32_t process) {
   const std::lock_guard lock(mutex_);
   const Accounts::iterator account = places_.at(process).account;
+  account->second.sessions -= places_.at(process).weight;
   places_.erase(process);
   size_ = places_.size();
   account->second.listeners.erase(process);
-  if (--account->second.sessions == 0) accounts_.erase(account);
+  if (account->second.sessions == 0) accounts_.erase(account);
 }
 
 void PostgresSessions::Visit(uint32_t process, std::function<void(PostgresConnection*)> visit) {

@@ -18,6 +18,9 @@ namespace kalamdb::server {
 
 class PostgresConnection;
 
+// That a relayed session takes at its follower.
+inline constexpr size_t kSocketsOfRelay = 2;
+
 struct CancelKey {
   uint32_t process = 0, secret = 0;
 };
@@ -33,16 +36,18 @@ class PostgresSessions final : public SessionPort,
   // --- SessionPort
   void Begin(IoLoop* loop, net::Transport transport, const IpAddress& peer, bool crowded) override;
   void BeginRelayed(IoLoop* loop, net::Transport transport, const RelayedClient& client) override;
-  [[nodiscard]] size_t size() const override { return size_ + relay_sockets_; }
+  [[nodiscard]] size_t size() const override { return size_ + kSocketsOfRelay * relays_; }
   [[nodiscard]] uint64_t memory_bytes() const override { return memory_->taken(); }
   void OnRightsChanged(std::string_view user) override;
 
   // Sets account->memory. Nothing: there are `most` sessions, or the account has its part of them.
+  // A `relayed` session takes more of that part, so that the account gets no more of a follower.
   std::optional<CancelKey> Add(IoLoop* loop, PostgresConnection* connection, size_t most,
-                               postgres::Account* account);
+                               bool relayed, postgres::Account* account);
   void Remove(uint32_t process);
-  void OnRelaySocketOpened() { ++relay_sockets_; }
-  void OnRelaySocketClosed() { --relay_sockets_; }
+  // For a session that this node relays, from its login on.
+  void OnRelayBegun() { ++relays_; }
+  void OnRelayEnded() { --relays_; }
 
   // Calls Resume of the session after a pause; on its thread.
   void ResumeLater(uint32_t process);
@@ -62,6 +67,7 @@ class PostgresSessions final : public SessionPort,
   using Accounts = std::map<std::string, Shared, std::less<>>;
   struct Place {
     uint32_t secret;
+    uint32_t weight;  // in Shared::sessions
     IoLoop* loop;
     PostgresConnection* connection;
     Accounts::iterator account;
@@ -72,7 +78,7 @@ class PostgresSessions final : public SessionPort,
   void Visit(uint32_t process, std::function<void(PostgresConnection*)> visit);
 
   const std::shared_ptr<MemoryBudget> memory_;
-  std::atomic<size_t> size_{0}, relay_sockets_{0};
+  std::atomic<size_t> size_{0}, relays_{0};
   std::mutex mutex_;
   Accounts accounts_;
   std::map<uint32_t, Place> places_;  // by process

@@ -193,8 +193,10 @@ class RelayRoute final : public NodeRoute {
         !deps.cluster->watch().LeadsHere(static_cast<uint64_t>(term))) {
       return x->Answer(Response::Empty(cluster::kDeclined));
     }
-    if (deps.postgres == nullptr) return x->Answer(Response::Text(503, "it has no postgres.port"));
-    x->connection->BecomeRelayedSession({*client, parameter("private") == "1"});
+    if (deps.postgres == nullptr)
+      return x->Answer(Response::Text(503, "(it has no postgres.port)"));
+    x->connection->BecomeRelayedSession(
+        {*client, parameter("private") == "1", parameter("full") == "1"});
   }
 };
 

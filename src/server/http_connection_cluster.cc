@@ -15,6 +15,7 @@ void HttpConnection::AnswerAsLeader(Exchange* x) {
 }
 
 void HttpConnection::BecomeRelayedSession(const RelayedClient& client) {
+  if (node_only_) return OnAnswer(NoFreeConnection());  // its socket is one of the few for nodes
   loop_->context()->deps.postgres->BeginRelayed(loop_, HandOver(), client);
 }
 

@@ -83,8 +83,13 @@ bool MayUpload(const Exchange& x) {
 }
 
 std::string NotLeaderMessage(const cluster::Gate& gate) {
-  const std::string leader = gate.LeaderAddress();
-  return "Not leader for shard. " + (leader.empty() ? "Leader unknown" : "Leader: " + leader);
+  // It names a leader that is not ready yet too. That may be this node, whose next server takes the upload.
+  const cluster::NodeStatus status = gate.status();
+  for (const cluster::NodeStatus::Other& other : status.members) {
+    if (other.member.id == status.leader)
+      return "Not leader for shard. Leader: " + other.member.address;
+  }
+  return "Not leader for shard. Leader unknown";
 }
 
 Response NotLeader(const Exchange& x) {

@@ -13,13 +13,14 @@ namespace kalamdb::server {
 class IoLoop;
 
 // A follower of a cluster asks the leader here to take the connection of a client that it relays:
-// GET ?term=<the leader's>&client=<address>&private=<0 or 1>. After the answer 101, the connection
-// carries the client's start-up message and all that follows it (docs/decisions/090).
+// GET ?term=<the leader's>&client=<address>&private=<0 or 1>&full=<0 or 1>.
+// After the answer 101, the connection carries the client's start-up message and all that follows it (docs/decisions/090).
 inline constexpr char kRelayPath[] = "/v1/api/cluster/postgres";
 
 struct RelayedClient {
   IpAddress address;
   bool has_private_line = false;  // to the follower; a password may then travel in plain text
+  bool follower_is_full = false;  // it has room only for an administrator
 };
 
 // Thread-safe. It serves one HttpServer.

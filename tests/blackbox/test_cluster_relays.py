@@ -7,10 +7,11 @@ import signal
 import socket
 import struct
 import tempfile
+import time
 import unittest
 
 from clusters import REACHED, Cluster, until
-from kalamdb import GENEROUS, Client, SqlError
+from kalamdb import GENEROUS, PASSWORD, Client, SqlError
 from network import Network
 from pgwire import PgServer, Wire, message, psycopg
 from tlsproxy import Authority
@@ -108,9 +109,9 @@ class Sessions(Relays):
     def test_sessions_end_when_the_leader_hangs_and_new_ones_reach_the_next(self):
         leader, *followers = self.serve()
         idle, busy = [self.wire(node) for node in followers], [self.wire(node) for node in followers]
+        for wire in busy:  # the answer to the first statement does not make the session idle
+            self.assertEqual(wire.ask(message("Q", "SELECT 1"), message("Q", ENDLESS)), "T D C Z")
         leader.pause()
-        for wire in busy:
-            wire.send(message("Q", "SELECT 1"))
         for wire in idle:
             self.assertIn(b"\0C57P01\0", wire.read()[1])
         for wire in busy:  # nobody knows what became of the statement
@@ -124,7 +125,7 @@ class Sessions(Relays):
     def test_a_follower_that_is_stopped_lets_the_statement_finish(self):
         leader, follower, _ = self.serve()
         idle, busy = self.wire(follower), self.wire(follower)
-        busy.send(message("Q", ENDLESS))
+        busy.ask(message("Q", "SELECT 1"), message("Q", ENDLESS))
         until(self.running, "it runs")
         follower.process.terminate()
         self.assertIn(b"\0C57P01\0", idle.read()[1])
@@ -136,8 +137,12 @@ class Sessions(Relays):
 
     def test_without_a_leader_a_client_is_sent_to_its_next_host(self):
         leader, follower, other = self.serve()
+        idle, leaving = self.wire(follower), self.wire(follower)
+        leaving.send(message("X"))
+        self.assertRaises(ConnectionError, leaving.read)  # some drivers would raise an error that follows
         leader.kill()
         other.kill()
+        self.assertIn(b"\0C57P01\0", idle.read()[1])
         until(lambda: b"57P03" in self.first_answer(follower), "it gives up")
 
     @staticmethod
@@ -145,6 +150,31 @@ class Sessions(Relays):
         with socket.create_connection((node.host, node.pg_port), timeout=30) as s:
             s.sendall(message("", struct.pack("!i", 3 << 16), "user", "root", ""))
             return s.recv(1000)
+
+    def test_strangers_and_ordinary_accounts_leave_room_at_a_follower(self):
+        _, follower, _ = self.serve(performance="max_connections = 40")
+        for _ in range(25):
+            stranger = self.enterContext(socket.create_connection((follower.host, follower.pg_port), timeout=30))
+            stranger.sendall(message("", struct.pack("!i", 3 << 16), "user", "root", ""))
+            self.assertEqual(stranger.recv(1), b"R")
+        for user in "abcde":
+            self.root.sql("CREATE USER user_%s WITH PASSWORD '%s' ROLE user" % (user, PASSWORD))
+        for user in "abcd":
+            for _ in range(5):
+                self.session(follower, user="user_" + user)
+            self.assertRaises(psycopg.OperationalError, follower.pg, "user_" + user)
+        self.assertRaisesRegex(psycopg.OperationalError, "has no room", follower.pg, "user_e")
+        self.session(follower).execute("SELECT 1")
+
+    def test_a_slow_reader_gets_all_of_its_result(self):
+        _, follower, _ = self.serve(GENEROUS + "[websocket]\nslow_client_secs = 3\n")
+        wire = self.wire(follower)
+        wire.send(message("Q", "SELECT repeat('x', 10000) FROM generate_series(1, 3000)"))
+        self.assertEqual(wire.read()[0], "T")
+        for _ in range(160):
+            wire.read()
+            time.sleep(0.05)  # 200 KB a second
+        self.assertEqual(wire.ask().count("D"), 3000 - 160)
 
     def test_only_a_node_may_name_the_address_of_a_client(self):
         leader, _, _ = self.serve()
@@ -199,6 +229,11 @@ class Uploads(Relays):
             answer = http.client.HTTPResponse(s)
             answer.begin()
             self.assertEqual(json.load(answer)["status"], "success")
+        with begin_form(Client(follower, "root", self.root.token), len(body)) as s:
+            s.sendall(body[:1000])
+            until(lambda: staged(follower), "it arrives")
+            self.cluster.hand_to(follower)
+            self.assertRegex(s.recv(1000), b"(?s)NOT_LEADER.*Leader: http://127.0.0.1:%d" % follower.port)
 
 
 if __name__ == "__main__":

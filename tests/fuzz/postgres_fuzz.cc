@@ -2,6 +2,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "postgres/conversation.h"
 #include "postgres/copy.h"
 #include "postgres/settings.h"
 #include "postgres/statement.h"
@@ -58,11 +59,12 @@ void FuzzMessages(std::string_view bytes) {
   (void)ReadParse(bytes);
   (void)ReadBind(bytes);
   (void)LookForSync(bytes);
-  AnswerScanner whole, pieces;
-  bool ready = false;
-  for (size_t i = 0; i < bytes.size(); i += 3) ready = pieces.Feed(bytes.substr(i, 3)) || ready;
-  if (whole.Feed(bytes) != ready || whole.between_messages() != pieces.between_messages())
-    __builtin_trap();
+  Conversation whole, pieces;
+  whole.FromClient(bytes);
+  whole.FromServer(bytes);
+  for (size_t i = 0; i < bytes.size(); i += 3) pieces.FromClient(bytes.substr(i, 3));
+  for (size_t i = 0; i < bytes.size(); i += 3) pieces.FromServer(bytes.substr(i, 3));
+  if (whole.idle() != pieces.idle() || whole.logged_in() != pieces.logged_in()) __builtin_trap();
 }
 
 }  // namespace
