@@ -22,6 +22,10 @@ constexpr size_t kBytesPerCursor = 512;
 // Each dead letter waits for the disk. After this many, other fetches have their turn.
 constexpr int kDeadLettersAtOnce = 8;
 
+// How often a request may read for its topic before it gives up. It takes two readings, unless
+// commits overtake them.
+constexpr int kMostReadings = 32;
+
 Status Stopping() { return {ErrorCode::kUnavailable, "the server is shutting down"}; }
 
 Status TooManyWaiting() {
@@ -45,21 +49,45 @@ Broker::Topic* Broker::Find(const std::string& name) {
   return id == ids_.end() ? nullptr : &topics_.at(id->second);
 }
 
-Result<Broker::Topic*> Broker::Open(const std::string& name) {
-  if (Topic* const known = Find(name)) return known;
-  KDB_ASSIGN_OR_RETURN(catalog::TopicInfo info, deps_.catalog->FindTopic(name));
-  const TableId id = info.id;
-  Topic& topic = topics_.try_emplace(id, Topic{{std::move(info), &log_}, {}, {}}).first->second;
-  ids_.emplace(name, id);
-  return &topic;
+Result<Broker::Topic*> Broker::Open(const Fetch& fetch, std::unique_lock<std::mutex>* lock) {
+  for (int i = 0; i < kMostReadings; ++i) {
+    Topic* const known = Find(fetch.topic);
+    TopicState::Gaps gaps;
+    if (known != nullptr) {
+      KDB_ASSIGN_OR_RETURN(gaps, known->state.GapsFor(fetch));
+      if (gaps.empty()) return known;
+    }
+    TopicReading reading =
+        known == nullptr ? TopicReading(fetch) : TopicReading(fetch, known->state.info, gaps);
+    KDB_RETURN_IF_ERROR(Read(&reading, lock));
+    if (reading.overtaken()) continue;
+    // Others may have added the topic meanwhile, or trimmed it.
+    const TableId id = reading.info().id;
+    TopicState& state =
+        topics_.try_emplace(id, Topic{TopicState(reading.info()), {}, {}}).first->second.state;
+    ids_.emplace(fetch.topic, id);
+    if (reading.has_cursors()) KDB_RETURN_IF_ERROR(MakeRoom(&state, fetch, reading.established()));
+    reading.Fill(&state, Now());
+  }
+  return Status(ErrorCode::kUnavailable,
+                fmt::format("topic '{}' is changing too fast to be read; retry", fetch.topic));
 }
 
-Status Broker::MakeRoom(TopicState* state, const std::string& group,
-                        std::optional<uint32_t> partition) {
-  if (group.empty()) return {};
+Status Broker::Read(TopicReading* reading, std::unique_lock<std::mutex>* lock) {
+  readings_.push_back(reading);
+  lock->unlock();
+  const auto take_back = [&](TopicReading* ended) {
+    lock->lock();
+    std::erase(readings_, ended);
+  };
+  const std::unique_ptr<TopicReading, decltype(take_back)> also_after_a_throw(reading, take_back);
+  return reading->Read(*deps_.catalog, log_);
+}
+
+Status Broker::MakeRoom(TopicState* state, const Fetch& fetch, bool established) {
   size_t missing = 0;
-  for (const uint32_t each : state->PartitionsOf(partition))
-    missing += state->Find(group, each) == nullptr ? 1 : 0;
+  for (const uint32_t each : state->PartitionsOf(fetch.partition))
+    missing += state->Find(fetch.group, each) == nullptr ? 1 : 0;
   const size_t most = deps_.cursor_bytes / kBytesPerCursor;
   const auto exceeds = [&](size_t limit) {
     return missing != 0 && cursors_at_most_ + missing > limit;
@@ -69,14 +97,11 @@ Status Broker::MakeRoom(TopicState* state, const std::string& group,
     Trim(kUnusedWhenFullMillis, state);
     next_trim_ = Now() + 1000;
   }
-  if (exceeds(most)) {
-    // New groups do not lock out those that are at work, which have as much room again.
-    KDB_ASSIGN_OR_RETURN(const bool established, log_.HasGroup(state->info.id, group));
-    if (!established || exceeds(2 * most)) {
-      return {ErrorCode::kTooMany,
-              fmt::format("Consumer groups may have {} partitions open together",
-                          established ? 2 * most : most)};
-    }
+  // New groups do not lock out those that are at work, which have as much room again.
+  const size_t limit = established ? 2 * most : most;
+  if (exceeds(limit)) {
+    return {ErrorCode::kTooMany,
+            fmt::format("Consumer groups may have {} partitions open together", limit)};
   }
   cursors_at_most_ += missing;
   return {};
@@ -260,36 +285,26 @@ Result<bool> Broker::Admit(Polls* poll) {
   if (p.was_delayed && !p.wanted()) return Status(ErrorCode::kUnavailable, "the fetch has ended");
   KDB_ASSIGN_OR_RETURN(const bool admitted, p.admit());
   if (admitted) return true;
-  const std::lock_guard lock(mutex_);
-  if (stopped_) return Stopping();
-  if (delayed_.size() >= kMaxWaiting) return TooManyWaiting();
+  std::unique_lock lock(mutex_);
   // StoreStart has fixed "Latest" for a group.
   if (p.fetch.group.empty() && p.fetch.partition && p.fetch.start.kind == Start::Kind::kLatest) {
-    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(p.fetch.topic));
-    KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(*p.fetch.partition));
-    p.fetch.start = {Start::Kind::kOffset, span.end};
+    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(p.fetch, &lock));
+    p.fetch.start = {Start::Kind::kOffset, topic->state.SpanOf(*p.fetch.partition).end};
   }
+  if (stopped_) return Stopping();
+  if (delayed_.size() >= kMaxWaiting) return TooManyWaiting();
   p.was_delayed = true;
   SetTimer(Now());
   delayed_.splice(delayed_.end(), *poll);
   return false;
 }
 
-Result<Selection> Broker::Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,
-                                 bool has_waited) {
-  const bool shares = has_waited && !fetch.partition;
-  if (shares) {
-    const auto idle = topic->idle.find({fetch.group, fetch.ordered});
-    if (idle != topic->idle.end() && request.now < idle->second) {
-      return Selection{.next_expiry = idle->second};
-    }
-  }
-  KDB_RETURN_IF_ERROR(MakeRoom(&topic->state, fetch.group, fetch.partition));
-  KDB_ASSIGN_OR_RETURN(const Selection selection, topic->state.Select(fetch, request));
-  if (shares && selection.nothing_for_group) {
-    topic->idle[{fetch.group, fetch.ordered}] = selection.next_expiry;
-  }
-  return selection;
+std::optional<int64_t> Broker::IdleUntil(const Fetch& fetch) {
+  const Topic* const topic = Find(fetch.topic);
+  if (topic == nullptr) return std::nullopt;
+  const auto idle = topic->idle.find({fetch.group, fetch.ordered});
+  if (idle == topic->idle.end() || Now() >= idle->second) return std::nullopt;
+  return idle->second;
 }
 
 Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
@@ -303,7 +318,10 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
   }
   for (int dead_letters = 0;;) {
     std::unique_lock lock(mutex_);
-    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
+    const bool shares = has_waited && !fetch.partition;
+    const std::optional<int64_t> idle_until = shares ? IdleUntil(fetch) : std::nullopt;
+    KDB_ASSIGN_OR_RETURN(Topic* const topic,
+                         idle_until ? Result<Topic*>(Find(fetch.topic)) : Open(fetch, &lock));
     Claims::Request request;
     request.consumer = fetch.consumer;
     request.limit = std::min(fetch.limit, kMaxBatchMessages);
@@ -322,7 +340,14 @@ Result<std::optional<Batch>> Broker::Attempt(const Fetch& fetch, Polls* poll) {
       }
       request.limit = 0;
     }
-    KDB_ASSIGN_OR_RETURN(const Selection selection, Select(topic, fetch, request, has_waited));
+    Selection selection;
+    if (idle_until) {
+      selection.next_expiry = *idle_until;
+    } else {
+      selection = topic->state.Select(fetch, request);
+    }
+    if (shares && selection.nothing_for_group)
+      topic->idle[{fetch.group, fetch.ordered}] = selection.next_expiry;
     if (!selection.claim) {
       if (!may_wait) {
         Batch empty = EmptyBatch(fetch, selection.empty_offset);
@@ -370,6 +395,9 @@ Result<std::vector<std::string>> Broker::ReadClaim(const catalog::TopicInfo& inf
       log_.Read({info.id, selection.partition}, claim.begin, claim.end, fetch.max_bytes);
   const int64_t end = claim.begin + (read.ok() ? std::ssize(*read) : 0);
   if (end == claim.end) return read;
+  const bool deleted = read.ok() && read->empty();
+  const Result<shard::Extent> extent =
+      deleted ? log_.ExtentOf({info.id, selection.partition}) : shard::Extent();
   const std::lock_guard lock(mutex_);
   const auto open = topics_.find(info.id);
   if (open == topics_.end()) return read;
@@ -378,8 +406,11 @@ Result<std::vector<std::string>> Broker::ReadClaim(const catalog::TopicInfo& inf
     cursor->claims.GiveBack(request, end);
     Wake(&open->second);
   }
-  if (read.ok() && read->empty())
-    KDB_RETURN_IF_ERROR(state.NoteDeleted(selection.partition, claim.begin));
+  KDB_RETURN_IF_ERROR(extent.status());
+  if (deleted) {
+    KDB_RETURN_IF_ERROR(state.NoteDeleted(selection.partition, claim.begin,
+                                          {extent->begin.offset, extent->end.offset}));
+  }
   return read;
 }
 
@@ -406,6 +437,7 @@ void Broker::OnCommit(std::span<const shard::TopicEvent> events) {
   const std::lock_guard lock(mutex_);
   for (const shard::TopicEvent& event : events) {
     if (event.kind == shard::TopicEvent::Kind::kGroupDropped) ++start_epoch_;
+    for (TopicReading* const reading : readings_) reading->Hear(event);
     const auto topic = topics_.find(event.id.topic);
     if (topic != topics_.end() && topic->second.state.Apply(event)) Wake(&topic->second);
   }
@@ -417,6 +449,7 @@ void Broker::OnRecordChanged(const catalog::MetaRecordChange& change) {
   const std::string_view name = catalog::TopicOfKey(change.key);
   const std::lock_guard lock(mutex_);
   ++start_epoch_;
+  for (TopicReading* const reading : readings_) reading->HearOfRecord(name);
   const auto id = ids_.find(name);
   if (id == ids_.end()) return;
   Topic& topic = topics_.at(id->second);

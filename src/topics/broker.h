@@ -3,6 +3,8 @@
 // A fetch claims offsets under one lock and reads the messages outside of it, on a worker. A fetch
 // that finds nothing waits in a list of its topic, without a thread, until a commit, an
 // acknowledgement or the timer moves that list back to the workers.
+//
+// The commit thread takes that lock, so nobody reads the store while holding it (topic_reading.h).
 #pragma once
 
 #include <functional>
@@ -19,6 +21,7 @@
 #include "catalog/catalog.h"
 #include "shard/executor.h"
 #include "topics/requests.h"
+#include "topics/topic_reading.h"
 #include "topics/topic_state.h"
 
 namespace kalamdb::topics {
@@ -127,13 +130,18 @@ class Broker final : public catalog::MetaListener {
   void OnTimer(int64_t set_for);
 
   // --- with the mutex held
-  Result<Topic*> Open(const std::string& name);
+  // Brings into memory what the fetch needs: the topic, the spans of its partitions, and the
+  // cursors of its group. These two release the lock while they read, so whatever the caller has
+  // seen before may have changed.
+  Result<Topic*> Open(const Fetch& fetch, std::unique_lock<std::mutex>* lock);
+  Status Read(TopicReading* reading, std::unique_lock<std::mutex>* lock);
   // Null: it is not in memory.
   Topic* Find(const std::string& name);
-  Status MakeRoom(TopicState* state, const std::string& group, std::optional<uint32_t> partition);
+  // For the cursors that the fetch lacks. `established`: its group has an offset in the store.
+  Status MakeRoom(TopicState* state, const Fetch& fetch, bool established);
   void Trim(int64_t unused_millis, const TopicState* keep);
-  Result<Selection> Select(Topic* topic, const Fetch& fetch, const Claims::Request& request,
-                           bool has_waited);
+  // Until when a fetch of any partition need not look (Topic::idle); nothing: it has to.
+  std::optional<int64_t> IdleUntil(const Fetch& fetch);
   Status Wait(Topic* topic, const Selection& selection, Polls* poll);
   void Wake(Topic* topic);
   // The group's waiting fetches are tried again by then.
@@ -149,6 +157,7 @@ class Broker final : public catalog::MetaListener {
   mutable std::mutex mutex_;
   std::map<TableId, Topic> topics_;
   std::map<std::string, TableId, std::less<>> ids_;
+  std::vector<TopicReading*> readings_;  // under way; at most one for each thread
   Polls ready_;
   Polls delayed_;               // until the next step of the timer
   size_t waiting_ = 0;          // in all topics

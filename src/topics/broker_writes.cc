@@ -15,6 +15,18 @@ shard::TopicWrite OffsetWrite(shard::TopicWrite::Op op, const catalog::TopicInfo
   return {op, topic.name, topic.id, partition, group, 0, next, {}};
 }
 
+// What Broker::Open needs to bring one partition into memory, with the cursor of `group` if there
+// is one.
+Fetch FetchOfPartition(const std::string& topic, uint32_t partition,
+                       const std::string& group = {}) {
+  Fetch fetch;
+  fetch.topic = topic;
+  fetch.group = group;
+  fetch.partition = partition;
+  fetch.start.kind = Start::Kind::kEarliest;
+  return fetch;
+}
+
 // Adds the group's progress, if the store does not have it yet.
 void AddProgress(const catalog::TopicInfo& topic, const std::string& group, uint32_t partition,
                  const Cursor& cursor, shard::Command* command) {
@@ -33,16 +45,14 @@ Status Broker::StoreStart(const Fetch& fetch) {
   if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) return {};
   shard::Command command;
   {
-    const std::lock_guard lock(mutex_);
-    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch.topic));
+    std::unique_lock lock(mutex_);
+    KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(fetch, &lock));
     TopicState& state = topic->state;
-    KDB_RETURN_IF_ERROR(MakeRoom(&state, fetch.group, fetch.partition));
     for (const uint32_t partition : state.PartitionsOf(fetch.partition)) {
-      KDB_ASSIGN_OR_RETURN(const Cursor* const cursor,
-                           state.CursorOf(fetch.group, partition, fetch.start, Now()));
-      if (cursor->stored || cursor->began_at_offset) continue;
+      const Cursor& cursor = state.Use(fetch.group, partition, Now());
+      if (cursor.stored || cursor.began_at_offset) continue;
       command.topics.push_back(OffsetWrite(shard::TopicWrite::Op::kBegin, state.info, fetch.group,
-                                           partition, cursor->claims.floor()));
+                                           partition, cursor.claims.floor()));
     }
   }
   if (command.empty()) return {};
@@ -64,31 +74,32 @@ void Broker::Acknowledge(const Acknowledgement& ack, std::function<void(const St
 }
 
 Result<shard::Command> Broker::BeginAcknowledge(const Acknowledgement& ack) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
-  TopicState& state = topic->state;
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, state.SpanOf(ack.partition));
-  shard::Command command;
   // Messages that are not there yet are not acknowledged in advance.
-  const int64_t upto = std::min(ack.upto, span.end - 1);
-  if (upto < 0) return command;
-  KDB_RETURN_IF_ERROR(MakeRoom(&state, ack.group, ack.partition));
-  KDB_ASSIGN_OR_RETURN(Cursor* const cursor,
-                       state.CursorOf(ack.group, ack.partition, {Start::Kind::kEarliest}, Now()));
-  const size_t ranges = cursor->claims.ranges();
-  cursor->claims.Acknowledge(upto, ack.consumer);
-  if (ack.upto > upto) cursor->claims.SkipTo(upto + 1);  // that offset was never given
-  if (cursor->claims.ranges() < ranges) Wake(topic);
-  AddProgress(state.info, ack.group, ack.partition, *cursor, &command);
+  const auto last_of = [&](const Topic& topic) {
+    return std::min(ack.upto, topic.state.SpanOf(ack.partition).end - 1);
+  };
+  shard::Command command;
+  std::unique_lock lock(mutex_);
+  // First without the group, whose start an acknowledgement of nothing must not fix.
+  KDB_ASSIGN_OR_RETURN(Topic * topic, Open(FetchOfPartition(ack.topic, ack.partition), &lock));
+  if (last_of(*topic) < 0) return command;
+  KDB_ASSIGN_OR_RETURN(topic, Open(FetchOfPartition(ack.topic, ack.partition, ack.group), &lock));
+  const int64_t upto = last_of(*topic);
+  if (upto < 0) return command;  // another topic has the name now
+  Cursor& cursor = topic->state.Use(ack.group, ack.partition, Now());
+  const size_t ranges = cursor.claims.ranges();
+  cursor.claims.Acknowledge(upto, ack.consumer);
+  if (ack.upto > upto) cursor.claims.SkipTo(upto + 1);  // that offset was never given
+  if (cursor.claims.ranges() < ranges) Wake(topic);
+  AddProgress(topic->state.info, ack.group, ack.partition, cursor, &command);
   return command;
 }
 
 Result<shard::TopicWrite> Broker::PrepareAcknowledgeOnce(const Acknowledgement& ack,
                                                          int64_t first) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(ack.topic));
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(ack.partition));
-  if (ack.upto >= span.end) {
+  std::unique_lock lock(mutex_);
+  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(FetchOfPartition(ack.topic, ack.partition), &lock));
+  if (ack.upto >= topic->state.SpanOf(ack.partition).end) {
     return Status(ErrorCode::kInvalidInput,
                   fmt::format("Topic '{}' has no message at offset {} yet", ack.topic, ack.upto));
   }
@@ -112,9 +123,9 @@ Result<shard::TopicWrite> Broker::PrepareAcknowledgeOnce(const Acknowledgement& 
 
 Result<shard::TopicWrite> Broker::PrepareReset(const std::string& name, const std::string& group,
                                                uint32_t partition, int64_t next) {
-  const std::lock_guard lock(mutex_);
-  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(name));
-  KDB_ASSIGN_OR_RETURN(const TopicState::Span span, topic->state.SpanOf(partition));
+  std::unique_lock lock(mutex_);
+  KDB_ASSIGN_OR_RETURN(Topic* const topic, Open(FetchOfPartition(name, partition), &lock));
+  const TopicState::Span span = topic->state.SpanOf(partition);
   if (next > span.end) {
     return Status(ErrorCode::kInvalidInput,
                   fmt::format("Partition {} of '{}' ends at offset {}", partition, name, span.end));

@@ -28,21 +28,47 @@ std::vector<uint32_t> TopicState::PartitionsOf(std::optional<uint32_t> named) co
   return partitions;
 }
 
-Result<TopicState::Span> TopicState::SpanOf(uint32_t partition) {
-  if (const auto known = spans_.find(partition); known != spans_.end()) return known->second;
-  if (partition >= info.partitions) {
+Result<TopicState::Gaps> TopicState::GapsFor(const Fetch& fetch) const {
+  if (fetch.partition && *fetch.partition >= info.partitions) {
     return Status(ErrorCode::kInvalidInput, fmt::format("Topic '{}' has the partitions 0 to {}",
                                                         info.name, info.partitions - 1));
   }
-  KDB_ASSIGN_OR_RETURN(const shard::Extent extent, log_->ExtentOf({info.id, partition}));
-  return spans_[partition] = {extent.begin.offset, extent.end.offset};
+  if (!fetch.partition && (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset)) {
+    return Status(ErrorCode::kInvalidInput,
+                  "Any partition can be asked for only by a group, from the earliest or the latest "
+                  "message");
+  }
+  Gaps gaps;
+  Cursors::key_type key(fetch.group, 0);
+  // `one_at_a_time` also looks at the group's cursors in the other partitions.
+  for (const uint32_t partition :
+       PartitionsOf(fetch.one_at_a_time ? std::nullopt : fetch.partition)) {
+    key.second = partition;
+    const bool asked = fetch.partition.value_or(partition) == partition;
+    const bool has_cursor = cursors_.contains(key);
+    if ((asked || has_cursor) && !spans_.contains(partition)) gaps.spans.push_back(partition);
+    if (asked && !has_cursor && !fetch.group.empty()) gaps.cursors.push_back(partition);
+  }
+  return gaps;
 }
 
-Status TopicState::NoteDeleted(uint32_t partition, int64_t offset) {
-  spans_.erase(partition);
-  KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+void TopicState::AddCursor(const Fetch& fetch, uint32_t partition, std::optional<int64_t> stored,
+                           int64_t now) {
+  const auto span = spans_.find(partition);
+  if (span == spans_.end()) return;
+  const Claims claims(stored.value_or(OffsetOf(fetch.start, span->second)));
+  cursors_.try_emplace({fetch.group, partition},
+                       Cursor{claims, stored, fetch.start.kind == Start::Kind::kOffset, now});
+}
+
+Status TopicState::NoteDeleted(uint32_t partition, int64_t offset, Span read) {
+  // Both ends only rise, and memory may have heard of more since.
+  if (const auto known = spans_.find(partition); known != spans_.end()) {
+    Span& span = known->second;
+    span = {std::max(span.begin, read.begin), std::max(span.end, read.end)};
+  }
   // A topic that was just dropped has nothing at all.
-  if (offset < span.begin || span.end == 0) return {};
+  if (offset < read.begin || read.end == 0) return {};
   return Corruption(fmt::format("partition {} of topic '{}' lacks the message at offset {}",
                                 partition, info.name, offset));
 }
@@ -52,24 +78,15 @@ Cursor* TopicState::Find(const std::string& group, uint32_t partition) {
   return found == cursors_.end() ? nullptr : &found->second;
 }
 
-Result<Cursor*> TopicState::CursorOf(const std::string& group, uint32_t partition,
-                                     const Start& start, int64_t now) {
-  Cursor* cursor = Find(group, partition);
-  if (cursor == nullptr) {
-    KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
-    KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> stored,
-                         log_->OffsetOf({info.id, partition}, group));
-    const Claims claims(stored.value_or(OffsetOf(start, span)));
-    const Cursor fresh{claims, stored, start.kind == Start::Kind::kOffset};
-    cursor = &cursors_.emplace(std::pair(group, partition), fresh).first->second;
-  }
-  cursor->used = now;
+Cursor& TopicState::Use(const std::string& group, uint32_t partition, int64_t now) {
+  Cursor& cursor = cursors_.at({group, partition});
+  cursor.used = now;
   return cursor;
 }
 
-Result<Selection> TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
-                                       const Claims::Request& request, bool may_take) {
-  KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
+Selection TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
+                               const Claims::Request& request, bool may_take) {
+  const Span span = SpanOf(partition);
   Selection selection;
   selection.partition = partition;
   selection.empty_offset = OffsetOf(fetch.start, span);
@@ -80,40 +97,33 @@ Result<Selection> TopicState::SelectIn(uint32_t partition, const Fetch& fetch,
     }
     return selection;
   }
-  KDB_ASSIGN_OR_RETURN(Cursor* const cursor,
-                       CursorOf(fetch.group, partition, fetch.start, request.now));
-  if (cursor->stored) selection.empty_offset = *cursor->stored;
-  cursor->claims.SkipTo(span.begin);
-  if (may_take) selection.claim = cursor->claims.Take(request, span.end);
-  if (!selection.claim) selection.next_expiry = cursor->claims.NextExpiry(request.now);
+  Cursor& cursor = Use(fetch.group, partition, request.now);
+  if (cursor.stored) selection.empty_offset = *cursor.stored;
+  cursor.claims.SkipTo(span.begin);
+  if (may_take) selection.claim = cursor.claims.Take(request, span.end);
+  if (!selection.claim) selection.next_expiry = cursor.claims.NextExpiry(request.now);
   return selection;
 }
 
-Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& request) {
+Selection TopicState::Select(const Fetch& fetch, const Claims::Request& request) {
   bool may_take = request.limit > 0;
   if (fetch.one_at_a_time) {
     for (uint32_t partition = 0; may_take && partition < info.partitions; ++partition) {
       Cursor* const cursor = Find(fetch.group, partition);
       if (cursor == nullptr) continue;
       // Nobody holds what retention has deleted, and its acknowledgement would wake no fetch.
-      KDB_ASSIGN_OR_RETURN(const Span span, SpanOf(partition));
-      cursor->claims.SkipTo(span.begin);
+      cursor->claims.SkipTo(SpanOf(partition).begin);
       may_take = !cursor->claims.HeldBy(fetch.consumer, request.now);
     }
   }
   if (fetch.partition) return SelectIn(*fetch.partition, fetch, request, may_take);
-  if (fetch.group.empty() || fetch.start.kind == Start::Kind::kOffset) {
-    return Status(ErrorCode::kInvalidInput,
-                  "Any partition can be asked for only by a group, from the earliest or the latest "
-                  "message");
-  }
   // A new group begins in all partitions at the same moment. Those take turns: the one whose turn
   // is longest ago comes first.
   std::vector<std::pair<uint64_t, uint32_t>> order;
   Selection none;
   none.nothing_for_group = may_take;
   for (uint32_t partition = 0; partition < info.partitions; ++partition) {
-    KDB_ASSIGN_OR_RETURN(const Selection looked, SelectIn(partition, fetch, request, false));
+    const Selection looked = SelectIn(partition, fetch, request, false);
     none.next_expiry = std::min(none.next_expiry, looked.next_expiry);
     const Cursor& cursor = *Find(fetch.group, partition);
     if (may_take && cursor.claims.floor() < spans_.at(partition).end) {
@@ -122,7 +132,7 @@ Result<Selection> TopicState::Select(const Fetch& fetch, const Claims::Request& 
   }
   std::ranges::sort(order);
   for (const auto& [turn, partition] : order) {
-    KDB_ASSIGN_OR_RETURN(const Selection selection, SelectIn(partition, fetch, request, true));
+    const Selection selection = SelectIn(partition, fetch, request, true);
     if (!selection.claim) continue;
     Find(fetch.group, partition)->turn = ++turns_;
     return selection;

@@ -1,6 +1,6 @@
 // What the broker keeps of one topic while somebody consumes it: how far its partitions reach, and
-// the claims of its groups. Each part is read from the store when it is first needed. Internal to
-// this room; not thread-safe.
+// the claims of its groups. It never reads the store: a TopicReading adds each part when it is
+// first needed. Internal to this room; not thread-safe.
 #pragma once
 
 #include <map>
@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "catalog/topic.h"
-#include "shard/topic_log.h"
 #include "shard/topic_writer.h"
 #include "topics/claims.h"
 #include "topics/requests.h"
@@ -36,28 +35,39 @@ struct Selection {
 
 class TopicState {
  public:
-  // `log` outlives it.
-  TopicState(catalog::TopicInfo info, const shard::TopicLog* log)
-      : info(std::move(info)), log_(log) {}
+  explicit TopicState(catalog::TopicInfo info) : info(std::move(info)) {}
 
   catalog::TopicInfo info;
 
   // The partition that a request names, or all.
   [[nodiscard]] std::vector<uint32_t> PartitionsOf(std::optional<uint32_t> named) const;
-  // With a limit of 0 in `request` it only looks.
-  Result<Selection> Select(const Fetch& fetch, const Claims::Request& request);
-  // `start` counts for a group that is new there. kInvalidInput: there is no such partition.
-  Result<Cursor*> CursorOf(const std::string& group, uint32_t partition, const Start& start,
-                           int64_t now);
-  // Null: it is not in memory.
-  [[nodiscard]] Cursor* Find(const std::string& group, uint32_t partition);
   // Offsets of the first message and behind the last.
   struct Span {
     int64_t begin, end;
   };
-  Result<Span> SpanOf(uint32_t partition);
-  // The store has no message at `offset`. kCorruption unless the partition begins behind it now.
-  Status NoteDeleted(uint32_t partition, int64_t offset);
+  // The partitions whose span, or whose cursor of a group, is not in memory.
+  struct Gaps {
+    std::vector<uint32_t> spans, cursors;
+    [[nodiscard]] bool empty() const { return spans.empty() && cursors.empty(); }
+  };
+  // What the fetch needs first. kInvalidInput: it names no partition that it could have.
+  [[nodiscard]] Result<Gaps> GapsFor(const Fetch& fetch) const;
+  // These two leave alone what is there. The start of `fetch` counts for a group without a `stored`
+  // offset. A partition without a span gets no cursor.
+  void AddSpan(uint32_t partition, Span span) { spans_.try_emplace(partition, span); }
+  void AddCursor(const Fetch& fetch, uint32_t partition, std::optional<int64_t> stored,
+                 int64_t now);
+
+  // These three are for a fetch without gaps. With a limit of 0 in `request`, Select only looks.
+  Selection Select(const Fetch& fetch, const Claims::Request& request);
+  Cursor& Use(const std::string& group, uint32_t partition, int64_t now);
+  [[nodiscard]] Span SpanOf(uint32_t partition) const { return spans_.at(partition); }
+
+  // Null: it is not in memory.
+  [[nodiscard]] Cursor* Find(const std::string& group, uint32_t partition);
+  // The store has no message at `offset`, and was `read` again afterwards. kCorruption unless the
+  // partition begins behind that offset.
+  Status NoteDeleted(uint32_t partition, int64_t offset, Span read);
 
   // Whether a waiting consumer may get something now.
   bool Apply(const shard::TopicEvent& event);
@@ -76,8 +86,8 @@ class TopicState {
   [[nodiscard]] size_t memory_bytes() const;
 
  private:
-  Result<Selection> SelectIn(uint32_t partition, const Fetch& fetch, const Claims::Request& request,
-                             bool may_take);
+  Selection SelectIn(uint32_t partition, const Fetch& fetch, const Claims::Request& request,
+                     bool may_take);
 
   template <typename Visit>
   void ForEachCursor(const std::string& group, const Visit& visit) {
@@ -87,7 +97,6 @@ class TopicState {
     }
   }
 
-  const shard::TopicLog* const log_;
   std::map<uint32_t, Span> spans_;
   Cursors cursors_;
   uint64_t turns_ = 0;
