@@ -20,6 +20,17 @@ Result<bool> VisitOutline(const Catalog::OutlineVisitor& visit, TableId id,
   return visit(outline);
 }
 
+void CompareIndexes(const TableInfo& old, const TableInfo& current, Catalog::Update* update) {
+  for (const IndexInfo& index : current.indexes) {
+    if (!index.building && index.number > old.last_index)
+      update->new_indexes.push_back(index.number);
+  }
+  for (const IndexInfo& index : old.indexes) {
+    if (std::ranges::count(current.indexes, index.number, &IndexInfo::number) == 0)
+      update->dropped_indexes.push_back(index.number);
+  }
+}
+
 }  // namespace
 
 Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
@@ -30,52 +41,60 @@ Catalog::Catalog(storage::HotStore* store, const Catalog& below) : Catalog(store
 }
 Catalog::~Catalog() = default;
 
-bool Catalog::Keeps(std::string_view key) const { return IsTableKey(key) || IsViewKey(key); }
+bool Catalog::Keeps(std::string_view key) { return IsTableKey(key) || IsViewKey(key); }
 
-// Empty, except for a table that may have files.
-std::string Catalog::Abridge(std::string_view key, std::string record) {
-  if (IsViewKey(key)) return {};
-  const auto table = DecodeTable(TableOfKey(key), record, &impl_->interner);
-  return table.ok() && !(*table)->schema->has_files() ? "" : "files";
+Catalog::Update Catalog::PrepareUpdate(const MetaRecordChange& change) {
+  using Kind = Update::Kind;
+  Update update;
+  if (IsViewKey(change.key)) return update;
+  const TableId id = update.id = TableOfKey(change.key);
+  update.kind = !change.after ? Kind::kDrop : change.before ? Kind::kAlter : Kind::kCreate;
+  TablePtr old;
+  if (change.before) {
+    old = impl_->cache.Find(id);
+    if (old == nullptr) {
+      // It is only compared, so its expressions stay unbound.
+      const auto decoded = DecodeTable(id, *change.before, &impl_->interner);
+      if (decoded.ok()) old = *decoded;
+    }
+    update.former = FormerTable{id, old == nullptr || old->schema->has_files()};
+  }
+  if (!change.after) return update;
+  std::shared_ptr<TableInfo> own;
+  update.current = impl_->prepared.Take(id, *change.after);
+  if (update.current == nullptr) update.current = own = impl_->Decode(id, *change.after);
+  if (old == nullptr || update.current == nullptr) return update;
+  CompareIndexes(*old, *update.current, &update);
+  if (update.new_indexes.empty()) return update;
+  if (own == nullptr) update.current = own = impl_->Decode(id, *change.after);
+  update.unpublished = own.get();
+  return update;
 }
 
-void Catalog::OnRecordChanged(const MetaRecordChange& change) {
-  if (IsViewKey(change.key)) {
+void Catalog::Publish(const Update& update) {
+  using Kind = Update::Kind;
+  if (update.kind == Kind::kView) {
     impl_->views_version.fetch_add(1, std::memory_order_release);
     impl_->unreported_view = true;
     return;
   }
-  const TableId id = TableOfKey(change.key);
-  if (!change.after) {
-    impl_->ready_moments.Forget(id);
-    if (std::exchange(impl_->emptied, 0) == id) return;  // told with its successor
-    impl_->cache.Replace(id, nullptr);
-    if (change.before)
-      impl_->unreported.emplace_back(FormerTable{id, !change.before->empty()}, nullptr);
-    return;
+  if (update.kind == Kind::kDrop) {
+    impl_->ready_moments.Forget(update.id);
+    if (std::exchange(impl_->emptied, 0) == update.id) return;  // told with its successor
   }
-  TablePtr old = impl_->cache.Find(id);
-  if (old == nullptr && change.before) old = impl_->Decode(id, *change.before);
-  TablePtr current = impl_->prepared.Take(id, *change.after);
-  if (current == nullptr) current = impl_->Decode(id, *change.after);
-  if (old != nullptr && current != nullptr && NoteNewIndexes(*old, *current)) {
-    current = impl_->Decode(id, *change.after);
-  }
-  if (old != nullptr && current != nullptr) {
-    for (const IndexInfo& index : old->indexes) {
-      if (std::ranges::count(current->indexes, index.number, &IndexInfo::number) == 0)
-        impl_->ready_moments.Forget(id, index.number);
-    }
-  }
-  if (!change.before && current != nullptr && current->emptied_id != 0) {
+  for (const uint32_t index : update.dropped_indexes) impl_->ready_moments.Forget(update.id, index);
+  for (const uint32_t index : update.new_indexes) NoteIndexReady(update.id, index);
+  if (update.unpublished != nullptr) impl_->ready_moments.CopyInto(update.unpublished);
+  std::optional<FormerTable> former = update.former;
+  const TablePtr& current = update.current;
+  if (update.kind == Kind::kCreate && current != nullptr && current->emptied_id != 0) {
     impl_->emptied = current->emptied_id;
-    old = impl_->cache.Find(current->emptied_id);
+    if (const TablePtr old = impl_->cache.Find(current->emptied_id))
+      former = FormerTable{old->id, old->schema->has_files()};
     impl_->cache.Replace(current->emptied_id, nullptr);
   }
-  impl_->cache.Replace(id, current);
-  if (old != nullptr)
-    impl_->unreported.emplace_back(FormerTable{old->id, old->schema->has_files()},
-                                   std::move(current));
+  impl_->cache.Replace(update.id, current);
+  if (former) impl_->unreported.emplace_back(*former, current);
 }
 
 void Catalog::ReportChanges() {
@@ -85,16 +104,6 @@ void Catalog::ReportChanges() {
   if (std::exchange(impl_->unreported_view, false) && impl_->on_view_changed) {
     impl_->on_view_changed();
   }
-}
-
-bool Catalog::NoteNewIndexes(const TableInfo& old, const TableInfo& current) {
-  bool any = false;
-  for (const IndexInfo& index : current.indexes) {
-    if (index.building || index.number <= old.last_index) continue;
-    NoteIndexReady(current.id, index.number);
-    any = true;
-  }
-  return any;
 }
 
 void Catalog::NoteIndexReady(TableId id, uint32_t index) {

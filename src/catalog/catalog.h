@@ -1,9 +1,8 @@
 // Namespaces, tables, views and storages: read from kMeta when asked for, cached within a bound.
 //
 // Reading is thread-safe. Changes are prepared here as writes for the commit pipeline; the commit
-// thread tells of the records that they changed (OnRecordChanged), so that what is read is always
-// what is committed. One DDL statement is prepared and committed at a time: hold `ddl_lock()` over
-// both.
+// thread tells of the records that they changed (Publish), so that what is read is always what is
+// committed. One DDL statement is prepared and committed at a time: hold `ddl_lock()` over both.
 #pragma once
 
 #include <functional>
@@ -74,10 +73,10 @@ struct LocalStorage {
   std::string base_directory, shared_template, user_template;
 };
 
-class Catalog : public MetaListener {
+class Catalog {
  public:
   explicit Catalog(storage::HotStore* store, size_t cache_bytes = kMaxCachedBytes);
-  ~Catalog() override;
+  virtual ~Catalog();
 
   // kTableNotFound: "Table not found: ns.t" is the engine's wording; here the message is
   // "<ns>.<name>", or "#<id>".
@@ -146,10 +145,31 @@ class Catalog : public MetaListener {
   virtual Result<Record> ReadRecord(std::string_view key) const;
   virtual Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const;
 
-  [[nodiscard]] bool Keeps(std::string_view key) const override;
-  [[nodiscard]] std::string Abridge(std::string_view key, std::string record) override;
-  // Updates the cache, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
-  void OnRecordChanged(const MetaRecordChange& change) override;
+  // A summary of a replaced or dropped definition. One commit may drop more definitions than fit
+  // the memory.
+  struct FormerTable {
+    TableId id;
+    bool has_files;
+  };
+  // What the change of one record means for the cache.
+  struct Update {
+    enum class Kind : uint8_t { kView, kCreate, kAlter, kDrop } kind = Kind::kView;
+    TableId id = 0;
+    std::optional<FormerTable> former;
+    TablePtr current;  // null: dropped, or its record cannot be read
+    std::vector<uint32_t> dropped_indexes;
+    // Complete indexes that earlier snapshots may not read. Only the write tells their
+    // IndexInfo::ready_moment, so with them `current` is a copy that Publish may still change.
+    std::vector<uint32_t> new_indexes;
+    TableInfo* unpublished = nullptr;  // that copy
+  };
+  // Whether a change of this record of kMeta needs an Update.
+  [[nodiscard]] static bool Keeps(std::string_view key);
+  // Decodes and binds, which may take long. On the commit thread, before the write; the result is
+  // dropped if that fails.
+  [[nodiscard]] Update PrepareUpdate(const MetaRecordChange& change);
+  // Only swaps pointers, and calls nobody: snapshots wait meanwhile (storage::HotStore::Write).
+  void Publish(const Update& update);
   // Tells of those changes (set_on_table_changed, set_on_view_changed). On the commit thread.
   void ReportChanges();
 
@@ -206,11 +226,6 @@ class Catalog : public MetaListener {
   // Deletes the rows of a table that is in no catalog any more.
   static MetaChange PrepareDeleteRows(const TablePtr& table);
 
-  // A summary of a replaced or dropped definition. One commit may drop more definitions than fit the memory.
-  struct FormerTable {
-    TableId id;
-    bool has_files;
-  };
   // Called with every table whose version was replaced (`current` is the new one) or that was
   // dropped (`current` null); on the commit thread. A table that was emptied has another id. Set
   // once, before the server runs.
@@ -253,8 +268,6 @@ class Catalog : public MetaListener {
   // table; 0 removes the referrer.
   Status ChangeReferrers(const std::vector<const TableOutline*>& tables, TableId id,
                          storage::WriteBatch* batch);
-  // Whether `current` has a complete index that `old` lacks; earlier snapshots may not read it.
-  bool NoteNewIndexes(const TableInfo& old, const TableInfo& current);
 
   struct Impl;
   std::unique_ptr<Impl> impl_;

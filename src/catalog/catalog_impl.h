@@ -89,9 +89,9 @@ struct Catalog::Impl {
   }
 
   // Null: the record cannot be read.
-  TablePtr Decode(TableId id, std::string_view record) {
+  std::shared_ptr<TableInfo> Decode(TableId id, std::string_view record) {
     const auto decoded = DecodeTable(id, record, &interner);
-    return decoded.ok() && CompleteStored(decoded->get()).ok() ? TablePtr(*decoded) : nullptr;
+    return decoded.ok() && CompleteStored(decoded->get()).ok() ? *decoded : nullptr;
   }
 
   // Reads until no DDL statement came between. `read` gets a snapshot and returns the table.

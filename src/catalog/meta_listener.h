@@ -2,7 +2,6 @@
 #pragma once
 
 #include <optional>
-#include <string>
 #include <string_view>
 
 namespace kalamdb::catalog {
@@ -19,11 +18,6 @@ class MetaListener {
   virtual ~MetaListener() = default;
   // Whether what is stored under `key` may be in its memory. Thread-safe.
   [[nodiscard]] virtual bool Keeps(std::string_view key) const = 0;
-  // What OnRecordChanged needs as `before` of a record that is about to be deleted. One commit may
-  // delete more records than fit into memory. On the commit thread.
-  [[nodiscard]] virtual std::string Abridge(std::string_view /*key*/, std::string record) {
-    return record;
-  }
   // For records that it keeps: on the commit thread, once the change is durable and before any
   // later command is looked at.
   virtual void OnRecordChanged(const MetaRecordChange& change) = 0;

@@ -338,7 +338,7 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
     }
     if (ReplacesRows(staged)) table.replaced_millis = replaced_millis;
     change.batch.Put(Family::kMeta, TableKey(id), EncodeTable(table));
-    // OnRecordChanged expects an emptied table right behind its successor.
+    // Catalog::Publish expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));
   }
   return change;

@@ -11,9 +11,7 @@ using storage::WriteKind;
 
 RecordApplier::RecordApplier(storage::HotStore* store, catalog::Catalog* catalog,
                              const Clock* clock, Logger* log)
-    : store_(store), catalog_(catalog), clock_(clock), log_(log) {
-  if (catalog != nullptr) listeners_.push_back(catalog);
-}
+    : store_(store), catalog_(catalog), clock_(clock), log_(log) {}
 
 void RecordApplier::AddMetaListener(catalog::MetaListener* listener) {
   const std::lock_guard lock(mutex_);
@@ -30,24 +28,23 @@ catalog::MetaListener* RecordApplier::ListenerFor(std::string_view key) {
 bool RecordApplier::TouchesCachedMetadata(const storage::WriteBatch& writes) {
   bool kept = false;
   writes.ForEach([&](const storage::BatchedWrite& w) {
-    kept = kept || (w.family == Family::kMeta && ListenerFor(w.key) != nullptr);
+    kept = kept ||
+           (w.family == Family::kMeta && (IsOfCatalog(w.key) || ListenerFor(w.key) != nullptr));
   });
   return kept;
 }
 
 Status RecordApplier::Write(const CommitRecord& record, bool sync) {
   kept_.clear();
+  updates_.clear();
   if (record.changes_meta()) KDB_RETURN_IF_ERROR(CollectKept(record));
   // A statement takes its snapshot and then asks whether its tables are stale. So the catalog must
   // know of a change before a snapshot shows the rows that were committed with it.
   const auto announce = [this]() noexcept {
-    for (const KeptRecord& kept : kept_) {
-      if (kept.keeper == catalog_) catalog_->OnRecordChanged({kept.key, kept.before, kept.after});
-    }
+    for (const catalog::Catalog::Update& update : updates_) catalog_->Publish(update);
   };
-  const bool of_catalog = std::ranges::count(kept_, catalog_, &KeptRecord::keeper) != 0;
   Status written =
-      store_->Write(record.writes(), sync, of_catalog ? announce : std::function<void()>());
+      store_->Write(record.writes(), sync, updates_.empty() ? std::function<void()>() : announce);
   committed_micros_ = clock_->MonotonicMicros();
   return written;
 }
@@ -68,27 +65,36 @@ Status RecordApplier::CollectKept(const CommitRecord& record) {
   Status failed;
   record.writes().ForEach([&](const storage::BatchedWrite& w) {
     if (!failed.ok() || w.family != Family::kMeta) return;
-    catalog::MetaListener* const keeper = ListenerFor(w.key);
-    if (keeper == nullptr) return;
-    KeptRecord& kept = kept_.emplace_back();
-    kept.keeper = keeper;
-    kept.key = w.key;
-    if (w.kind == WriteKind::kPut) kept.after = w.value;
+    const bool of_catalog = IsOfCatalog(w.key);
+    catalog::MetaListener* const keeper = of_catalog ? nullptr : ListenerFor(w.key);
+    if (!of_catalog && keeper == nullptr) return;
     std::string before;
     const Result<bool> found = store_->Get(Family::kMeta, w.key, nullptr, &before);
-    if (!found.ok()) failed = found.status();
-    if (!found.ok() || !*found) return;
-    kept.before = kept.after ? std::move(before) : keeper->Abridge(w.key, std::move(before));
+    if (!found.ok()) {
+      failed = found.status();
+      return;
+    }
+    catalog::MetaRecordChange change;
+    change.key = w.key;
+    if (*found) change.before = before;
+    if (w.kind == WriteKind::kPut) change.after = w.value;
+    if (of_catalog) {
+      updates_.push_back(catalog_->PrepareUpdate(change));
+      return;
+    }
+    using Copy = std::optional<std::string>;
+    kept_.push_back({keeper, std::string(w.key), Copy(change.before), Copy(change.after)});
   });
   return failed;
 }
 
 void RecordApplier::NotifyListeners(const CommitRecord& record) {
-  if (catalog_ != nullptr && !kept_.empty()) catalog_->ReportChanges();
-  for (const KeptRecord& kept : kept_) {
-    if (kept.keeper != catalog_) kept.keeper->OnRecordChanged({kept.key, kept.before, kept.after});
-  }
-  kept_ = std::vector<KeptRecord>();  // with its capacity, which a DROP NAMESPACE makes large
+  if (!updates_.empty()) catalog_->ReportChanges();
+  for (const KeptRecord& kept : kept_)
+    kept.keeper->OnRecordChanged({kept.key, kept.before, kept.after});
+  // With their capacity, which a DROP NAMESPACE makes large.
+  kept_ = decltype(kept_)();
+  updates_ = decltype(updates_)();
   // Rows may be of a table that the same commit has made or altered.
   PublishChanges(record);
 }

@@ -29,7 +29,7 @@ class RecordApplier {
   // Set before the first record; null: none.
   void set_change_listener(ChangeListener* listener) { changes_ = listener; }
 
-  // Whether `writes` change a record that a listener keeps in memory.
+  // Whether `writes` change a record that the catalog or a listener keeps in memory.
   [[nodiscard]] bool TouchesCachedMetadata(const storage::WriteBatch& writes);
 
   // Writes the record; `sync`: it is on the disk when this returns. Errors are those of
@@ -48,6 +48,9 @@ class RecordApplier {
     std::optional<std::string> before, after;
   };
 
+  [[nodiscard]] bool IsOfCatalog(std::string_view key) const {
+    return catalog_ != nullptr && catalog::Catalog::Keeps(key);
+  }
   [[nodiscard]] catalog::MetaListener* ListenerFor(std::string_view key);
   Status CollectKept(const CommitRecord& record);
   void PublishChanges(const CommitRecord& record);
@@ -60,8 +63,10 @@ class RecordApplier {
   ChangeListener* changes_ = nullptr;
   std::mutex mutex_;  // guards listeners_
   std::vector<catalog::MetaListener*> listeners_;
-  std::vector<KeptRecord> kept_;  // of the record that was written last
-  storage::OwnedKey scope_;       // of the current rows
+  // Of the record that was written last: for the listeners, and for the catalog.
+  std::vector<KeptRecord> kept_;
+  std::vector<catalog::Catalog::Update> updates_;
+  storage::OwnedKey scope_;  // of the current rows
   int64_t committed_micros_ = 0;
   size_t unsynced_ = 0;  // records of WriteAgreed
 };

@@ -60,25 +60,18 @@ class CatalogFixture : public ::testing::Test {
   // What the commit thread does with a change.
   void Commit(Result<MetaChange> change) {
     ASSERT_TRUE(change.ok()) << change.status().message();
-    std::map<std::string, std::string> before;
+    std::vector<Catalog::Update> updates;
     change->batch.ForEach([&](const storage::BatchedWrite& w) {
-      std::string value;
-      if (!catalog_->Keeps(w.key)) return;
-      if (!*store_->Get(w.family, w.key, nullptr, &value)) return;
-      before[std::string(w.key)] =
-          w.kind == storage::WriteKind::kPut ? value : catalog_->Abridge(w.key, value);
-    });
-    ASSERT_TRUE(store_->Write(change->batch, true).ok());
-    change->batch.ForEach([&](const storage::BatchedWrite& w) {
-      if (!catalog_->Keeps(w.key)) return;
+      if (!Catalog::Keeps(w.key)) return;
       MetaRecordChange record;
       record.key = w.key;
-      if (const auto old = before.find(std::string(w.key)); old != before.end()) {
-        record.before = old->second;
-      }
+      std::string before;
+      if (*store_->Get(w.family, w.key, nullptr, &before)) record.before = before;
       if (w.kind == storage::WriteKind::kPut) record.after = w.value;
-      catalog_->OnRecordChanged(record);
+      updates.push_back(catalog_->PrepareUpdate(record));
     });
+    ASSERT_TRUE(store_->Write(change->batch, true).ok());
+    for (const Catalog::Update& update : updates) catalog_->Publish(update);
     catalog_->ReportChanges();
   }
   TablePtr Create(std::string ns, std::string name, std::vector<Column> columns = IdAndText(),
