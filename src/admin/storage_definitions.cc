@@ -152,45 +152,67 @@ void MakeNewDirectoryPrivate(const StorageInfo& storage) {
   }
 }
 
-// Why the storage cannot be dropped; empty: it holds nothing, and nothing will be written to it.
-Result<std::string> UseOf(const Deps& deps, const std::string& id) {
+Status StillInUse(const std::string& id, std::string_view how) {
+  return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", id, how));
+}
+
+// Fails if a table names the storage. Else: whether any table follows the storages of its owners.
+Result<bool> CheckNoTableUses(const Deps& deps, const std::string& id, const StopToken& stop) {
+  StopProbe probe(&stop);
   size_t tables = 0;
   bool follows_users = false;
-  KDB_RETURN_IF_ERROR(
-      deps.sources.catalog->ForEachOutline("", [&](const catalog::TableOutline& table) {
+  KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachOutline(
+      "", [&](const catalog::TableOutline& table) -> Result<bool> {
+        KDB_RETURN_IF_ERROR(probe.Step());
         tables += table.needs_storage() && table.options.storage_id == id ? 1 : 0;
         follows_users = follows_users || table.options.use_user_storage;
         return true;
       }));
-  if (tables != 0) return fmt::format("{} table(s) still using it", tables);
+  if (tables != 0) return StillInUse(id, fmt::format("{} table(s) still using it", tables));
+  return follows_users;
+}
+
+// Fails unless the storage holds nothing, and nothing will be written to it. It reads the records
+// of all accounts and files.
+Status CheckUnused(const Deps& deps, const std::string& id, const StopToken& stop) {
+  KDB_ASSIGN_OR_RETURN(const bool follows_users, CheckNoTableUses(deps, id, stop));
+  StopProbe probe(&stop);
+  Status stopped;
   size_t users = 0, dropped = 0;
   KDB_RETURN_IF_ERROR(deps.users->ForEach([&](const auth::User& user) {
     (user.deleted() ? dropped : users) += user.storage_id == id ? 1 : 0;
-    return true;
+    stopped = probe.Step();
+    return stopped.ok();
   }));
-  if (users != 0) return fmt::format("{} user(s) still using it", users);
+  KDB_RETURN_IF_ERROR(stopped);
+  if (users != 0) return StillInUse(id, fmt::format("{} user(s) still using it", users));
   if (dropped != 0 && follows_users) {
-    return fmt::format(
-        "rows of {} dropped user(s) go there until DROP USER ... CASCADE erases them", dropped);
+    return StillInUse(
+        id,
+        fmt::format("rows of {} dropped user(s) go there until DROP USER ... CASCADE erases them",
+                    dropped));
   }
   size_t files = 0;
   KDB_RETURN_IF_ERROR(
       cold::ForEachSegment(*deps.sources.store, nullptr, "",
                            [&](std::string_view, const cold::Segment& segment) -> Result<bool> {
+                             KDB_RETURN_IF_ERROR(probe.Step());
                              files += segment.storage_id == id ? 1 : 0;
                              return true;
                            }));
-  if (files != 0) return fmt::format("{} file(s) with rows are still in it", files);
+  if (files != 0) return StillInUse(id, fmt::format("{} file(s) with rows are still in it", files));
   KDB_RETURN_IF_ERROR(
       cold::ForEachUpload(*deps.sources.store, nullptr, "", [&](const cold::Upload& upload) {
         files += upload.storage_id == id ? 1 : 0;
-        return Status();
+        return probe.Step();
       }));
-  if (files != 0) return fmt::format("{} uploaded file(s) are still in it", files);
-  KDB_ASSIGN_OR_RETURN(files, cold::CountLeftoverFiles(*deps.sources.store, id));
-  if (files == 0) return std::string();
-  return fmt::format(
-      "{} old file(s) are still in it; they go when nobody reads them and it answers", files);
+  if (files != 0) return StillInUse(id, fmt::format("{} uploaded file(s) are still in it", files));
+  KDB_ASSIGN_OR_RETURN(files, cold::CountLeftoverFiles(*deps.sources.store, id, &stop));
+  if (files == 0) return {};
+  return StillInUse(
+      id,
+      fmt::format("{} old file(s) are still in it; they go when nobody reads them and it answers",
+                  files));
 }
 
 }  // namespace
@@ -247,15 +269,23 @@ Result<Report> AlterStorage(const Deps& deps, const Scope& scope, const sql::Alt
 Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::DropStorage& s,
                            const StopToken& stop) {
   if (s.id == catalog::kLocalStorage) return InvalidOperation("Storage 'local' cannot be dropped");
-  // A running flush may be writing to this storage.
+  // A running flush may be writing to this storage. The lease also keeps out new segments during
+  // the search, and other drops.
   KDB_ASSIGN_OR_RETURN(auto lease, deps.jobs->WaitForFiles(stop));
   std::unique_lock lock(deps.sources.catalog->ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.id));
+  KDB_ASSIGN_OR_RETURN(auto storage, deps.sources.catalog->FindStorage(s.id));
   if (!storage && s.if_exists)
     return Report{fmt::format("Storage '{}' does not exist (skipped)", s.id)};
   if (!storage) return NoSuchStorage(s.id);
-  KDB_ASSIGN_OR_RETURN(const std::string use, UseOf(deps, s.id));
-  if (!use.empty()) return InvalidOperation(fmt::format("Cannot drop storage '{}': {}", s.id, use));
+  const uint64_t uses = deps.sources.storages->NewUsesOf(s.id);
+  lock.unlock();
+  KDB_RETURN_IF_ERROR(CheckUnused(deps, s.id, stop));
+  lock.lock();
+  if (deps.sources.storages->NewUsesOf(s.id) != uses)
+    return StillInUse(s.id, "a user or an upload has just begun to use it");
+  // Tables are few beside accounts and files, so they are searched again and not counted.
+  KDB_RETURN_IF_ERROR(CheckNoTableUses(deps, s.id, stop).status());
+  KDB_ASSIGN_OR_RETURN(storage, deps.sources.storages->Find(s.id));  // it may have been altered
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
   deps.sources.storages->Forget(*storage);

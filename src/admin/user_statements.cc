@@ -8,6 +8,7 @@
 #include "admin/user_erasure.h"
 #include "auth/login_reporter.h"
 #include "auth/password.h"
+#include "cold/storages.h"
 #include "types/json_member.h"
 
 namespace kalamdb::admin {
@@ -171,6 +172,7 @@ Result<Report> AlterUser(const Deps& deps, const Scope& scope, const sql::AlterU
     ddl = std::unique_lock(deps.sources.catalog->ddl_lock());  // nobody drops it meanwhile
     KDB_ASSIGN_OR_RETURN(const auto storage, deps.sources.catalog->FindStorage(s.value));
     if (!storage) return NotFound(fmt::format("Storage '{}' not found", s.value));
+    deps.sources.storages->NoteNewUse(s.value);
   }
   const auto change = [&](auth::User* user) -> Status {
     // No account changes while this runs. So a statement that has waited cannot undo its own

@@ -31,14 +31,17 @@ Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view stora
   return found;
 }
 
-Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id) {
+Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id,
+                                  const StopToken* stop) {
+  StopProbe probe(stop);
   size_t files = 0;
   storage::Iterator it = storage::WalkPrefix(store, storage::Family::kMeta,
                                              catalog::OldFileKey(storage_id, ""), nullptr);
-  for (; it.Valid(); it.Next()) ++files;
+  for (; it.Valid(); it.Next(), ++files) KDB_RETURN_IF_ERROR(probe.Step());
   KDB_RETURN_IF_ERROR(it.status());
   it = storage::WalkPrefix(store, storage::Family::kMeta, catalog::kBegunFilePrefix, nullptr);
   for (; it.Valid(); it.Next()) {
+    KDB_RETURN_IF_ERROR(probe.Step());
     const std::optional<catalog::BegunFile> begun = catalog::ReadBegunFileKey(it.key());
     files += begun && begun->storage_id == storage_id ? 1 : 0;
   }

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/stop_token.h"
 #include "storage/hot_store.h"
 
 namespace kalamdb::cold {
@@ -12,8 +13,10 @@ namespace kalamdb::cold {
 // records.
 Result<bool> NamesFilesIn(const storage::HotStore& store, std::string_view storage_id);
 
-// The old and begun files that the FileCollector has still to delete in this storage.
-Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id);
+// The old and begun files that the FileCollector has still to delete in this storage. `stop` may be
+// null.
+Result<size_t> CountLeftoverFiles(const storage::HotStore& store, std::string_view storage_id,
+                                  const StopToken* stop);
 
 // Whether the directory is missing, or holds nothing but what a bare mount point may hold.
 Result<bool> LooksUnmounted(const std::string& directory);

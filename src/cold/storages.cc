@@ -351,7 +351,8 @@ Status Storages::CheckMounted(const catalog::StorageInfo& storage) const {
   KDB_ASSIGN_OR_RETURN(const bool empty, LooksUnmounted(storage.base_directory));
   if (!empty) return {};
   KDB_ASSIGN_OR_RETURN(const bool needed, NamesFilesIn(*options_.store, storage.id));
-  KDB_ASSIGN_OR_RETURN(const size_t leftovers, CountLeftoverFiles(*options_.store, storage.id));
+  KDB_ASSIGN_OR_RETURN(const size_t leftovers,
+                       CountLeftoverFiles(*options_.store, storage.id, nullptr));
   if (!needed && leftovers == 0) return {};
   return Unmounted(storage.id, "is empty");
 }
@@ -383,12 +384,24 @@ void Storages::Release(const catalog::StorageInfo& storage, const StopToken* sto
   if (const auto files = Open(storage); files.ok()) ownership_.Release(storage, files->get(), stop);
 }
 
+void Storages::NoteNewUse(const std::string& storage_id) {
+  const std::lock_guard lock(mutex_);
+  ++new_uses_[storage_id];
+}
+
+uint64_t Storages::NewUsesOf(const std::string& storage_id) {
+  const std::lock_guard lock(mutex_);
+  const auto uses = new_uses_.find(storage_id);
+  return uses == new_uses_.end() ? 0 : uses->second;
+}
+
 void Storages::Forget(const catalog::StorageInfo& storage) {
   (void)cache_.RemoveAll(storage.id);  // the next start counts what is left, and evicts it
   std::lock_guard lock(mutex_);
   claimed_.erase(storage.id);
   opened_.erase(storage.id);
   mounts_.erase(storage.id);
+  new_uses_.erase(storage.id);
   std::error_code error;
   fs::remove(options_.data.Path(part::kMounts, storage.id), error);
 }

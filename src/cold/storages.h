@@ -117,6 +117,11 @@ class Storages {
   Status Claim(const catalog::StorageInfo& storage, const StopToken* stop);
   // Removes this server's mark from a storage that is dropped.
   void Release(const catalog::StorageInfo& storage, const StopToken* stop);
+  // DROP STORAGE searches for accounts and uploads without the catalog's DDL lock. So whoever gives
+  // a storage one of these says so while holding that lock, and the drop compares the counts from
+  // before and after its search.
+  void NoteNewUse(const std::string& storage_id);
+  [[nodiscard]] uint64_t NewUsesOf(const std::string& storage_id);
   // Removes what this machine keeps of it, and does not wait for the storage.
   void Forget(const catalog::StorageInfo& storage);
 
@@ -157,6 +162,7 @@ class Storages {
   std::shared_ptr<const CurlLibrary> curl_;  // null until it is needed
   std::map<std::string, Opened, std::less<>> opened_;
   std::map<std::string, int64_t, std::less<>> claimed_;     // by id: of which version of the record
+  std::map<std::string, uint64_t> new_uses_;                // by id
   CheckedFiles checked_;                                    // by CacheName
   std::map<std::string, std::string, std::less<>> mounts_;  // by id: where the link leads
 };

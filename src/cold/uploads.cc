@@ -61,13 +61,16 @@ Result<uint64_t> Uploads::NextNumber(std::string_view scope) const {
   return last.number + 1;
 }
 
-// DROP STORAGE holds the catalog's lock from its search for records of uploads until its commit. So
-// it has either seen the committed record, or is complete.
+// Call it after the records of the uploads are committed. A DROP STORAGE is then complete, or finds
+// them in its search, or learns before its commit that the search came too early.
 Status Uploads::CheckNotDropped(const catalog::StorageInfo& storage) const {
   if (storage.id == catalog::kLocalStorage) return {};
   const std::lock_guard lock(deps_.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const auto now, deps_.catalog->FindStorage(storage.id));
-  if (now && now->created_millis == storage.created_millis) return {};
+  if (now && now->created_millis == storage.created_millis) {
+    deps_.storages->NoteNewUse(storage.id);
+    return {};
+  }
   return {ErrorCode::kConflict,
           fmt::format("storage '{}' was dropped during the upload; retry", storage.id)};
 }
