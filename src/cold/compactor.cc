@@ -90,7 +90,8 @@ Result<Compacted> Compactor::Compact(const catalog::TablePtr& table, size_t max_
 // Each group has as many segments as fit into one file.
 Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> segments,
                                                         const std::string& scope,
-                                                        const storage::Snapshot& snapshot) const {
+                                                        const storage::Snapshot& snapshot,
+                                                        uint64_t most_bytes) const {
   std::vector<Group> groups;
   int64_t after = 0;
   for (Segment& segment : segments) {
@@ -103,7 +104,7 @@ Result<std::vector<Compactor::Group>> Compactor::Groups(std::vector<Segment> seg
     const uint64_t left = segment.rows - std::min(segment.rows, superseded);
     const uint64_t bytes = left == 0 ? 0 : segment.bytes * left / segment.rows;
     if (groups.empty() || groups.back().rows + left > kRowsPerSegment ||
-        groups.back().bytes + bytes > deps_.files->MostBytesOfFile()) {
+        groups.back().bytes + bytes > most_bytes) {
       groups.emplace_back().marks_after = after;
     }
     after = segment.until;
@@ -130,22 +131,19 @@ Status Compactor::CompactPart(const catalog::TablePtr& table, const std::string&
   if (!part.Read(scope)) return Corruption("the key of a segment is damaged");
   const bool asked_for = max_segments == 0;
   const size_t count = segments.size();
-  KDB_ASSIGN_OR_RETURN(const std::vector<Group> groups,
-                       Groups(std::move(segments), scope, *snapshot));
+  KDB_ASSIGN_OR_RETURN(const catalog::StorageInfo target,
+                       deps_.storages->For(*table, part.owner, deps_.storage_of_user));
+  KDB_ASSIGN_OR_RETURN(
+      const std::vector<Group> groups,
+      Groups(std::move(segments), scope, *snapshot, BytesPerSegment(deps_, target)));
   // Full files do not count, or else each flush of a large part would rewrite its last file.
   if (count - (groups.size() - 1) <= max_segments) return {};
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), scope));
-  std::string storage_id;  // of new files
-  if (asked_for) {
-    KDB_ASSIGN_OR_RETURN(const auto storage,
-                         deps_.storages->For(*table, part.owner, deps_.storage_of_user));
-    storage_id = storage.id;
-  }
   bool merged = false;
   for (const Group& group : groups) {
     const bool worthwhile =
         group.segments.size() > 1 ||
-        (asked_for && (group.superseded != 0 || IsOutdated(*table, storage_id, group.segments[0])));
+        (asked_for && (group.superseded != 0 || IsOutdated(*table, target.id, group.segments[0])));
     if (!worthwhile) continue;
     KDB_RETURN_IF_ERROR(stop.Check());
     KDB_RETURN_IF_ERROR(

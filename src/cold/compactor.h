@@ -42,7 +42,7 @@ class Compactor {
   };
 
   Result<std::vector<Group>> Groups(std::vector<Segment> segments, const std::string& scope,
-                                    const storage::Snapshot& snapshot) const;
+                                    const storage::Snapshot& snapshot, uint64_t most_bytes) const;
   Status CompactPart(const catalog::TablePtr& table, const std::string& scope, size_t max_segments,
                      const StopToken& stop, Compacted* compacted);
   Status Merge(const catalog::TablePtr& table, const std::string& scope, const std::string& owner,

@@ -95,10 +95,9 @@ Result<bool> Flusher::HasRows(const storage::SnapshotPtr& snapshot, std::string_
 
 Result<std::optional<int64_t>> Flusher::EndOfNextFile(const storage::SnapshotPtr& snapshot,
                                                       std::string_view scope,
-                                                      const Pending& pending,
+                                                      const Pending& pending, uint64_t most_bytes,
                                                       const StopToken& stop) const {
   constexpr uint64_t kSampledRows = 256;
-  const uint64_t most_bytes = deps_.files->MostBytesOfFile();
   WorkMeter work(&stop);
   storage::RowWalk walk(*deps_.store, SeqRange(scope, pending.first_seq - 1, pending.last_seq),
                         snapshot, &work);
@@ -208,6 +207,9 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
                                                             const storage::SnapshotPtr& snapshot,
                                                             const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), part.scope));
+  const auto target = deps_.storages->For(*table, part.owner, deps_.storage_of_user);
+  // WriteSegment reports a missing storage. A part with only tombstones needs none.
+  const uint64_t most_bytes = target.ok() ? BytesPerSegment(deps_, *target) : UINT64_MAX;
   std::vector<NewSegment> written;
   const auto write_all = [&]() -> Status {
     while (true) {
@@ -215,7 +217,7 @@ Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::Table
                            FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
       if (pending.rows == 0) return {};
       KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
-                           EndOfNextFile(snapshot, part.scope, pending, stop));
+                           EndOfNextFile(snapshot, part.scope, pending, most_bytes, stop));
       const RowsToWrite rows{table, part.owner, snapshot, after, end.value_or(pending.last_seq)};
       after = rows.until;
       if (!end && written.empty()) RememberTombstones(part.scope, pending);

@@ -80,7 +80,7 @@ class Flusher {
   // The last _seq of `pending` that the next file takes; nothing: there are only tombstones.
   Result<std::optional<int64_t>> EndOfNextFile(const storage::SnapshotPtr& snapshot,
                                                std::string_view scope, const Pending& pending,
-                                               const StopToken& stop) const;
+                                               uint64_t most_bytes, const StopToken& stop) const;
   // Whether the part has a row, and not only tombstones, with after < _seq <= until.
   Result<bool> HasRows(const storage::SnapshotPtr& snapshot, std::string_view scope, int64_t after,
                        int64_t until) const;

@@ -1,5 +1,7 @@
 #include "cold/segment_writer.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <filesystem>
 
@@ -30,6 +32,11 @@ Status RecordBegunFile(const FlushDeps& deps, std::string_view scope, const Segm
 }
 
 }  // namespace
+
+uint64_t BytesPerSegment(const FlushDeps& deps, const catalog::StorageInfo& storage) {
+  // Half, because the size of a file is only estimated before it is written.
+  return std::min(deps.files->MostBytesOfFile(), deps.storages->MostReadableBytes(storage) / 2);
+}
 
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop) {
@@ -62,6 +69,12 @@ Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uin
   s.rows = *written;
   s.bytes = std::filesystem::file_size(path, error);
   if (error) return FileError("read", path, error);
+  if (const uint64_t most = deps.storages->MostReadableBytes(storage); s.bytes > most) {
+    std::filesystem::remove(path, error);
+    return LimitExceeded(fmt::format(
+        "a file of {} bytes could not be read again with storage.remote_cache_bytes = {}", s.bytes,
+        most));
+  }
   KDB_ASSIGN_OR_RETURN(s.checksum, Crc32OfFile(path));
   return s;
 }

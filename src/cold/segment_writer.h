@@ -38,8 +38,12 @@ struct FlushDeps {
 // A point read looks at one row group of up to 32 768 rows, and at the index of all in the file.
 inline constexpr uint64_t kRowsPerSegment = 128 << 10;
 
+// The size at which flushes and merges begin another file in this storage.
+uint64_t BytesPerSegment(const FlushDeps& deps, const catalog::StorageInfo& storage);
+
 // Writes the file `number` of an owner's part. The segment is invisible until its record is
-// committed to the store. Call SaveSegments and then NameSegment.
+// committed to the store. Call SaveSegments and then NameSegment. kLimit: the rows are too large
+// for the memory, or the file for the cache.
 Result<Segment> WriteSegment(const FlushDeps& deps, const RowsToWrite& rows, uint64_t number,
                              const StopToken& stop);
 struct PartFile {

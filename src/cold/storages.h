@@ -55,6 +55,10 @@ class Storages {
 
   [[nodiscard]] bool in_cluster() const { return options_.replicas != nullptr; }
   [[nodiscard]] FileReplicas* replicas() const { return options_.replicas; }
+  // A larger segment in this storage could not be read: that of an object store must fit the cache.
+  [[nodiscard]] uint64_t MostReadableBytes(const catalog::StorageInfo& storage) const {
+    return InDirectory(storage) ? UINT64_MAX : options_.cache_bytes;
+  }
   // The directories that contain every file returned by Fetch and NewFile.
   [[nodiscard]] std::vector<std::string> Directories() const;
   // kStorage: there is no such storage.

@@ -345,14 +345,47 @@ class Storages(unittest.TestCase):
             self.assertIn("(6001 rows, 1 files)", flush(root, "default.crowded"))
             self.assertEqual(root.rows("SELECT id, v FROM crowded ORDER BY id"), expected + [[6000, "more"]])
 
-    def test_what_a_cache_cannot_hold_is_refused(self):
+    def with_small_cache(self):
         config = "\nremote_cache_bytes = 20000\n"
         server = Server()
         server.write_config()
         text = open(server.config).read()
         self.assertIn("[storage]", text)
         server.write_config = lambda: open(server.config, "w").write(text.replace("[storage]", "[storage]" + config))
-        with server:
+        return server
+
+    def test_no_file_is_written_that_the_cache_cannot_hold(self):
+        with self.with_small_cache() as server:
+            root = server.login()
+            self.bucket(root, "tight", "history/tight")
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED', STORAGE_ID = 'tight')")
+            rows = []
+
+            def add(count, size=100):
+                new = [[len(rows) + i, os.urandom(size).hex()] for i in range(count)]
+                root.sql("INSERT INTO t VALUES " + ", ".join("(%d, '%s')" % tuple(row) for row in new))
+                rows.extend(new)
+
+            def check():
+                server.stop()
+                shutil.rmtree(server.directory + "/data/cache")
+                server.start()
+                self.assertEqual(root.rows("SELECT id, v FROM t ORDER BY id"), rows)
+
+            for _ in range(10):
+                add(30)
+                flush(root, "default.t")
+            self.assertIn("segments became", compact(root, "default.t"))
+            check()
+            add(300)
+            flush(root, "default.t")
+            check()
+            add(1, size=30000)
+            self.assertIn("remote_cache_bytes", ended(root, job_of(root.sql("STORAGE FLUSH TABLE default.t")))["message"])
+            check()
+
+    def test_what_a_cache_cannot_hold_is_refused(self):
+        with self.with_small_cache() as server:
             root = server.login()
             self.bucket(root, "small", "history/small")
             root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED', STORAGE_ID = 'small')")
