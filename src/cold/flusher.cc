@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/fault_point.h"
@@ -260,11 +261,12 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
       rest = rest.subspan(one ? refused + 1 : rest.size());
     }
   }
+  std::set<std::string_view> counted;  // a part may have several files
   std::erase_if(*written, [&](const NewSegment& file) {
     const auto failure = failed.find(file.scope);
     if (failure == failed.end()) return false;
     deps_.storages->Discard(file.segment);
-    Skip(file.owner, failure->second, flushed);
+    if (counted.insert(failure->first).second) Skip(file.owner, failure->second, flushed);
     return true;
   });
   return {};

@@ -384,6 +384,15 @@ class Storages(unittest.TestCase):
             self.assertIn("remote_cache_bytes", ended(root, job_of(root.sql("STORAGE FLUSH TABLE default.t")))["message"])
             check()
 
+    def test_a_failed_flush_counts_parts_and_not_their_files(self):
+        self.bucket(self.root, "counted", "history/counted")
+        self.table("counted", "counted", rows=1)
+        self.root.sql("INSERT INTO app.counted (id) SELECT g FROM generate_series(1, 131072) g(g)")  # for a second file
+        with self.s3.fault("/app/counted/", 400, "<Error><Code>InvalidObjectName</Code></Error>"):
+            job = ended(self.root, job_of(self.root.sql("STORAGE FLUSH TABLE app.counted")))
+        self.assertIn(" 1 parts failed", job["message"])
+        self.root.sql("DROP TABLE app.counted")
+
     def test_what_a_cache_cannot_hold_is_refused(self):
         with self.with_small_cache() as server:
             root = server.login()
