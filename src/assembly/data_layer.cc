@@ -96,9 +96,7 @@ Status DataLayer::OpenFiles() {
       runtime_.node != nullptr && runtime_.node->gate().status().members.size() > 1;
   options.accept_lost_writes &= !has_replicas;
   // Clients have seen those writes; NoteRewind reads the mark.
-  options.before_losing_writes = [mark = data.Path(storage::part::kRewound)] {
-    return WriteFileDurably(mark, "", 0644);
-  };
+  options.before_losing_writes = [data] { return storage::MarkRewound(data); };
   auto opened = storage::HotStore::Open(data.Path(storage::part::kStore), options);
   if (opened.code() == ErrorCode::kCorruption && has_replicas) {
     return Corruption(

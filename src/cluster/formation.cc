@@ -44,7 +44,7 @@ Status ChangeMember(const storage::DataDirectory& data, std::string_view history
 Status MarkRewoundIfMember(const storage::DataDirectory& data) {
   KDB_ASSIGN_OR_RETURN(const std::optional<std::string> history, ReadMember(data));
   if (!history || *history == kNoHistory) return {};
-  return WriteFileDurably(data.Path(part::kRewound), "", 0644);
+  return storage::MarkRewound(data);
 }
 
 Status MarkAsMember(const storage::DataDirectory& data, uint64_t history) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/durable_file.h"
+
 namespace kalamdb::storage {
 namespace {
 
@@ -31,6 +33,10 @@ bool DataDirectory::Overlaps(const std::string& path) const {
   };
   return overlaps(root_) ||
          std::ranges::any_of(part::kAll, [&](const DataPart& one) { return overlaps(Path(one)); });
+}
+
+Status MarkRewound(const DataDirectory& data) {
+  return WriteFileDurably(data.Path(part::kRewound), "", 0644);
 }
 
 }  // namespace kalamdb::storage

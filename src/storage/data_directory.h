@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/status.h"
+
 namespace kalamdb::storage {
 
 // A file or directory at the top of a data directory.
@@ -98,5 +100,8 @@ class DataDirectory {
  private:
   std::string root_;
 };
+
+// Creates part::kRewound. It is on the disk when this returns.
+Status MarkRewound(const DataDirectory& data);
 
 }  // namespace kalamdb::storage
