@@ -72,10 +72,10 @@ Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::
   // One storage that fails does not keep the files in the others.
   Status first_failure;
   if (deps.uploads != nullptr) {
-    const Result<bool> done = deps.uploads->RemoveParts(scopes, context.files, context.stop);
-    // RemoveParts may have given the lease back before it failed.
-    if (done.ok() ? !*done : !context.files->TryTake()) return done;
-    first_failure = done.status();
+    KDB_ASSIGN_OR_RETURN(
+        const bool leased,
+        deps.uploads->RemoveParts(scopes, context.files, context.stop, &first_failure));
+    if (!leased) return false;
   }
   for (const std::string& scope : scopes) {
     Status removed = cold::RemoveSegments(*deps.sources.store, deps.sources.storages, deps.executor,

@@ -75,13 +75,14 @@ Status ServiceLayer::OpenJobs() {
                                    const jobs::JobContext& job) -> Result<bool> {
     std::vector<std::string> tables;
     for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
-    const Result<bool> done = uploads->RemoveParts(tables, job.files, job.stop);
-    // The segments go also after a failure, before which RemoveParts may have given the lease back.
-    if (done.ok() ? !*done : !job.files->TryTake()) return done;
+    Status failure;
+    KDB_ASSIGN_OR_RETURN(const bool leased,
+                         uploads->RemoveParts(tables, job.files, job.stop, &failure));
+    if (!leased) return false;
     KDB_RETURN_IF_ERROR(cold::RemoveSegments(*data_.store, data_.storages.get(),
                                              data_.executor.get(), storage::TablePrefix(first),
                                              storage::TablePrefix(last + 1), job.stop));
-    KDB_RETURN_IF_ERROR(done.status());
+    KDB_RETURN_IF_ERROR(failure);
     return true;
   };
   jobs->Register(jobs::CleanupType(data_.store.get(), remove_files));

@@ -136,25 +136,24 @@ Status Uploads::Remove(const Upload& upload, FileRemover* remover,
 }
 
 Result<bool> Uploads::RemoveParts(std::span<const std::string> prefixes, jobs::FileLease* lease,
-                                  const StopToken& stop) {
+                                  const StopToken& stop, Status* failure) {
   // A part that fails does not keep the files of the others.
   FileRemover remover(deps_.storages, &stop);
-  Status first_failure;
+  *failure = {};
   std::vector<std::string_view> emptied;
   for (const std::string& prefix : prefixes) {
     Status removed = RemoveFiles(prefix, lease, &remover, stop);
     if (removed.ok()) emptied.push_back(prefix);
-    if (first_failure.ok()) first_failure = std::move(removed);
+    if (failure->ok()) *failure = std::move(removed);
     KDB_RETURN_IF_ERROR(stop.Check());
   }
   // A failure goes before the wait, or failing jobs would pass the lease around without a pause.
-  if (!lease->TryTake()) return first_failure.ok() ? Result<bool>(false) : first_failure;
+  if (!lease->TryTake()) return failure->ok() ? Result<bool>(false) : *failure;
   for (const std::string_view prefix : emptied) {
     Status removed = RemoveRest(prefix, &remover, stop);
-    if (first_failure.ok()) first_failure = std::move(removed);
+    if (failure->ok()) *failure = std::move(removed);
     KDB_RETURN_IF_ERROR(stop.Check());
   }
-  KDB_RETURN_IF_ERROR(first_failure);
   return true;
 }
 

@@ -61,9 +61,10 @@ class Uploads {
   // parts whose scope begins with one of `prefixes`. It may be called again after a failure.
   // The caller holds `lease`: so a backup that began earlier has ended, and later ones do not copy
   // these files. The lease is released for the slow part of the work. False: another job has taken
-  // it meanwhile, so await it and call this again.
+  // it meanwhile, so await it and call this again. True: the caller has the lease, and goes on to
+  // remove the segments. It does so even if some files have failed, which `*failure` then tells.
   Result<bool> RemoveParts(std::span<const std::string> prefixes, jobs::FileLease* lease,
-                           const StopToken& stop);
+                           const StopToken& stop, Status* failure);
 
  private:
   // A note, and the file that no row named when it was read.
