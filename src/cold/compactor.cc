@@ -39,8 +39,9 @@ Status RetireManifests(const storage::HotStore& store, const std::string& scope,
   return {};
 }
 
-// Whether the file lies in a former storage, has rows that an interrupted flush left in it, or other
-// columns than the table has now. The file keeps the values of dropped columns, and DuckDB cannot convert every type.
+// Whether the file lies in a former storage, has rows that an interrupted flush left in it, or has
+// other columns than the table has now. The file keeps the values of dropped columns, and DuckDB
+// cannot convert every type.
 bool IsOutdated(const catalog::TableInfo& table, const std::string& storage_id,
                 const Segment& segment) {
   if (segment.storage_id != storage_id || segment.until < segment.file_until) return true;
