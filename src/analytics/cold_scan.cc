@@ -12,6 +12,7 @@
 #include "base/ascii.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment.h"
+#include "libduckdb/file_patterns.h"
 #include "scan/probed_keys.h"
 #include "scan/row_rules.h"
 #include "scan/visibility.h"
@@ -159,7 +160,7 @@ class ColdTable {
           // A file of which some rows do not count is read by itself.
           const int64_t until = segment.until < segment.file_until ? segment.until : kAll;
           std::string& files = files_[{segment.schema_version, until}];
-          files += (files.empty() ? "" : ", ") + QuoteText(*file);
+          files += (files.empty() ? "" : ", ") + QuoteText(PatternOfPath(*file));
           text_bytes_ += file->size();
           in_use_->push_back(std::move(file));
           until_ = segment.until;

@@ -10,6 +10,7 @@
 #include "analytics/scope.h"
 #include "base/thread_priority.h"
 #include "libduckdb/duckdb_callback.h"
+#include "libduckdb/file_patterns.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -117,6 +118,9 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
     std::string list;
     for (const std::string& directory : directories) {
       list += (list.empty() ? "" : ", ") + QuoteText(directory + "/");
+      // DuckDB checks the pattern of a read, and then the file that it matches.
+      if (const std::string pattern = PatternOfPath(directory); pattern != directory)
+        list += ", " + QuoteText(pattern + "/");
     }
     const std::string sql = fmt::format("SET GLOBAL allowed_directories = [{}]", list);
     KDB_RETURN_IF_ERROR(Execute(connection.get(), sql.c_str()));

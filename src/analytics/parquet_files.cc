@@ -12,6 +12,7 @@
 #include "base/ascii.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
+#include "libduckdb/file_patterns.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
@@ -90,7 +91,7 @@ std::string ReadStatement(const std::string& path, const Schema& schema,
   for (const uint16_t ordinal : ordinals) sql += ", " + QuoteName(schema.column(ordinal).name);
   sql += fmt::format(
       " FROM read_parquet({}, hive_partitioning = false) WHERE \"{}\" BETWEEN {} AND {}",
-      QuoteText(path), kSeqColumn, seqs.front(), seqs.back());
+      QuoteText(PatternOfPath(path)), kSeqColumn, seqs.front(), seqs.back());
   if (seqs.size() > kMaxListedRows) {
     sql += fmt::format(" AND {}(0, \"{}\")", kListedFunction, kSeqColumn);
   } else if (seqs.size() > 1) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/characters.h"
+#include "libduckdb/file_patterns.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -78,7 +79,7 @@ bool NamesFileOf(std::string_view sql, std::string_view message) {
   if (begin == std::string_view::npos) return false;
   const size_t reading = sql.find("read_parquet(");
   return reading != std::string_view::npos &&
-         sql.find(message.substr(begin, end + kEnd.size() - begin), reading) !=
+         sql.find(PatternOfPath(message.substr(begin, end + kEnd.size() - begin)), reading) !=
              std::string_view::npos;
 }
 

@@ -602,6 +602,23 @@ class History(unittest.TestCase):
                 self.assertEqual(self.root.rows(form % where), wanted, form % where)
 
 
+class OddPaths(unittest.TestCase):
+    def test_a_data_directory_is_no_pattern(self):
+        with tempfile.TemporaryDirectory(prefix="kalamdb-odd-") as parent:
+            for name in ("a[1]", "b*", "c?"):
+                directory = os.path.join(parent, name)
+                os.mkdir(directory)
+                with self.subTest(name), Server(directory=directory) as server:
+                    root = server.login()
+                    root.sql("CREATE TABLE default.t (id INT PRIMARY KEY, v TEXT) WITH (TYPE = 'SHARED')")
+                    root.sql("INSERT INTO t VALUES (1, 'x'), (2, 'x')")
+                    flush(root, "default.t")
+                    # As a pattern, the name would match this copy.
+                    shutil.copytree(directory + "/data/storage", "%s/%s1/data/storage" % (parent, name[0]))
+                    self.assertEqual(root.rows("SELECT v FROM t WHERE id = 2"), [["x"]])
+                    self.assertEqual(root.rows("SELECT v, MAX(id) FROM t GROUP BY v"), [["x", 2]])
+
+
 class OversizedRows(unittest.TestCase):
     def test_their_automatic_flush_pauses_while_others_go_on(self):
         with Server(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 1\n[datafusion]\nmemory_limit = 3000000\n") as server:
