@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdlib>
 #include <map>
+#include <span>
 
 #include "cli/command_words.h"
 #include "client/text.h"
@@ -229,6 +230,63 @@ Status List(Context* context, bool groups_only) {
   return Status::Ok();
 }
 
+// What follows the name of a subcommand. The first word is always a number.
+struct Arguments {
+  size_t count;
+  std::string_view usage;
+  std::string_view meaning;
+};
+
+constexpr Arguments kNoArguments{0, "", ""};
+constexpr Arguments kNodeId{1, " N", "a node id"};
+constexpr Arguments kLogIndex{1, " N", "a log index"};
+constexpr Arguments kNewNode{3, " ID RPC API", "a node id and its RPC and API addresses"};
+
+struct Subcommand {
+  std::string_view name;
+  std::string_view alias;
+  Arguments arguments;
+  std::string_view sql;  // the arguments follow it
+  // Empty: not offered, because our server refuses it. Its refusal says what to do instead.
+  std::string_view help;
+};
+
+constexpr Subcommand kSubcommands[] = {
+    {"list", "ls", kNoArguments, kNodesQuery, "nodes"},
+    {"list groups", "ls groups", kNoArguments, kGroupsQuery, "raft groups"},
+    {"transfer-leader", "transfer leader", kNodeId, "CLUSTER TRANSFER-LEADER",
+     "make node N the leader"},
+    {"stepdown", "step-down", kNoArguments, "CLUSTER STEPDOWN", "make another node the leader"},
+    {"rebalance", "", kNoArguments, "CLUSTER REBALANCE", "the same"},
+    {"trigger-election", "trigger election", kNoArguments, "CLUSTER TRIGGER ELECTION", "the same"},
+    {"drain", "", kNodeId, "CLUSTER DRAIN", "let a standby vote in the place of node N"},
+    {"remove", "", kNodeId, "CLUSTER REMOVE", "stop counting node N, which is gone"},
+    {"snapshot", "", kNoArguments, "CLUSTER SNAPSHOT", "write the leader's data to the disk"},
+    // "--upto" is not sent: it is a comment to those servers that read it as SQL.
+    {"purge", "purge --upto", kLogIndex, "CLUSTER PURGE", "cut the leader's log up to entry N"},
+    {"clear", "", kNoArguments, "CLUSTER CLEAR", ""},
+    {"join", "", kNewNode, "CLUSTER JOIN", ""},
+};
+
+// The subcommand with the longest name that `words` begin with, or null. Takes that name off.
+const Subcommand* TakeSubcommand(std::span<const std::string_view>* words) {
+  const Subcommand* found = nullptr;
+  size_t length = 0;
+  for (const Subcommand& subcommand : kSubcommands) {
+    for (const std::string_view spelling : {subcommand.name, subcommand.alias}) {
+      const std::vector<std::string_view> name = SplitWords(spelling);
+      if (name.size() <= length || name.size() > words->size() ||
+          !std::ranges::equal(name, words->first(name.size()))) {
+        continue;
+      }
+      found = &subcommand;
+      length = name.size();
+    }
+  }
+  *words = words->subspan(length);
+  return found;
+}
+
 }  // namespace
 
 Result<ClusterView> AskCluster(Context* context) {
@@ -253,55 +311,41 @@ Status CheckClusterChanges(const client::SqlReply& reply) {
   return {};
 }
 
-Status RunClusterCommand(Context* context, std::string_view rest) {
-  rest = client::WithoutSemicolon(rest);
-  const std::string_view command = TakeWord(&rest);
-  if (command == "list" || command == "ls") {
-    if (!rest.empty() && rest != "groups") {
-      return ParseError(fmt::format("Unknown cluster subcommand: list {}", rest));
-    }
-    return List(context, rest == "groups");
+Status RunClusterCommand(Context* context, std::string_view arguments) {
+  arguments = client::WithoutSemicolon(arguments);
+  if (arguments.empty()) return ParseError("\\cluster requires a subcommand; see \\help");
+  const std::vector<std::string_view> words = SplitWords(arguments);
+  std::span<const std::string_view> rest = words;
+  const Subcommand* subcommand = TakeSubcommand(&rest);
+  if (subcommand == nullptr || (subcommand->arguments.count == 0 && !rest.empty()))
+    return ParseError(fmt::format("Unknown cluster subcommand: {}; see \\help", arguments));
+  if (rest.size() != subcommand->arguments.count || (!rest.empty() && !IsNumber(rest[0]))) {
+    return ParseError(fmt::format("\\cluster {} requires {}, and nothing else", subcommand->name,
+                                  subcommand->arguments.meaning));
   }
-  if (command == "snapshot") return RunAction(context, "CLUSTER SNAPSHOT");
-  if (command == "rebalance") return RunAction(context, "CLUSTER REBALANCE");
-  if (command == "clear") return RunAction(context, "CLUSTER CLEAR");
-  if (command == "stepdown" || command == "step-down") {
-    return RunAction(context, "CLUSTER STEPDOWN");
+  std::string sql(subcommand->sql);
+  if (sql == kNodesQuery || sql == kGroupsQuery) return List(context, sql == kGroupsQuery);
+  for (const std::string_view word : rest) sql += fmt::format(" {}", word);
+  return RunAction(context, sql);
+}
+
+std::string ClusterHelp() {
+  std::string lines;
+  for (const Subcommand& subcommand : kSubcommands) {
+    if (subcommand.help.empty()) continue;
+    lines += fmt::format("\\cluster {}{}\t{}\n", subcommand.name, subcommand.arguments.usage,
+                         subcommand.help);
   }
-  if (command == "trigger-election" || (command == "trigger" && rest == "election")) {
-    return RunAction(context, "CLUSTER TRIGGER ELECTION");
+  return lines;
+}
+
+std::vector<std::string_view> ClusterSubcommands() {
+  std::vector<std::string_view> names;
+  for (const Subcommand& subcommand : kSubcommands) {
+    if (!subcommand.help.empty() && SplitWords(subcommand.name).size() == 1)
+      names.push_back(subcommand.name);
   }
-  if (command == "purge") {
-    std::string_view number = TakeWord(&rest);
-    if (number == "--upto") number = TakeWord(&rest);
-    if (!IsNumber(number)) return ParseError("\\cluster purge requires a log index");
-    // "--upto" is a comment to those servers that read it as SQL.
-    return RunAction(context, fmt::format("CLUSTER PURGE {}", number));
-  }
-  if (command == "transfer-leader" || command == "transfer") {
-    std::string_view number = TakeWord(&rest);
-    if (command == "transfer" && number == "leader") number = TakeWord(&rest);
-    if (!IsNumber(number)) return ParseError("\\cluster transfer-leader requires a node id");
-    return RunAction(context, fmt::format("CLUSTER TRANSFER-LEADER {}", number));
-  }
-  if (command == "remove" || command == "drain") {
-    const std::string_view number = TakeWord(&rest);
-    if (!IsNumber(number))
-      return ParseError(fmt::format("\\cluster {} requires a node id", command));
-    return RunAction(context,
-                     fmt::format("CLUSTER {} {}", command == "drain" ? "DRAIN" : "REMOVE", number));
-  }
-  if (command == "join") {
-    const std::string_view id = TakeWord(&rest);
-    const std::string_view rpc = TakeWord(&rest);
-    const std::string_view api = TakeWord(&rest);
-    if (!IsNumber(id) || rpc.empty() || api.empty()) {
-      return ParseError("\\cluster join requires: ID RPC_ADDRESS API_ADDRESS");
-    }
-    return RunAction(context, fmt::format("CLUSTER JOIN {} {} {}", id, rpc, api));
-  }
-  if (command.empty()) return ParseError("\\cluster requires a subcommand; see \\help");
-  return ParseError(fmt::format("Unknown cluster subcommand: {}", command));
+  return names;
 }
 
 }  // namespace kalamdb::cli

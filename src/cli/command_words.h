@@ -3,6 +3,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/status.h"
 #include "client/text.h"
@@ -19,6 +20,12 @@ inline std::string_view TakeWord(std::string_view* rest) {
   const std::string_view word = rest->substr(0, rest->find_first_of(" \t\r\n"));
   *rest = Trim(rest->substr(word.size()));
   return word;
+}
+
+inline std::vector<std::string_view> SplitWords(std::string_view text) {
+  std::vector<std::string_view> words;
+  while (!Trim(text).empty()) words.push_back(TakeWord(&text));
+  return words;
 }
 
 }  // namespace kalamdb::cli

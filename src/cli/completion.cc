@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
+#include "cli/cluster_commands.h"
 #include "cli/meta_commands.h"
 #include "cli/sql_words.h"
 #include "client/text.h"
@@ -317,9 +318,6 @@ Completion CompleteSqlAt(std::string_view text, size_t from, size_t cursor,
 Completion CompleteCommand(std::string_view text, size_t command, size_t cursor,
                            const NameCatalog& names) {
   constexpr auto kFormats = std::to_array<std::string_view>({"table", "json", "jsonl", "csv"});
-  constexpr auto kCluster = std::to_array<std::string_view>(
-      {"list", "snapshot", "purge", "trigger-election", "transfer-leader", "rebalance", "stepdown",
-       "clear", "join", "remove"});
   constexpr std::string_view kBlanks = " \t\r\n";
   Completion completion;
   const size_t name_end = std::min(text.find_first_of(kBlanks, command), text.size());
@@ -362,7 +360,7 @@ Completion CompleteCommand(std::string_view text, size_t command, size_t cursor,
   if (name == "\\format") {
     for (const std::string_view word : kFormats) out.Add(word, std::string(word));
   } else if (name == "\\cluster") {
-    for (const std::string_view word : kCluster) out.Add(word, std::string(word));
+    for (const std::string_view word : ClusterSubcommands()) out.Add(word, std::string(word));
   }
   completion.candidates = out.Take();
   return completion;

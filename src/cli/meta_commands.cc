@@ -284,8 +284,6 @@ Status DeleteCredentials(Context* context, std::string_view) {
   return DeleteStoredCredentials(context);
 }
 
-Status Cluster(Context* context, std::string_view rest) { return RunClusterCommand(context, rest); }
-
 // What may follow a command.
 enum class Takes : uint8_t {
   kNothing,
@@ -355,11 +353,7 @@ constexpr Command kLiveCommands[] = {
 };
 
 constexpr Command kClusterCommands[] = {
-    {"cluster", Cluster, kOptions,
-     "\\cluster list\tnodes\n"
-     "\\cluster list groups\traft groups\n"
-     "\\cluster snapshot | purge N | trigger-election | transfer-leader N | rebalance | stepdown\n"
-     "\\cluster clear | join ID RPC API | drain N | remove N"},
+    {"cluster", RunClusterCommand, kOptions, ""},
 };
 
 constexpr Command kCredentialCommands[] = {
@@ -384,6 +378,7 @@ struct Section {
   std::string_view title;
   std::span<const Command> commands;
   std::string_view first_lines = {};  // as Command::help
+  std::string (*last_lines)() = nullptr;
 };
 
 constexpr Section kSections[] = {
@@ -392,7 +387,7 @@ constexpr Section kSections[] = {
      "  ... file('path'[, 'mime'])\tsend a file along"},
     {"Meta Commands", kMetaCommands},
     {"Live Queries", kLiveCommands},
-    {"Cluster Commands (for administrators)", kClusterCommands},
+    {"Cluster Commands (for administrators)", kClusterCommands, "", ClusterHelp},
     {"Credentials", kCredentialCommands},
     {"Topic Consumption", kTopicCommands},
     {"Examples",
@@ -422,6 +417,7 @@ Status Help(Context* context, std::string_view) {
     text += fmt::format("{}{}\n", text.empty() ? "" : "\n", section.title);
     AppendHelp(section.first_lines, &text);
     for (const Command& command : section.commands) AppendHelp(command.help, &text);
+    if (section.last_lines != nullptr) AppendHelp(section.last_lines(), &text);
   }
   return context->output.WriteAnswer(text);
 }

@@ -147,6 +147,10 @@ class TestKalamCommands(ServedCase):
             self.assertIn("Error: Parse error: ", self.fails("-c", "\\cluster " + text))
             self.assertIn(message, self.fails("-c", "\\cluster " + text))
 
+    def test_a_cluster_command_with_further_words_is_not_sent(self):
+        for text in ("stepdown --help", "snapshot now", "remove 2 3", "drain 2 --dry-run", "purge --upto 5 6", "transfer leader 2 3", "join 2 h:1 h:2 h:3"):
+            self.assertIn("Error: Parse error: ", self.fails("-c", "\\cluster " + text), text)
+
     def replying(self, *tables):
         """A server that answers its SQL requests with these tables of (columns, rows), one after the other."""
         bodies = [json.dumps({"status": "success", "took": 1, "results": [{

@@ -107,6 +107,8 @@ TEST_F(CompletionAt, ShellCommandsAndTheirArguments) {
   EXPECT_EQ(At("\\format |"), (List{"table", "json", "jsonl", "csv"}));
   EXPECT_EQ(At("\\format j|"), (List{"json", "jsonl"}));
   EXPECT_EQ(At("\\cluster sn|"), List{"snapshot"});
+  EXPECT_EQ(At("\\cluster d|"), List{"drain"});
+  EXPECT_EQ(At("\\cluster cl|"), List{});
   EXPECT_EQ(At("\\help |"), List{});
   EXPECT_EQ(At("\\as bo|"), List{});
 }
