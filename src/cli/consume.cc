@@ -10,6 +10,7 @@
 
 #include "base/ascii.h"
 #include "base/whole_number.h"
+#include "cli/command_words.h"
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "client/json.h"
@@ -256,14 +257,10 @@ class Consumer {
   std::optional<int64_t> last_offset_;
 };
 
-Status Invalid(std::string message) {
-  return {ErrorCode::kInvalidInput, "Parse error: " + std::move(message)};
-}
-
 Result<uint64_t> Number(std::string_view option, std::string_view text) {
   const uint64_t value = ParseWhole<uint64_t>(text).value_or(UINT64_MAX);
   if (value > 1'000'000'000) {
-    return Invalid(fmt::format("Invalid {} value: {}. Use a whole number", option, text));
+    return ParseError(fmt::format("Invalid {} value: {}. Use a whole number", option, text));
   }
   return value;
 }
@@ -272,28 +269,21 @@ Result<uint64_t> Number(std::string_view option, std::string_view text) {
 
 Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
   ConsumeOptions options;
-  const auto take = [&arguments] {
-    arguments = Trim(arguments);
-    const std::string_view word = arguments.substr(0, arguments.find_first_of(" \t\r\n"));
-    arguments.remove_prefix(word.size());
-    return word;
-  };
-  arguments = Trim(arguments);
-  while (!arguments.empty() && arguments.back() == ';') arguments.remove_suffix(1);
-  for (std::string_view word = take(); !word.empty(); word = take()) {
+  arguments = client::WithoutSemicolon(arguments);
+  for (std::string_view word = TakeWord(&arguments); !word.empty(); word = TakeWord(&arguments)) {
     if (word.substr(0, 2) != "--") {
       if (!options.topic.empty()) {
-        return Invalid(fmt::format("\\consume takes one topic, not also {}", word));
+        return ParseError(fmt::format("\\consume takes one topic, not also {}", word));
       }
       options.topic = word;
       continue;
     }
     if (word != "--group" && word != "--partition" && word != "--from" && word != "--limit" &&
         word != "--timeout") {
-      return Invalid(fmt::format("Unknown option for \\consume: {}", word));
+      return ParseError(fmt::format("Unknown option for \\consume: {}", word));
     }
-    const std::string_view value = take();
-    if (value.empty()) return Invalid(fmt::format("{} requires a value", word));
+    const std::string_view value = TakeWord(&arguments);
+    if (value.empty()) return ParseError(fmt::format("{} requires a value", word));
     if (word == "--group") {
       options.group = value;
     } else if (word == "--partition") {
@@ -308,7 +298,7 @@ Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
       options.timeout = seconds(wait);
     }
   }
-  if (options.topic.empty()) return Invalid("\\consume requires a topic");
+  if (options.topic.empty()) return ParseError("\\consume requires a topic");
   return options;
 }
 
@@ -318,7 +308,7 @@ Status RunConsume(Context* context, const ConsumeOptions& options) {
   }
   const Result<client::TopicStart> start = client::TopicStart::Parse(options.from);
   if (!start.ok()) {
-    return Invalid(
+    return ParseError(
         fmt::format("Invalid --from value: {}. Use earliest, latest or an offset", options.from));
   }
   if (context->session == nullptr) KDB_RETURN_IF_ERROR(Authenticate(context));

@@ -118,9 +118,7 @@ Status Stats(Context* context, std::string_view) {
 
 Status Health(Context* context, std::string_view) { return ShowHealth(context); }
 
-Status Tables(Context* context, std::string_view rest) {
-  return ListTables(context, WithoutSemicolon(rest));
-}
+Status Tables(Context* context, std::string_view rest) { return ListTables(context, rest); }
 
 Status Namespaces(Context* context, std::string_view) { return RunSql(context, "SHOW NAMESPACES"); }
 
@@ -137,8 +135,7 @@ Status Policies(Context* context, std::string_view) {
 }
 
 // on, off, or the opposite of `now`.
-Result<bool> Switched(std::string_view command, std::string_view rest, bool now) {
-  const std::string_view word = WithoutSemicolon(rest);
+Result<bool> Switched(std::string_view command, std::string_view word, bool now) {
   if (word.empty()) return !now;
   if (word == "on" || word == "off") return word == "on";
   return ParseError(fmt::format("{} takes on, off or nothing", command));
@@ -152,7 +149,7 @@ Status Timing(Context* context, std::string_view rest) {
 }
 
 Status WriteAnswersTo(Context* context, std::string_view rest) {
-  return context->output.WriteTo(ExpandHome(std::string(WithoutQuotes(WithoutSemicolon(rest)))));
+  return context->output.WriteTo(ExpandHome(std::string(WithoutQuotes(rest))));
 }
 
 Status Edit(Context*, std::string_view) {
@@ -168,7 +165,7 @@ Status Expanded(Context* context, std::string_view rest) {
 }
 
 Status Include(Context* context, std::string_view rest) {
-  const std::string path = ExpandHome(std::string(WithoutQuotes(WithoutSemicolon(rest))));
+  const std::string path = ExpandHome(std::string(WithoutQuotes(rest)));
   Result<console::ScriptReader> script = ParseError("\\i requires a file");
   if (!path.empty()) script = console::ScriptReader::Open(path);
   const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
@@ -176,8 +173,7 @@ Status Include(Context* context, std::string_view rest) {
   return status;
 }
 
-Status Describe(Context* context, std::string_view rest, Detail detail) {
-  const std::string_view name = WithoutSemicolon(rest);
+Status Describe(Context* context, std::string_view name, Detail detail) {
   if (name.empty()) return ListTables(context, "");
   // It becomes part of a statement.
   if (name.find_first_of(" \t\r\n;") != std::string_view::npos) {
@@ -204,8 +200,7 @@ Status As(Context* context, std::string_view rest) {
   return RunSql(context, fmt::format("EXECUTE AS USER {} ({}\n)", client::QuoteLiteral(user), sql));
 }
 
-Status Format(Context* context, std::string_view rest) {
-  const std::string_view name = WithoutSemicolon(rest);
+Status Format(Context* context, std::string_view name) {
   if (name.empty()) return ParseError("\\format requires: table, json, jsonl, or csv");
   const std::optional<console::OutputFormat> format = console::OutputFormatByName(name);
   if (!format) {
@@ -237,7 +232,7 @@ Status Flush(Context* context, std::string_view) {
 // Runs `statement` with the directory that follows `command`.
 Status RunOnDirectory(Context* context, std::string_view command, std::string_view statement,
                       std::string_view rest) {
-  const std::string_view directory = WithoutQuotes(WithoutSemicolon(rest));
+  const std::string_view directory = WithoutQuotes(rest);
   if (directory.empty())
     return ParseError(fmt::format("{} requires a directory on the server's machine", command));
   return RunAndAwaitJobs(context, fmt::format("{} {}", statement, client::QuoteLiteral(directory)));
@@ -272,12 +267,13 @@ Status ShowCredentials(Context* context, std::string_view) {
 }
 
 Status UpdateCredentials(Context* context, std::string_view rest) {
-  const std::string_view user = TakeWord(&rest);
-  const std::string_view password = TakeWord(&rest);
-  if (user.empty() || password.empty()) {
-    return ParseError("\\update-credentials requires a user and a password");
+  const std::vector<std::string_view> words = SplitWords(rest);
+  if (words.size() != 2) {
+    return ParseError(
+        "\\update-credentials requires a user and a password; kalam --update-credentials takes a "
+        "password with blanks");
   }
-  return UpdateStoredCredentials(context, user, password);
+  return UpdateStoredCredentials(context, words[0], words[1]);
 }
 
 Status DeleteCredentials(Context* context, std::string_view) {
@@ -287,8 +283,8 @@ Status DeleteCredentials(Context* context, std::string_view) {
 // What may follow a command.
 enum class Takes : uint8_t {
   kNothing,
-  kLine,
-  kOptions,  // a line in which --word is an argument
+  kLine,  // the command gets it without comments and without the semicolons at its end
+  kOptions,  // a line in which --word is an argument; its semicolons stay, as a password may end in one
   kSql,
   kAnything,  // and ignores it
 };
@@ -474,6 +470,11 @@ std::string_view MetaCommandIn(std::string_view text) {
   return {};
 }
 
+bool HasArguments(std::string_view command) {
+  TakeWord(&command);
+  return !WithoutSemicolon(WithoutComments(command, /*has_options=*/false)).empty();
+}
+
 bool EndsWithQuit(std::string_view text) {
   const size_t line_end = text.rfind('\n');
   if (line_end == std::string_view::npos) return false;
@@ -504,7 +505,8 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
     if (!WithoutSemicolon(rest).empty() && Trim(line).find('\n') != std::string_view::npos)
       return ParseError(fmt::format("\\{} takes one line", name));
     rest = arguments = WithoutComments(rest, command->takes == kOptions);
-    if (command->takes == kNothing && !WithoutSemicolon(rest).empty())
+    if (command->takes != kOptions) rest = WithoutSemicolon(rest);
+    if (command->takes == kNothing && !rest.empty())
       return ParseError(fmt::format("\\{} takes no argument", name));
   }
   KDB_RETURN_IF_ERROR(command->run(context, rest));

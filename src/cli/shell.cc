@@ -185,16 +185,18 @@ class TypedShell {
     }
     const std::string_view command =
         whole_command.substr(0, whole_command.find_first_of(" \t\r\n;"));
-    if (command == "\\h" && Trim(whole_command).size() > command.size() + 1) {
+    // With arguments, \history and \e go the way of all commands, which refuses them.
+    const bool alone = !HasArguments(whole_command);
+    if (command == "\\h" && !alone) {
       PrintLine("\\h opens the history. \\help lists the commands, and docs/sql.md describes SQL.");
       return true;
     }
-    if (command == "\\history" || command == "\\h") {
+    if (alone && (command == "\\history" || command == "\\h")) {
       if (history_.entries().empty()) PrintLine("The history is empty");
       editor_.OpenMenu();
       return true;
     }
-    if (command == "\\e" || command == "\\edit") {
+    if (alone && (command == "\\e" || command == "\\edit")) {
       EditLast();
       return true;
     }

@@ -230,6 +230,11 @@ class TestKalamCredentials(ServedCase):
         self.assertIn("Error: Configuration error: Login failed: invalid credentials", self.fails("-c", "\\update-credentials root wrong"))
         self.assertIn("Parse error: \\update-credentials requires", self.fails("-c", "\\update-credentials root"))
 
+    def test_a_password_is_not_cut_at_a_blank(self):
+        text = self.fails("-c", "\\update-credentials root %s horse" % PASSWORD)
+        self.assertIn("Parse error: ", text)
+        self.assertNotIn("horse", text)
+
     def test_options_show_store_and_forget(self):
         out = self.ok("--update-credentials", "--instance", "prod")
         self.assertIn("Successfully logged in and saved credentials for instance 'prod'\nToken expires: ", out)

@@ -21,6 +21,12 @@ class TestShellAccidents(ShellCase):
         self.assertEqual(t.exit_status(), 0)
         self.assertEqual(self.root.rows("SELECT id FROM app.members"), [[7]])
 
+    def test_the_editor_and_the_history_ignore_no_argument(self):
+        t = self.shell(env={"EDITOR": "true"})
+        for command in ("\\e", "\\history"):
+            t.send(command + " notes.sql" + ENTER)
+            t.wait_for(command + " takes no argument").wait_line("❯")
+
     def test_no_format_lets_data_drive_the_terminal(self):
         sql = "SELECT chr(27) || ']2;title' || chr(7) || chr(155) || 'end' AS v"
         for arguments in (["--format", name, "-c", sql] for name in ("csv", "json", "jsonl")):
