@@ -3,7 +3,6 @@
 
 #include <boost/json/array.hpp>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -90,20 +89,5 @@ class Session {
   std::function<Status()> renew_;
   int login_status_ = 0;  // of HTTP; 0: no answer
 };
-
-// Whether a text has COMMIT, or ROLLBACK (not to a savepoint), as a statement.
-enum class TransactionEnd { kNone, kCommit, kRollback };
-TransactionEnd TransactionEndIn(std::string_view sql);
-// The first word outside comments, in lower case; empty if there is none.
-std::string FirstWord(std::string_view sql);
-// True for text that begins a transaction and does not end it.
-bool OpensTransaction(std::string_view sql);
-// Splits a text such as "COMMIT; BEGIN" before a later BEGIN that it leaves open, because only the
-// first statement of a request can open a transaction for further requests. None: it has no such.
-std::optional<std::pair<std::string, std::string>> SplitAtOpenBegin(std::string_view sql);
-
-// True for text whose statements are all SELECT (also behind WITH), SHOW, DESCRIBE or EXPLAIN,
-// and name no function that moves a sequence.
-bool IsReadOnlyText(std::string_view sql);
 
 }  // namespace kalamdb::client

@@ -6,7 +6,6 @@
 #include "base/bytes.h"
 #include "base/error_words.h"
 #include "client/json.h"
-#include "client/session.h"
 #include "client/statement_split.h"
 
 namespace kalamdb::mcp {
