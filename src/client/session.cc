@@ -145,15 +145,15 @@ Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array
   if (read_only) request.body += R"(,"read_only":true)";
   request.body += '}';
   request.idempotent = IsReadOnlyText(sql);
-  return PostSql(std::move(request));
+  return PostSql(&request);
 }
 
-Result<SqlReply> Session::PostSql(HttpRequest request) {
-  request.method = "POST";
-  request.path = "/v1/api/sql";
+Result<SqlReply> Session::PostSql(HttpRequest* request) {
+  request->method = "POST";
+  request->path = "/v1/api/sql";
   for (int attempt = 0;; ++attempt) {
-    request.bearer = tokens_.access_token;
-    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, request));
+    request->bearer = tokens_.access_token;
+    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, *request));
     Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
     if (!reply.ok() || reply->ok() || response.status != 401 || attempt > 0) return reply;
     const Status renewed = Renew();
@@ -170,7 +170,7 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   request.content_type = std::move(form.content_type);
   request.body = std::move(form.body);
   request.progress = std::move(progress);
-  Result<SqlReply> reply = PostSql(request);
+  Result<SqlReply> reply = PostSql(&request);
   // Other errors quote statements and values, by which anybody could name a server for the token.
   if (!reply.ok() || reply->ok() || reply->error->code != "NOT_LEADER") return reply;
   std::string leader = LeaderUrl(reply->error->message);
@@ -181,9 +181,6 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   if (!endpoint.ok() || (http_.endpoint().tls && !endpoint->tls)) return reply;
   HttpClient elsewhere(endpoint.Take(), http_.timeouts());
   elsewhere.SetInterrupt(http_.interrupt());
-  request.method = "POST";
-  request.path = "/v1/api/sql";
-  request.bearer = tokens_.access_token;
   KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&elsewhere, request));
   return ParseSqlReply(response.status, response.body);
 }

@@ -79,8 +79,8 @@ class Session {
 
  private:
   Result<HttpResponse> PostJson(std::string_view path, std::string body);
-  // Sends to /v1/api/sql with the token; renews it once.
-  Result<SqlReply> PostSql(HttpRequest request);
+  // Gives `request` the route of SQL and the token, and sends it; renews the token once.
+  Result<SqlReply> PostSql(HttpRequest* request);
   Status Renew() { return renew_ ? renew_() : Refresh(); }
   Status ReadTokens(const HttpResponse& response);
 

@@ -1,6 +1,7 @@
 """Files on the command line: scripts of any length, and uploads."""
 import os
 import pty
+import queue
 import resource
 import select
 import signal
@@ -101,6 +102,21 @@ class TestKalamUploads(ServedCase):
         self.root.sql("CREATE USER TABLE default.sent (id INT PRIMARY KEY, f FILE)")
         self.ok("-c", "INSERT INTO sent VALUES (1, FILE('%s'))" % path)
         self.assertEqual(download(self.root, "default.sent", self.root.value("SELECT f FROM default.sent"))[2], content)
+
+    def test_a_form_is_not_copied_to_be_sent(self):
+        size, resident = 64 << 20, []
+
+        def serve(connection, _):
+            read_head(connection)
+            with open("/proc/%d/status" % started.get().pid) as status:
+                resident.extend(int(line.split()[1]) << 10 for line in status if line.startswith("VmRSS"))
+            connection.close()
+        server, started = Script(serve), queue.Queue()
+        self.addCleanup(server.close)
+        p = self.start("--token", "x", "-c", "SELECT file('%s')" % self.write("large", bytes(size)), login=False, url=server.url)
+        started.put(p)
+        p.wait(60)
+        self.assertLess(resident[0], 3 * size)  # the file, the form, and the program
 
     def test_what_cannot_be_sent_is_said_before_anything_is(self):
         for sql, message in (("SELECT file('/no/such.bin')", "File error: File not found: /no/such.bin"),
