@@ -240,6 +240,12 @@ Status WithDiagnostics(const Context& context, const Status& status) {
                         "of its voters.\n\nTry: curl {}/v1/api/cluster/health",
                         status.message(), url)};
   }
+  if (client::IsLostWrite(status)) {
+    return {status.code(), fmt::format("No answer from {}: {}.{}", url, status.message(),
+                                       status.code() == ErrorCode::kTimeout
+                                           ? "\nIf it only needs longer, see --timeout."
+                                           : "")};
+  }
   const std::string_view slow = status.code() == ErrorCode::kTimeout
                                     ? "  - the statement needs longer (see --timeout)\n"
                                     : "";

@@ -13,6 +13,9 @@
 namespace kalamdb::client {
 namespace {
 
+constexpr std::string_view kLostWrite =
+    ". The statement may have taken effect; check before you repeat it";
+
 // Other answers with the status 429 may come after some statements of the request have run.
 bool IsOverRatePerSecond(const HttpResponse& response) {
   if (response.status != 429) return false;
@@ -26,6 +29,16 @@ bool IsOverRatePerSecond(const HttpResponse& response) {
 }
 
 }  // namespace
+
+Result<HttpResponse> NoteLostWrite(const HttpClient& http, const HttpRequest& request,
+                                   Result<HttpResponse> response) {
+  if (!IsNetworkError(response.code()) || !http.reached() || request.idempotent) return response;
+  return Status(response.code(), std::string(response.status().message()).append(kLostWrite));
+}
+
+bool IsLostWrite(const Status& error) {
+  return IsNetworkError(error.code()) && error.message().ends_with(kLostWrite);
+}
 
 bool SleepUntil(Deadline deadline, int stop) {
   pollfd entry{stop, POLLIN, 0};

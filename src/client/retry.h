@@ -17,6 +17,13 @@ inline bool IsTemporary(ErrorCode code) {
   return IsNetworkError(code) || code == ErrorCode::kTooMany;
 }
 
+// The result of the SQL `request` that `http` has just sent. If it is a network error after which
+// a write may have been done, its message says so.
+Result<HttpResponse> NoteLostWrite(const HttpClient& http, const HttpRequest& request,
+                                   Result<HttpResponse> response);
+// Whether `error` is such an error.
+bool IsLostWrite(const Status& error);
+
 // False when the descriptor `stop` is readable before the deadline. It may be -1.
 bool SleepUntil(Deadline deadline, int stop);
 

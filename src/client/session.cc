@@ -33,6 +33,10 @@ std::string LeaderUrl(std::string_view text) {
   return std::string(text.substr(0, text.find_first_of(" \t\r\n\"'),;")));
 }
 
+Result<HttpResponse> SendSql(HttpClient* http, const HttpRequest& request) {
+  return NoteLostWrite(*http, request, SendWithinRate(http, request));
+}
+
 // A server that is busy or has no leader has not judged the credentials.
 ErrorCode CodeOfFailedLogin(int http_status) {
   if (http_status == 429) return ErrorCode::kTooMany;
@@ -144,7 +148,7 @@ Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array
   if (!transaction.empty()) request.body += "," + Member("transaction", transaction);
   if (read_only) request.body += R"(,"read_only":true)";
   request.body += '}';
-  request.idempotent = IsReadOnlyText(sql);
+  request.idempotent = read_only || IsReadOnlyText(sql);
   return PostSql(&request);
 }
 
@@ -153,7 +157,7 @@ Result<SqlReply> Session::PostSql(HttpRequest* request) {
   request->path = "/v1/api/sql";
   for (int attempt = 0;; ++attempt) {
     request->bearer = tokens_.access_token;
-    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, *request));
+    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendSql(&http_, *request));
     Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
     if (!reply.ok() || reply->ok() || response.status != 401 || attempt > 0) return reply;
     const Status renewed = Renew();
@@ -181,7 +185,7 @@ Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> pro
   if (!endpoint.ok() || (http_.endpoint().tls && !endpoint->tls)) return reply;
   HttpClient elsewhere(endpoint.Take(), http_.timeouts());
   elsewhere.SetInterrupt(http_.interrupt());
-  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&elsewhere, request));
+  KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendSql(&elsewhere, request));
   return ParseSqlReply(response.status, response.body);
 }
 

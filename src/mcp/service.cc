@@ -18,15 +18,11 @@ Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, i
     }
   }
   http.SetInterrupt(stop);
-  Result<client::HttpResponse> response = http.Send(request);
+  Result<client::HttpResponse> response = client::NoteLostWrite(http, request, http.Send(request));
   if (client::IsNetworkError(response.code())) {
-    return Status(
-        ErrorCode::kUnavailable,
-        fmt::format("No answer from the database at {}: {}.{}", settings_.endpoint.Url(),
-                    response.status().message(),
-                    http.reached() && !request.idempotent
-                        ? " The statement may have taken effect; check before you repeat it."
-                        : ""));
+    return Status(ErrorCode::kUnavailable,
+                  fmt::format("No answer from the database at {}: {}.", settings_.endpoint.Url(),
+                              response.status().message()));
   }
   const std::lock_guard lock(mutex_);
   if (idle_.size() < kIdleConnections) idle_.push_back(std::move(http));

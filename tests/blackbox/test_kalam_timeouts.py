@@ -168,6 +168,16 @@ class TestKalamRetries(ServedCase):
         self.fails("--token", self.root.token, "-c", "CREATE NAMESPACE retried", login=False, url=server.url)
         self.assertEqual(server.connections, 1)
 
+    def test_only_a_write_that_has_reached_the_server_may_have_taken_effect(self):
+        def error(sql, url):
+            return self.fails("--token", self.root.token, "-c", sql, login=False, url=url)
+        for sql in ("CREATE NAMESPACE lost", "INSERT INTO t VALUES (file('%s'))" % self.write("x", "x")):
+            text = error(sql, self.flaky(1).url)
+            self.assertIn("may have taken effect", text)
+            self.assertNotIn("Connection failed", text)
+            self.assertNotIn("may have", error(sql, "http://127.0.0.1:1"))
+        self.assertNotIn("may have", error("SELECT 1", self.flaky(1).url))
+
     def test_without_configuration_nothing_is_tried_again(self):
         server = self.flaky(1)
         self.fails("--token", self.root.token, "-c", "SELECT 1", login=False, url=server.url)
