@@ -37,6 +37,14 @@ Result<HttpResponse> SendSql(HttpClient* http, const HttpRequest& request) {
   return NoteLostWrite(*http, request, SendWithinRate(http, request));
 }
 
+bool RefusesToken(const Result<HttpResponse>& response) {
+  return response.ok() && response->status == 401;
+}
+
+bool RefusesToken(const Result<std::unique_ptr<LiveConnection>>& live) {
+  return live.code() == ErrorCode::kUnauthorized;
+}
+
 // A server that is busy or has no leader has not judged the credentials.
 ErrorCode CodeOfFailedLogin(int http_status) {
   if (http_status == 429) return ErrorCode::kTooMany;
@@ -44,6 +52,20 @@ ErrorCode CodeOfFailedLogin(int http_status) {
 }
 
 }  // namespace
+
+template <typename Attempt>
+auto Session::WithToken(Attempt attempt, Status* not_renewed) -> decltype(attempt()) {
+  auto result = attempt();
+  if (!RefusesToken(result)) return result;
+  const Status renewed = renew_ ? renew_() : Refresh();
+  if (renewed.ok()) return attempt();
+  if (not_renewed != nullptr) {
+    *not_renewed = renewed;
+  } else if (renewed.code() != ErrorCode::kUnauthorized) {
+    return renewed;  // it may pass, and the refusal would be final
+  }
+  return result;
+}
 
 Result<HttpResponse> Session::PostJson(std::string_view path, std::string body) {
   HttpRequest request;
@@ -155,18 +177,18 @@ Result<SqlReply> Session::Execute(std::string_view sql, const boost::json::array
 Result<SqlReply> Session::PostSql(HttpRequest* request) {
   request->method = "POST";
   request->path = "/v1/api/sql";
-  for (int attempt = 0;; ++attempt) {
+  const auto send = [&] {
     request->bearer = tokens_.access_token;
-    KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendSql(&http_, *request));
-    Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
-    if (!reply.ok() || reply->ok() || response.status != 401 || attempt > 0) return reply;
-    const Status renewed = Renew();
-    if (renewed.ok()) continue;
-    // The refusal stays the answer: a network error would leave open whether the statement has run.
-    if (IsTemporary(renewed.code()) || !tokens_.refresh_token.empty())
-      reply->error->message += fmt::format(" (no new token: {})", renewed.message());
-    return reply;
-  }
+    return SendSql(&http_, *request);
+  };
+  // The refusal stays the answer: a network error would leave open whether the statement has run.
+  Status not_renewed;
+  KDB_ASSIGN_OR_RETURN(const HttpResponse response, WithToken(send, &not_renewed));
+  Result<SqlReply> reply = ParseSqlReply(response.status, response.body);
+  if (not_renewed.ok() || !reply.ok() || reply->ok()) return reply;
+  if (IsTemporary(not_renewed.code()) || !tokens_.refresh_token.empty())
+    reply->error->message += fmt::format(" (no new token: {})", not_renewed.message());
+  return reply;
 }
 
 Result<SqlReply> Session::ExecuteForm(Form form, std::function<void(size_t)> progress) {
@@ -202,27 +224,17 @@ Result<HttpResponse> Session::Post(std::string_view path, std::string body,
   request.path = path;
   request.body = std::move(body);
   request.extra_wait = wait;
-  request.bearer = tokens_.access_token;
-  Result<HttpResponse> response = SendWithinRate(&http_, request);
-  if (!response.ok() || response->status != 401) return response;
-  const Status renewed = Renew();
-  if (renewed.code() == ErrorCode::kUnauthorized) return response;
-  KDB_RETURN_IF_ERROR(renewed);  // it may pass, and 401 would be final
-  request.bearer = tokens_.access_token;
-  return SendWithinRate(&http_, request);
+  return WithToken([&] {
+    request.bearer = tokens_.access_token;
+    return SendWithinRate(&http_, request);
+  });
 }
 
 Result<std::unique_ptr<LiveConnection>> Session::OpenLive() {
-  const auto open = [this] {
+  return WithToken([this] {
     return LiveConnection::Open(http_.endpoint(), tokens_.access_token, http_.timeouts(),
                                 !http_.endpoint().IsLoopback());
-  };
-  Result<std::unique_ptr<LiveConnection>> live = open();
-  if (live.code() != ErrorCode::kUnauthorized) return live;
-  const Status renewed = Renew();
-  if (renewed.code() == ErrorCode::kUnauthorized) return live;
-  KDB_RETURN_IF_ERROR(renewed);
-  return open();
+  });
 }
 
 Result<HttpResponse> Session::Get(std::string_view path) {

@@ -81,7 +81,11 @@ class Session {
   Result<HttpResponse> PostJson(std::string_view path, std::string body);
   // Gives `request` the route of SQL and the token, and sends it; renews the token once.
   Result<SqlReply> PostSql(HttpRequest* request);
-  Status Renew() { return renew_ ? renew_() : Refresh(); }
+  // Calls `attempt`, and once more with a new token if the server refuses the present one. When no
+  // new token can be had, the refusal is returned and `not_renewed` says why. Without `not_renewed`,
+  // a reason that may pass is returned instead.
+  template <typename Attempt>
+  auto WithToken(Attempt attempt, Status* not_renewed = nullptr) -> decltype(attempt());
   Status ReadTokens(const HttpResponse& response);
 
   HttpClient http_;
