@@ -34,6 +34,8 @@ Result<std::optional<LiveStep>> LiveQuery::Next(Deadline deadline) {
       status = Connect();
     } else if (attempt_->steps.empty() || attempt_->phase == Phase::kUnsure) {
       const bool live = attempt_->phase == Phase::kLive;
+      // A read times out only in silence, and a busy query is never silent.
+      if (live && Clock::now() >= deadline) return std::optional<LiveStep>();
       status = Receive(deadline);
       if (live && status.code() == ErrorCode::kTimeout) return std::optional<LiveStep>();
       if (status.code() == ErrorCode::kInvalidOperation) return status;

@@ -61,10 +61,14 @@ def upgrade(connection):
                         "Sec-WebSocket-Accept: %s\r\n\r\n" % accept).encode())
 
 
-def send_text(connection, message):
+def text_frame(message):
     data = json.dumps(message).encode()
     size = bytes([len(data)]) if len(data) < 126 else b"\x7e" + len(data).to_bytes(2, "big")
-    connection.sendall(b"\x81" + size + data)
+    return b"\x81" + size + data
+
+
+def send_text(connection, message):
+    connection.sendall(text_frame(message))
 
 
 def forward(connection, port):

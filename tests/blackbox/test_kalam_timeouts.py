@@ -1,10 +1,11 @@
 """Servers that keep silent: every wait of the command line has its own end."""
 import json
 import socket
+import subprocess
 import time
 
 from kalamcli import KalamCase, ServedCase
-from scripted import Script, Silent, forward, read_head, send_text, upgrade
+from scripted import Script, Silent, forward, read_head, send_text, text_frame, upgrade
 
 MEASURES = True
 WAITS = True
@@ -95,7 +96,7 @@ class TestKalamTimeouts(KalamCase):
         text = self.timed(self.script(serve), "--auth-timeout", "0.5", "--subscribe", "SELECT * FROM a.b", at_least=0.5, at_most=5)
         self.assertIn("did not accept the token in time", text)
 
-    def live(self, *messages, later=None):
+    def live(self, *messages, later=None, flood=None):
         def serve(connection, n):
             upgrade(connection)
             send_text(connection, {"type": "auth_success", "user": "x", "role": "user"})
@@ -108,9 +109,20 @@ class TestKalamTimeouts(KalamCase):
             sub_id = json.loads(text)["subscription"]["id"]
             for message in later if later and n > 1 else messages:
                 send_text(connection, {**message, "subscription_id": sub_id})
+            while flood:
+                connection.sendall(text_frame({**flood, "subscription_id": sub_id}) * 10000)
             while connection.recv(65536):
                 pass
         return self.script(serve)
+
+    def test_a_subscription_timeout_ends_a_query_that_is_never_silent(self):
+        control = {"batch_num": 0, "has_more": False, "status": "ready"}
+        server = self.live({"type": "subscription_ack", "total_rows": 0, "schema": [], "batch_control": control},
+                           {"type": "initial_data_batch", "rows": [], "batch_control": control},
+                           flood={"type": "change", "change_type": "insert", "rows": [{"id": 1}]})
+        command = self.command(*self.TOKEN, "--subscription-timeout", "0.3", "--subscribe", "SELECT * FROM a.b", login=False, url=server.url)
+        done = subprocess.run(command, env=self.environment(), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True, timeout=10)
+        self.assertIn("Subscription timeout reached", done.stderr)
 
     def test_initial_data_timeout_ends_a_snapshot_that_stops(self):
         text = self.timed(self.live(), "--initial-data-timeout", "0.5", "--subscribe", "SELECT * FROM a.b",
