@@ -22,9 +22,6 @@
 namespace kalamdb::cli {
 namespace {
 
-// Stands for the id of a transaction whose BEGIN has failed. What follows was meant to be part of it.
-constexpr std::string_view kNotBegun = "not begun";
-
 constexpr const char* kUnknownEnd =
     "a transaction was open, and it is unknown whether the server has committed it";
 
@@ -90,46 +87,9 @@ void AddExcerpt(std::string_view sent, Result<client::SqlReply>* reply) {
   }
 }
 
-// Keeps the id of a transaction until it has surely ended. The server refuses a statement with the
-// id of a transaction that it has given up; without an id the statement would be committed on its
-// own.
-void NoteTransaction(Context* context, std::string_view sql,
-                     const Result<client::SqlReply>& reply) {
-  std::string& open = context->transaction;
-  if (!reply.ok()) return;
-  if (reply->ok()) context->transaction_failed = false;
-  if (reply->ok() || !reply->transaction.empty()) {
-    open = reply->transaction;
-    return;
-  }
-  const bool looked_at = reply->http_status != 401 && reply->http_status != 429;
-  const client::TransactionEnd end = client::TransactionEndIn(sql);
-  const bool known = end == client::TransactionEnd::kCommit && reply->http_status == 400;
-  if (looked_at && (known || end == client::TransactionEnd::kRollback)) open.clear();
-}
-
-// Whether statements have failed, and the transaction may not know it: they were too long for the
-// server, or did not reach it.
-bool LeavesGapInTransaction(std::string_view sql, const Result<client::SqlReply>& reply) {
-  if (reply.ok() && (reply->ok() || !reply->transaction.empty())) return false;
-  if (client::TransactionEndIn(sql) != client::TransactionEnd::kCommit) return true;
-  // A COMMIT alone may be tried again, and one with an unknown outcome may be done.
-  const bool refused = reply.ok() ? reply->http_status < 500
-                                  : reply.code() == ErrorCode::kExecution ||
-                                        reply.code() == ErrorCode::kInvalidInput;
-  return refused && client::SplitStatements(sql).size() > 1;
-}
-
-// Fails the transaction that `sql` was meant to be part of, or to begin.
-void NoteNotRun(Context* context, std::string_view sql) {
-  if (context->transaction.empty() && client::OpensTransaction(sql))
-    context->transaction = kNotBegun;
-  context->FailTransaction();
-}
-
 Result<client::SqlReply> Send(Context* context, std::string_view sql, bool read_only = false) {
-  if (context->transaction.empty()) context->transaction_failed = false;
-  if (context->transaction_failed && client::FirstWord(sql) != "rollback") {
+  Transaction& transaction = context->transaction;
+  if (transaction.failed() && client::FirstWord(sql) != "rollback") {
     if (client::TransactionEndIn(sql) == client::TransactionEnd::kNone) {
       return ExecutionError(
           "a statement of the transaction has failed: ROLLBACK it, or go back to a savepoint");
@@ -138,15 +98,15 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql, bool read_
     if (!undone.ok()) return Status(ErrorCode::kOutcomeUnknown, kUnknownEnd);
     return ExecutionError("a statement of the transaction has failed, so nothing was committed");
   }
-  if (context->transaction == kNotBegun &&
+  if (transaction.only_in_shell() &&
       client::TransactionEndIn(sql) == client::TransactionEnd::kRollback) {
-    context->transaction.clear();
+    transaction.End();
     return Send(context, fmt::format("BEGIN; {}", sql), read_only);
   }
   if (!read_only && AsciiLower(sql).find("file(") != std::string_view::npos) {
     const Result<client::FileCalls> files = client::TakeFileCalls(sql);
-    if (!files.ok() || (!files->calls.empty() && !context->transaction.empty())) {
-      context->FailTransaction();
+    if (!files.ok() || (!files->calls.empty() && transaction.open())) {
+      transaction.Fail();
       KDB_RETURN_IF_ERROR(files.status());
       return InvalidOperation("A statement that uploads a file cannot be part of a transaction");
     }
@@ -158,12 +118,11 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql, bool read_
     }
   }
   const Spinner spinner(context->spins, context->options.loading_threshold, "Executing query...");
-  const bool opens = context->transaction.empty() && client::OpensTransaction(sql);
-  const std::string transaction = opens ? "begin" : context->transaction;
+  const std::string id = transaction.IdFor(sql);
   for (int64_t attempt = 0;; ++attempt) {
     Result<client::SqlReply> reply =
-        context->session->Execute(sql, {}, context->namespace_id, transaction, read_only);
-    NoteTransaction(context, sql, reply);
+        context->session->Execute(sql, {}, context->namespace_id, id, read_only);
+    if (reply.ok()) transaction.NoteReply(sql, *reply);
     AddExcerpt(sql, &reply);
     if (!client::IsNetworkError(reply.code())) return reply;
     if (attempt >= context->config.max_retries || !client::IsReadOnlyText(sql)) {
@@ -198,7 +157,7 @@ Result<client::SqlReply> Execute(Context* context, std::string_view sql, bool re
 
 Result<client::SqlReply> ExecuteGiven(Context* context, std::string_view sql) {
   Result<client::SqlReply> reply = Execute(context, sql);
-  if (LeavesGapInTransaction(sql, reply)) NoteNotRun(context, sql);
+  context->transaction.NoteOutcome(sql, reply);
   return reply;
 }
 
@@ -206,7 +165,7 @@ Status RunSql(Context* context, std::string_view sql) {
   if (const auto parts = client::SplitAtOpenBegin(sql)) {
     const Status before = RunSql(context, parts->first);
     if (before.ok()) return RunSql(context, parts->second);
-    NoteNotRun(context, parts->second);
+    context->transaction.NoteNotRun(parts->second);
     return before;
   }
   Result<client::SqlReply> reply = ExecuteGiven(context, sql);
@@ -216,7 +175,7 @@ Status RunSql(Context* context, std::string_view sql) {
 }
 
 Status EndTransaction(Context* context) {
-  if (context->transaction.empty() || context->transaction == kNotBegun) return Status::Ok();
+  if (!context->transaction.open() || context->transaction.only_in_shell()) return Status::Ok();
   const Result<client::SqlReply> reply = Execute(context, "ROLLBACK");
   const bool undone = reply.ok() && reply->ok();
   return {ErrorCode::kExecution,

@@ -9,6 +9,7 @@
 #include "cli/options.h"
 #include "cli/output.h"
 #include "cli/shell_config.h"
+#include "cli/transaction.h"
 #include "client/session.h"
 
 namespace kalamdb::cli {
@@ -32,18 +33,12 @@ struct Context {
   Statistics statistics;
   // Where tables without a namespace are looked for; empty: the server's default.
   std::string namespace_id;
-  // What BEGIN has opened: statements belong to it until COMMIT or ROLLBACK.
-  std::string transaction;
-  // A statement of it has failed in the shell, so the server does not know. Like the server, the
-  // shell then accepts only ROLLBACK.
-  bool transaction_failed = false;
+  Transaction transaction;
   // Somebody at a terminal waits for answers.
   bool spins = false;
   // The shell reads a pipe or writes one: nothing but answers is printed.
   bool piped = false;
 
-  // Call it when a statement fails without the server. Does nothing outside a transaction.
-  void FailTransaction() { transaction_failed = !transaction.empty(); }
   void Verbose(std::string_view line) const;
 };
 

@@ -334,7 +334,7 @@ class Batch {
   Status Send() {
     while (!rows_.empty()) {
       const size_t count = std::min(rows_.size(), most_rows_);
-      const bool may_repeat = count > 1 && context_->transaction.empty();
+      const bool may_repeat = count > 1 && !context_->transaction.open();
       const Result<client::SqlReply> reply = Execute(context_, InsertOf(count));
       const Status status = reply.ok() ? reply->ToStatus() : reply.status();
       const auto says = [&status](std::string_view words) {
@@ -396,7 +396,7 @@ Status SendAll(const Context& context, RowSource* source, uint64_t bytes, Batch*
 
 // What of an interrupted copy stays.
 std::string WhatStays(const Context& context, const Status& status, const Batch& batch) {
-  if (!context.transaction.empty()) return "Nothing stays: the transaction has failed";
+  if (context.transaction.open()) return "Nothing stays: the transaction has failed";
   const bool refused = status.code() == ErrorCode::kExecution ||
                        status.code() == ErrorCode::kUnauthorized ||
                        status.code() == ErrorCode::kInvalidInput;
@@ -496,7 +496,7 @@ Status CopyRows(Context* context, std::string_view arguments) {
   if (!request.ok() && SaysTo(arguments)) return request.status();
   Status status = request.ok() ? CopyIntoTable(context, *request) : request.status();
   // Else COMMIT would keep the first rows, and the DELETE that has made room for all of them.
-  if (!status.ok()) context->FailTransaction();
+  if (!status.ok()) context->transaction.Fail();
   return status;
 }
 

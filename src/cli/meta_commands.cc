@@ -169,7 +169,7 @@ Status Include(Context* context, std::string_view rest) {
   Result<console::ScriptReader> script = ParseError("\\i requires a file");
   if (!path.empty()) script = console::ScriptReader::Open(path);
   const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
-  if (!status.ok()) context->FailTransaction();
+  if (!status.ok()) context->transaction.Fail();
   return status;
 }
 
@@ -194,7 +194,7 @@ Status As(Context* context, std::string_view rest) {
   const std::string_view user = WithoutQuotes(TakeWord(&rest));
   const std::string_view sql = WithoutSemicolon(rest);
   if (user.empty() || sql.empty()) {
-    if (context->piped) context->FailTransaction();  // as an unknown command does
+    if (context->piped) context->transaction.Fail();  // as an unknown command does
     return ParseError("\\as requires a user and a SQL statement");
   }
   return RunSql(context, fmt::format("EXECUTE AS USER {} ({}\n)", client::QuoteLiteral(user), sql));
@@ -495,7 +495,7 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   });
   if (command == nullptr) {
     // It may have been meant to write, and nobody reads the error before the COMMIT is sent.
-    if (context->piped) context->FailTransaction();
+    if (context->piped) context->transaction.Fail();
     std::fputs(fmt::format("Unknown command: \\{}. Type \\help for help.\n", name).c_str(), stderr);
     return Output::Reported();
   }

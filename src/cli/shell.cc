@@ -117,7 +117,7 @@ std::string Place(const Context& context, std::string_view name) {
   // The server has chosen some of these names.
   return console::EscapeControls(fmt::format("KalamDB[{}] {}@{}{}{}", name, context.login->name(),
                                              context.endpoint.Authority(), space,
-                                             context.transaction.empty() ? "" : " (transaction)"));
+                                             context.transaction.open() ? " (transaction)" : ""));
 }
 
 void PrintCancelled(bool pending) {
