@@ -63,7 +63,7 @@ class Consumer {
 
   Status Run() {
     Announce();
-    const int of_shell = context_->session->http().interrupt();
+    const int of_shell = context_->interrupt();
     context_->session->SetInterrupt(interrupt_.fd());
     const Status status = Loop();
     // What follows is waited for, with the request's timeout.

@@ -39,6 +39,8 @@ struct Context {
   // The shell reads a pipe or writes one: nothing but answers is printed.
   bool piped = false;
 
+  // Readable after Ctrl+C; -1 where Ctrl+C ends the program.
+  [[nodiscard]] int interrupt() const { return session->http().interrupt(); }
   void Verbose(std::string_view line) const;
 };
 

@@ -6,10 +6,6 @@
 #include <algorithm>
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
-#include <cerrno>
-#include <cstring>
-#include <ext/stdio_filebuf.h>
-#include <filesystem>
 #include <istream>
 #include <memory>
 #include <optional>
@@ -254,13 +250,12 @@ class JsonLinesSource : public RowSource {
 // An array of objects, read as a whole.
 class JsonArraySource : public RowSource {
  public:
-  static Result<std::unique_ptr<RowSource>> Open(std::istream* in, const std::string& path,
-                                                 uint64_t bytes) {
-    if (bytes > kMaxJsonFileBytes) {
+  static Result<std::unique_ptr<RowSource>> Open(console::InputFile* file) {
+    if (file->size() > kMaxJsonFileBytes) {
       return Wrong(
           "the file is too large for one JSON array; jsonl, an object a line, has no limit");
     }
-    KDB_ASSIGN_OR_RETURN(std::string text, ReadAll(in, path, kMaxJsonFileBytes));
+    KDB_ASSIGN_OR_RETURN(std::string text, file->ReadAll(kMaxJsonFileBytes));
     client::DropByteOrderMark(&text);
     KDB_ASSIGN_OR_RETURN(boost::json::value value, client::ParseJson(text));
     if (!value.is_array()) return Wrong("a JSON file holds an array of rows");
@@ -411,30 +406,24 @@ Status CopyIntoTable(Context* context, const CopyRequest& request) {
     return Wrong(
         "Standard input has the commands; give the rows in a file, or the command with -c");
   }
-  std::error_code unknown;  // a pipe has no size
-  const uintmax_t size = std::filesystem::file_size(request.path, unknown);
-  const uint64_t bytes = unknown ? 0 : size;
-  const int fd = console::OpenToRead(request.path);
-  if (fd < 0) return console::Unreadable(request.path, std::strerror(errno));
-  __gnu_cxx::stdio_filebuf<char> buffer(fd, std::ios::in);  // closes it
-  std::istream file(&buffer);
-  if (std::filesystem::is_directory(request.path, unknown))
-    return console::Unreadable(request.path, std::strerror(EISDIR));
+  KDB_ASSIGN_OR_RETURN(const auto file,
+                       console::InputFile::Open(request.path, context->interrupt()));
   std::unique_ptr<RowSource> source;
   switch (request.format) {
     case FileFormat::kCsv:
-      source = std::make_unique<CsvSource>(&file);
+      source = std::make_unique<CsvSource>(file->stream());
       break;
     case FileFormat::kJsonLines:
-      source = std::make_unique<JsonLinesSource>(&file);
+      source = std::make_unique<JsonLinesSource>(file->stream());
       break;
     case FileFormat::kJson: {
-      KDB_ASSIGN_OR_RETURN(source, JsonArraySource::Open(&file, request.path, bytes));
+      KDB_ASSIGN_OR_RETURN(source, JsonArraySource::Open(file.get()));
       break;
     }
   }
   Batch batch(context, request.subject);
-  if (const Status status = SendAll(*context, source.get(), bytes, &batch); !status.ok()) {
+  if (Status status = SendAll(*context, source.get(), file->size(), &batch); !status.ok()) {
+    if (!file->stream_error().ok()) status = file->stream_error();
     return {status.code(),
             fmt::format("{}\n{}; {} had been read up to line {}", status.message(),
                         WhatStays(*context, status, batch), request.path, source->line())};

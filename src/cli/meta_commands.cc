@@ -167,7 +167,7 @@ Status Expanded(Context* context, std::string_view rest) {
 Status Include(Context* context, std::string_view rest) {
   const std::string path = ExpandHome(std::string(WithoutQuotes(rest)));
   Result<console::ScriptReader> script = ParseError("\\i requires a file");
-  if (!path.empty()) script = console::ScriptReader::Open(path);
+  if (!path.empty()) script = console::ScriptReader::Open(path, context->interrupt());
   const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
   if (!status.ok()) context->transaction.Fail();
   return status;

@@ -12,7 +12,7 @@
 namespace kalamdb::cli {
 namespace {
 
-Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files) {
+Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files, int interrupt) {
   std::vector<client::FilePart> parts;
   uint64_t total = 0;
   for (const client::FileCall& call : files.calls) {
@@ -32,7 +32,7 @@ Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files) 
     part.placeholder = call.placeholder;
     part.file_name = std::filesystem::path(path).filename().string();
     part.mime = call.mime;
-    KDB_ASSIGN_OR_RETURN(part.content, ReadFile(path, kMaxUploadBytes));
+    KDB_ASSIGN_OR_RETURN(part.content, ReadFile(path, kMaxUploadBytes, interrupt));
     parts.push_back(std::move(part));
   }
   return parts;
@@ -41,7 +41,8 @@ Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files) 
 }  // namespace
 
 Result<client::SqlReply> ExecuteWithFiles(Context* context, const client::FileCalls& files) {
-  KDB_ASSIGN_OR_RETURN(const std::vector<client::FilePart> parts, ReadParts(files));
+  KDB_ASSIGN_OR_RETURN(const std::vector<client::FilePart> parts,
+                       ReadParts(files, context->interrupt()));
   client::Form form = client::BuildForm(files.sql, "", context->namespace_id, parts);
   ProgressLine line(!context->options.no_spinner);
   const std::vector<size_t> ends = form.file_ends;

@@ -8,12 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
-#include <fstream>
 
 #include "base/descriptors.h"
 #include "console/input_file.h"
@@ -48,22 +46,9 @@ bool FileExists(const std::string& path) {
   return std::filesystem::exists(path, error);
 }
 
-Result<std::string> ReadAll(std::istream* in, const std::string& path, size_t most_bytes) {
-  std::string text;
-  std::array<char, 64 << 10> piece;
-  while (*in) {
-    in->read(piece.data(), piece.size());
-    text.append(piece.data(), static_cast<size_t>(in->gcount()));
-    if (text.size() > most_bytes)
-      return console::Unreadable(path, fmt::format("it has more than {} bytes", most_bytes));
-  }
-  if (in->bad() || !in->eof()) return console::Unreadable(path, std::strerror(errno));
-  return text;
-}
-
-Result<std::string> ReadFile(const std::string& path, size_t most_bytes) {
-  std::ifstream in(path, std::ios::binary);
-  return ReadAll(&in, path, most_bytes);
+Result<std::string> ReadFile(const std::string& path, size_t most_bytes, int interrupt) {
+  KDB_ASSIGN_OR_RETURN(const auto file, console::InputFile::Open(path, interrupt));
+  return file->ReadAll(most_bytes);
 }
 
 std::string FileBehind(const std::string& path) {

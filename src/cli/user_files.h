@@ -1,7 +1,6 @@
 // Files of the person at the command line, under ~/.kalam.
 #pragma once
 
-#include <iosfwd>
 #include <string>
 #include <string_view>
 
@@ -19,10 +18,9 @@ std::string CredentialsPath();
 // "~/x" means x in the home directory.
 std::string ExpandHome(const std::string& path);
 bool FileExists(const std::string& path);
-// "File error: Failed to read <path>: ...". A pipe or a device may never end, so there is a bound.
-Result<std::string> ReadFile(const std::string& path, size_t most_bytes = 256 << 20);
-// The same for a file that is open.
-Result<std::string> ReadAll(std::istream* in, const std::string& path, size_t most_bytes);
+// A whole console::InputFile.
+Result<std::string> ReadFile(const std::string& path, size_t most_bytes = 256 << 20,
+                             int interrupt = -1);
 // The file to replace for `path`: links are followed. Empty for a device such as /dev/null, which
 // asks for no file.
 std::string FileBehind(const std::string& path);

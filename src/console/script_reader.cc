@@ -3,16 +3,11 @@
 #include "console/script_reader.h"
 
 #include <fmt/format.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 
 #include "base/sql_scanner.h"
 #include "client/text.h"
-#include "console/input_file.h"
 
 namespace kalamdb::console {
 namespace {
@@ -21,36 +16,10 @@ constexpr size_t kBlockBytes = 64u << 10;
 
 }  // namespace
 
-Result<ScriptReader> ScriptReader::Open(std::string path) {
-  const int fd = OpenToRead(path);
-  if (fd < 0) return Unreadable(path, std::strerror(errno));
-  ScriptReader reader(fd, std::move(path), 0);
-  struct stat about {};
-  if (fstat(fd, &about) != 0) return Unreadable(reader.path_, std::strerror(errno));
-  if (S_ISDIR(about.st_mode)) return Unreadable(reader.path_, std::strerror(EISDIR));
-  if (S_ISREG(about.st_mode)) reader.size_ = static_cast<uint64_t>(about.st_size);
-  return reader;
-}
-
-ScriptReader::~ScriptReader() {
-  if (fd_ >= 0) close(fd_);
-}
-
-ScriptReader::ScriptReader(ScriptReader&& other) noexcept : ScriptReader(-1, "", 0) {
-  *this = std::move(other);
-}
-
-ScriptReader& ScriptReader::operator=(ScriptReader&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  path_ = std::move(other.path_);
-  size_ = other.size_;
-  buffer_ = std::move(other.buffer_);
-  at_ = other.at_;
-  dropped_ = other.dropped_;
-  line_ = other.line_;
-  number_ = other.number_;
-  ended_ = other.ended_;
-  return *this;
+Result<ScriptReader> ScriptReader::Open(std::string path, int interrupt) {
+  KDB_ASSIGN_OR_RETURN(std::unique_ptr<InputFile> file,
+                       InputFile::Open(std::move(path), interrupt));
+  return ScriptReader(std::move(file));
 }
 
 Status ScriptReader::Fill() {
@@ -61,13 +30,10 @@ Status ScriptReader::Fill() {
   // A long statement is read in ever larger pieces, so that scanning it again stays cheap.
   const size_t wanted = std::max(kBlockBytes, before);
   buffer_.resize(before + wanted);
-  ssize_t n = 0;
-  do {
-    n = read(fd_, buffer_.data() + before, wanted);
-  } while (n < 0 && errno == EINTR);
-  buffer_.resize(before + static_cast<size_t>(std::max<ssize_t>(n, 0)));
-  if (n < 0) return Unreadable(path_, std::strerror(errno));
-  ended_ = n == 0;
+  const Result<size_t> n = file_->Read(buffer_.data() + before, wanted);
+  buffer_.resize(before + (n.ok() ? *n : 0));
+  KDB_RETURN_IF_ERROR(n.status());
+  ended_ = *n == 0;
   if (dropped_ == 0 && before == 0 && buffer_.starts_with(client::kByteOrderMark)) {
     at_ = client::kByteOrderMark.size();
   }
@@ -107,7 +73,7 @@ Result<std::optional<ScriptStatement>> ScriptReader::Next() {
       if (buffer_.size() - at_ > kMaxStatementBytes) {
         return Status(ErrorCode::kInvalidInput,
                       fmt::format("File error: {}: statement {} at line {} is longer than {} bytes",
-                                  path_, number_ + 1, line_, kMaxStatementBytes));
+                                  file_->path(), number_ + 1, line_, kMaxStatementBytes));
       }
       KDB_RETURN_IF_ERROR(Fill());
       continue;

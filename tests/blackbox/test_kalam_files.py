@@ -37,6 +37,14 @@ class TestKalamScripts(ServedCase):
         r = self.kalam("--csv", "-f", "/dev/stdin", text="SELECT 1 AS a;\nSELECT 2 AS a")
         self.assertEqual((r.returncode, r.stdout), (0, "a\n1\na\n2\n"), r.stderr)
 
+    def test_a_named_pipe_is_read_when_its_writer_comes(self):
+        path = os.path.join(self.home, "pipe")
+        os.mkfifo(path)
+        p = self.start("--csv", "-f", path)
+        with open(path, "w") as pipe:
+            pipe.write("SELECT 1 AS a")
+        self.assertEqual(p.communicate(timeout=60)[0], "a\n1\n")
+
     def test_standard_input_is_read_from_where_it_stands(self):
         self.ok("-c", "CREATE TABLE default.resumed (id INT PRIMARY KEY)")
         for args, skipped, rest in ((("-f", "/dev/stdin"), "INSERT INTO default.resumed VALUES (1);", "INSERT INTO default.resumed VALUES (2)"),

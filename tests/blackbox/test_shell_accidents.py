@@ -3,7 +3,7 @@ import os
 import signal
 
 from kalamdb import PASSWORD, Server
-from terminal import ENTER, Terminal
+from terminal import CTRL_C, ENTER, Terminal
 from test_shell import KALAM, ShellCase
 
 
@@ -26,6 +26,16 @@ class TestShellAccidents(ShellCase):
         for command in ("\\e", "\\history"):
             t.send(command + " notes.sql" + ENTER)
             t.wait_for(command + " takes no argument").wait_line("❯")
+
+    def test_ctrl_c_ends_the_wait_for_a_file(self):
+        t = self.shell()
+        for n, command in enumerate(("\\i %s", "\\copy app.members FROM %s csv", "\\copy app.members FROM %s json", "\\copy app.members FROM %s jsonl", "SELECT file('%s');")):
+            path = os.path.join(self.home, "pipe%d" % n)
+            os.mkfifo(path)
+            t.send(command % path + ENTER)
+            with open(path, "w"):  # returns when the shell has opened it
+                t.send(CTRL_C)
+                t.wait_for("pipe%d: cancelled" % n, timeout=10).wait_line("❯")
 
     def test_no_format_lets_data_drive_the_terminal(self):
         sql = "SELECT chr(27) || ']2;title' || chr(7) || chr(155) || 'end' AS v"
