@@ -18,6 +18,7 @@
 #include "cli/doctor_report.h"
 #include "client/json.h"
 #include "client/socket.h"
+#include "client/text.h"
 #include "config/certificate.h"
 #include "config/config.h"
 
@@ -364,7 +365,7 @@ void LookAtStorages(Server* server, Report* report) {
   for (size_t i = 0; storages && storages->rows() != nullptr && i < storages->rows()->size(); ++i) {
     constexpr size_t kStatus = 1, kError = 9;
     const std::string id = storages->Text(i, 0);
-    const auto check = server->Ask("STORAGE CHECK " + id);
+    const auto check = server->Ask("STORAGE CHECK " + client::QuoteLiteral(id));
     if (!check) {
       report->Note(
           fmt::format("The storage '{}' was not checked: {}", id, server->failure().message()));

@@ -59,9 +59,9 @@ class Doctor(KalamCase):
     def test_a_storage_that_is_not_mounted_or_belongs_to_another_server(self):
         with Server(extra=GENEROUS) as server:
             root, directory = server.login(), server.directory + "/archive"
-            root.sql("CREATE STORAGE archive TYPE filesystem PATH '%s'" % directory)
+            root.sql("CREATE STORAGE 'old--rows' TYPE filesystem PATH '%s'" % directory)  # without quotes, a comment begins in its id
             self.assertEqual(os.stat(directory).st_mode & 0o007, 0)
-            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', STORAGE_ID = 'archive'); INSERT INTO default.t VALUES (1)")
+            root.sql("CREATE TABLE default.t (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', STORAGE_ID = 'old--rows'); INSERT INTO default.t VALUES (1)")
             flush(root, "default.t")
             self.assertEqual(self.examine(server)[0], 0)
             mark, = (entry.path for entry in os.scandir(directory) if entry.is_file())
