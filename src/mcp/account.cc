@@ -13,6 +13,8 @@ namespace {
 
 // The end of a long answer holds its status and its error.
 constexpr size_t kEndBytes = 64 << 10;
+// Of an answer whose status is not 200. The database's own are far shorter; a proxy's may be anything.
+constexpr size_t kMaxRefusalBytes = 16 << 20;
 
 // Reads the last bytes of an answer as a reply without results.
 Result<client::SqlReply> ParseEnd(std::string_view end) {
@@ -152,9 +154,14 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
                              !statement.writes, statement.atomic);
   Answer answer;
   client::HttpResponse response;
+  bool overlong = false;
   request.take_piece = [&](client::HttpResponse* partial) {
     std::string& body = partial->body;
-    if (!answer.cut && partial->status == 200 && body.size() > statement.most_bytes) {
+    if (partial->status != 200) {
+      overlong = body.size() > kMaxRefusalBytes;
+      return !overlong;
+    }
+    if (!answer.cut && body.size() > statement.most_bytes) {
       answer.cut = true;
       response.body = CloseAfterLastRow(body);
     }
@@ -163,6 +170,10 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
     return !answer.cut || statement.writes;
   };
   Result<client::HttpResponse> whole = service_.Send(request, stop);
+  if (overlong) {
+    return ExecutionError(
+        "The answer is an error that is too long to read. A write may have taken effect.");
+  }
   if (!answer.cut) {
     KDB_ASSIGN_OR_RETURN(response, std::move(whole));
   } else if (statement.writes) {

@@ -12,6 +12,7 @@ from clusters import Cluster, until
 from kalamcli import KalamCase
 from kalamdb import Address, Server, faketime_library, free_port, settable_clock
 from models import Models
+from scripted import Script, read_head
 
 NOTES = "SELECT id, body FROM app.notes"
 NOTES_URI = "kalam://table/app.notes"
@@ -38,6 +39,16 @@ class TestMcpTools(McpCase):
         root.tool("execute", sql="DELETE FROM app.notes WHERE id = $1", params=[2])
         self.assertIn("read-only", root.refused("query", sql="DELETE FROM app.notes WHERE id = $1", params=[1]))
         self.assertEqual(self.root.rows("SELECT id, nextval('app.numbers') FROM app.notes"), [[1, "1"]])
+
+    def test_an_error_of_any_length_is_not_held_in_memory(self):
+        def serve(connection, _):
+            read_head(connection)
+            connection.sendall(b"HTTP/1.1 502 Bad Gateway\r\n\r\n" + b"x" * (64 << 20))
+            connection.close()
+        proxy = Script(serve)
+        self.addCleanup(proxy.close)
+        pipe = self.pipe(command=self.command("mcp", "--token", self.ann.token, login=False, url=proxy.url))
+        self.assertIn("too long to read", pipe.refused("query", sql="SELECT 1"))
 
     def test_a_read_only_program_has_no_tool_that_writes(self):
         pipe = self.pipe("--read-only")
