@@ -89,4 +89,11 @@ await check('the outcome of a statement outlives a look at another view', async 
   await page.getByRole('link', {name: 'SQL', exact: true}).click();
   await page.getByText('HTTP 503').waitFor();
 });
+await check('a view that cannot be loaded says so', async tab => {
+  const page = await tab('tables');
+  await logIn(page, 'root');
+  await page.route('**/ui/**/*.js', route => route.abort());
+  await page.getByRole('link', {name: 'SQL', exact: true}).click();
+  await page.getByRole('alert').getByText('Reload the page').waitFor();
+});
 await finish();
