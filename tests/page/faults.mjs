@@ -96,4 +96,12 @@ await check('a view that cannot be loaded says so', async tab => {
   await page.getByRole('link', {name: 'SQL', exact: true}).click();
   await page.getByRole('alert').getByText('Reload the page').waitFor();
 });
+await check('a query that ends in a comment can be followed', async tab => {
+  await root.sql("CREATE TABLE noted (id TEXT PRIMARY KEY); INSERT INTO noted VALUES ('a -- b')");
+  const page = await tab('sql');
+  await logIn(page, 'root');
+  await page.locator('.cm-content').fill("SELECT * FROM default.noted WHERE id = 'a -- b'; -- note");
+  await button(page, 'Follow').click();
+  await page.getByRole('row', {name: /a -- b/}).waitFor();
+});
 await finish();

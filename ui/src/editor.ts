@@ -44,6 +44,17 @@ async function support() {
   ]);
 }
 
+/** A statement without its comments and the semicolons at its end, so that a clause can follow it. */
+export function bare(text: string): string {
+  let kept = '', at = 0;
+  PostgreSQL.language.parser.parse(text).iterate({enter({name, from, to}) {
+    if (!name.endsWith('Comment')) return;
+    kept += `${text.slice(at, from)} `;
+    at = to;
+  }});
+  return (kept + text.slice(at)).replace(/[\s;]+$/, '');
+}
+
 export function createEditor(place: HTMLElement, text: string, run: () => void): Editor {
   // The styles of an editor in a shadow tree need no exception from the page's Content-Security-Policy.
   const root = place.shadowRoot ?? place.attachShadow({mode: 'open'});

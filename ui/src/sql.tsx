@@ -1,6 +1,6 @@
 // SQL: write it, run it, look at its plan, follow it.
 import {useEffect, useRef, useState} from 'preact/hooks';
-import {createEditor, type Editor} from './editor';
+import {bare, createEditor, type Editor} from './editor';
 import {Grid, Problem, useOffline} from './parts';
 import {db, isAdmin, messageOf, visible, type Column, type Row, type Rows} from './server';
 
@@ -75,12 +75,12 @@ export function Sql() {
     showRun(unseen.outcome);
   };
   const follow = async () => {
-    const text = editor.current!.chosen().replace(/[\s;]+$/, '');
+    const text = editor.current!.chosen(), query = bare(text);
     clear();
     const ended = {is: false};
     stop.current = () => { ended.is = true; };
     try {
-      setColumns(visible((await db.sql(/\b(limit\s+\d+|fetch\s+(first|next)\b)[^)]*$/i.test(text) ? text : `${text}\nLIMIT 0`, undefined, {namespace: namespace.current, read_only: true})).columns));
+      setColumns(visible((await db.sql(/\b(limit\s+\d+|fetch\s+(first|next)\b)[^)]*$/i.test(query) ? query : `${query}\nLIMIT 0`, undefined, {namespace: namespace.current, read_only: true})).columns));
     } catch (error) {
       return setProblem(messageOf(error));
     }
