@@ -333,8 +333,13 @@ class Connection {
       return error.status >= 400 && error.status < 429 ? this.#fail(error) : this.#later(false);
     }
     if (this.stopped) return;
-    const socket = this.#socket = globalThis.WebSocket
-      ? new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`) : new EventSocket(this.#base, token);
+    let socket;
+    try {
+      socket = this.#socket = globalThis.WebSocket
+        ? new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`) : new EventSocket(this.#base, token);
+    } catch (error) {
+      return this.#fail(error);  // the address is wrong, or forbidden to this page
+    }
     socket.onopen = () => socket.send(JSON.stringify({type: 'authenticate', method: 'jwt', token, protocol: {compression: 'none'}}));
     socket.onclose = ({code}) => this.#lose(socket, code === 1008);
     socket.onerror = () => socket.readyState || this.#lose(socket, false);  // Node 20 closes none that never opened
@@ -413,7 +418,7 @@ class Connection {
 class EventSocket {
   #base;
   #token;
-  #streams = new Map();  // by the query's id
+  #streams = new Map();  // by the subscription's id, which is never used twice
 
   constructor(base, token) {
     this.#base = base;
@@ -434,7 +439,6 @@ class EventSocket {
   }
 
   async #follow({id, options = {snapshot: false}, namespace = '', ...more}) {
-    this.#streams.get(id)?.abort();
     const stream = new AbortController();
     this.#streams.set(id, stream);
     let code;
@@ -453,6 +457,7 @@ class EventSocket {
         for (const line of lines) if (line.startsWith('data: ')) this.onmessage({data: line.slice(6)});
       }
     } catch {}  // it broke off, as the end does
+    this.#streams.delete(id);
     if (!stream.signal.aborted) this.close(code);
   }
 }

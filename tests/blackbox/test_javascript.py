@@ -69,6 +69,10 @@ class Javascript(unittest.TestCase):
                              {"otherAccount": [2, 3], "subscribesOnError": [[1], [1]], "unansweredRefresh": [1], "silentConnection": [1],
                               "revokedForGood": "UNAUTHORIZED", "tooLong": "refused", "nestedBigInt": '["4611686018427387905"]'})
 
+    def test_ended_streams_are_forgotten_and_a_socket_that_cannot_be_made_is_reported(self):
+        self.root.sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
+        self.assertEqual(self.run_script("sockets.mjs", flags=["--expose-gc"]), {"streams": [11, 1], "error": "forbidden"})
+
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"
                       "CREATE TABLE js.votes (id INT PRIMARY KEY, team INT) WITH (TYPE = 'SHARED');"
