@@ -104,4 +104,12 @@ await check('a query that ends in a comment can be followed', async tab => {
   await button(page, 'Follow').click();
   await page.getByRole('row', {name: /a -- b/}).waitFor();
 });
+await check('a table of the default namespace can be followed by its name alone', async tab => {
+  await root.sql("CREATE TABLE plain (id TEXT PRIMARY KEY); INSERT INTO plain VALUES ('found')");
+  const page = await tab('sql');
+  await logIn(page, 'root');
+  await page.locator('.cm-content').fill('SELECT * FROM plain');
+  await button(page, 'Follow').click();
+  await page.getByRole('row', {name: /found/}).waitFor();
+});
 await finish();

@@ -84,7 +84,7 @@ export function Sql() {
     } catch (error) {
       return setProblem(messageOf(error));
     }
-    if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current, onError: error => setProblem(messageOf(error))});
+    if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current ?? 'default', onError: error => setProblem(messageOf(error))});
   };
 
   useEffect(() => {
