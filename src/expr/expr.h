@@ -175,9 +175,13 @@ ExprPtr MakeOperand(DataType type);
 // An implicit conversion of `arg` to a column's type, with the messages of CoerceForColumn.
 ExprPtr MakeColumnCoercion(ExprPtr arg, DataType to, std::string column);
 
-// Folds everything that is constant under `frame` (parameters, CURRENT_USER, and NOW() unless
-// `keep_volatile`): what is left depends on columns only. Evaluation errors are returned.
+// Folds what is constant under `frame` (parameters, CURRENT_USER, and NOW() unless `keep_volatile`).
+// Evaluation errors are returned. But a branch that fails and that a row may skip stays as it is,
+// and so does the rest of an expression that has grown much: the result may still read the frame.
 Result<ExprPtr> Fold(const ExprPtr& expr, EvalFrame& frame, bool keep_volatile);
+// Replaces every CURRENT_USER and CURRENT_ROLE by its value, or fails: for an expression that will
+// be evaluated without its caller. Only the meter of `frame` bounds how much it grows.
+Result<ExprPtr> BindCaller(const ExprPtr& expr, EvalFrame& frame);
 // Canonical bytes: equal for equal meaning as written; used to share live filters, and to tell that
 // an expression is that of an index.
 void AppendFingerprint(const Expr& expr, std::string* out);

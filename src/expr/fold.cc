@@ -1,8 +1,10 @@
-// Fold: evaluates once what depends on no row.
+// Fold and BindCaller: evaluate once what depends on no row.
 #include "expr/node.h"
 
 namespace kalamdb::expr {
 namespace {
+
+constexpr uint64_t kUnitsToFold = 32;
 
 class Folding {
  public:
@@ -23,7 +25,8 @@ class Folding {
       Result<ExprPtr> folded = Fold(arg);
       if (!folded.ok()) {
         // An error in a branch that perhaps no row takes must not fail the statement: CASE WHEN n =
-        // 0 THEN 0 ELSE 1 / 0 END.
+        // 0 THEN 0 ELSE 1 / 0 END. A meter that has ended is no error of the branch.
+        if (frame_.work != nullptr) KDB_RETURN_IF_ERROR(frame_.work->status());
         if (i == 0 || !operation.lazy()) return folded.status();
         folded = arg;
       }
@@ -80,7 +83,6 @@ class Folding {
     return MakeConstant(std::move(value), e.type());
   }
 
-  static constexpr uint64_t kUnitsToFold = 32;
   // ANY of an array becomes a node for each element, and a prepared pattern or vector counts as one
   // for each kNodeBytes. Once so many were added, the rest of the expression stays as it is, and
   // costs each row what it would without folding.
@@ -97,6 +99,22 @@ class Folding {
 
 Result<ExprPtr> Fold(const ExprPtr& expr, EvalFrame& frame, bool keep_volatile) {
   return Folding(frame, keep_volatile).Fold(expr);
+}
+
+Result<ExprPtr> BindCaller(const ExprPtr& expr, EvalFrame& frame) {
+  if (expr->volatility() == Volatility::kImmutable) return expr;
+  if (expr->args().empty()) {
+    return expr->deterministic() ? Fold(expr, frame, /*keep_volatile=*/true) : expr;
+  }
+  std::vector<ExprPtr> args = expr->args();
+  for (ExprPtr& arg : args) {
+    KDB_ASSIGN_OR_RETURN(arg, BindCaller(arg, frame));
+  }
+  const auto& operation = static_cast<const Operation&>(*expr);
+  if (!frame.Spend(kUnitsToFold * args.size() + operation.UnitsOfWithArgs(args))) {
+    return std::exchange(frame.error, Status::Ok());
+  }
+  return operation.WithArgs(std::move(args));
 }
 
 }  // namespace kalamdb::expr

@@ -126,7 +126,10 @@ Status BindFilter(const sql::Select& select, const query::BindScope& scope, cons
   frame.now_micros = now_micros;
   frame.arena = &arena;
   frame.work = &work;
-  KDB_ASSIGN_OR_RETURN(query->filter, expr::Fold(bound, frame, /*keep_volatile=*/true));
+  KDB_ASSIGN_OR_RETURN(const expr::ExprPtr folded,
+                       expr::Fold(bound, frame, /*keep_volatile=*/true));
+  // Subscribers share equal filters, so a filter is evaluated for nobody in particular.
+  KDB_ASSIGN_OR_RETURN(query->filter, expr::BindCaller(folded, frame));
   if (!query->filter->deterministic()) {
     return InvalidSql("the filter calls a function whose result changes by itself");
   }

@@ -36,6 +36,16 @@ class TestLiveShapes(unittest.TestCase):
             live.subscribe("SELECT id FROM a.busy WHERE upper(v) LIKE '%%q%d%%'" % i)
         return lambda: self.root.sql("INSERT INTO a.busy SELECT i, 'some text here' FROM generate_series(1, 40000) g(i)")
 
+    def test_current_user_is_the_subscriber_also_where_the_filter_is_not_folded(self):
+        live = self.connect()
+        for condition in ("body = CURRENT_USER OR room = repeat('x', 200000)",
+                          # NULL + ... skips the division, which fails when it is folded.
+                          "(body = CURRENT_USER) = (nullif(id, id) + 1 / 0 IS NULL)"):
+            with self.subTest(condition):
+                subscription = live.subscribe("SELECT * FROM a.t WHERE id > 0 AND (%s)" % condition)
+                self.root.sql("INSERT INTO a.t VALUES (%d, 'x', ''), (%d, 'x', 'ann')" % (next(self.ids), next(self.ids)))
+                self.assertEqual([row["body"] for row in self.next_change(subscription)["rows"]], ["ann"])
+
     def test_a_subscriber_that_is_ahead_of_the_loop_gets_its_own_columns(self):
         live = self.connect()
         delay, early = self.delay_the_loop(live), live.subscribe("SELECT * FROM a.t")

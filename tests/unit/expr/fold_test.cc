@@ -75,6 +75,16 @@ TEST(Fold, DoesNotFailForABranchThatNoRowTakes) {
   EXPECT_EQ(Eval(*folded, Row({Value(Datum::Int(TypeKind::kInt, 0))})), "error: division by zero");
 }
 
+TEST(Fold, ReportsAMeterThatEndsInABranch) {
+  WorkMeter meter(nullptr, 10'000, ErrorCode::kNeedsWorker);
+  Evaluation e;
+  e.frame.work = &meter;
+  const ExprPtr large =
+      Call("=", Column(1, TypeKind::kText), Call("repeat", Text("x"), Int(20'000)));
+  EXPECT_EQ(Fold(Call("and", Column(0, TypeKind::kBoolean), large), e.frame, true).code(),
+            ErrorCode::kNeedsWorker);
+}
+
 TEST(Fold, ABadParameterIsAnError) {
   Evaluation e;
   const Value params[] = {Value::Text("abc")};
