@@ -36,6 +36,10 @@ constexpr size_t kQueuedPasswordsOfAddressWhenBusy = 2;
 
 int Cores() { return static_cast<int>(std::max(1U, std::thread::hardware_concurrency())); }
 
+// The most of `threads` that one account may have, so that others find a free one. A single thread
+// goes to the accounts in turn.
+int LargestShare(int threads) { return std::max(1, threads - std::max(1, threads / 4)); }
+
 PoolOptions Pool(const char* name, int niceness, Logger* log) {
   PoolOptions o;
   o.name = name;
@@ -52,7 +56,7 @@ int StatementThreads(const ServerConfig& config) {
 PoolOptions StatementPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("sql", kStatementNiceness, log);
   o.max_threads = StatementThreads(config);
-  o.share = std::min(Cores(), o.max_threads);
+  o.share = std::min(Cores(), LargestShare(o.max_threads));
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
@@ -62,7 +66,7 @@ PoolOptions AdminPool(const ServerConfig& config, Logger* log) {
   o.max_threads =
       std::min(std::max(kAdminThreads, Cores()), static_cast<int>(config.memory.most_workers) + 1);
   // One administrator's long reports must leave threads for another who wants to kill them.
-  o.share = o.max_threads - std::max(1, o.max_threads / 4);
+  o.share = LargestShare(o.max_threads);
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }

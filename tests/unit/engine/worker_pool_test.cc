@@ -56,6 +56,26 @@ TEST(WorkerPool, TwoAccountsCannotFillABusyQueue) {
   go.count_down();
 }
 
+TEST(Workers, OneAccountCannotTakeEveryThreadForStatements) {
+  ServerConfig config;
+  config.memory.most_workers = 2;
+  std::latch go(1);
+  std::counting_semaphore<> begun(0), other_ran(0);
+  Workers workers(config, 1, nullptr);
+  const auto hold = [&] {
+    begun.release();
+    go.wait();
+  };
+  EXPECT_EQ(Submit(workers.statements, hold), Admission::kTaken);
+  begun.acquire();
+  EXPECT_EQ(Submit(workers.statements, hold), Admission::kTaken);
+  EXPECT_EQ(Submit(
+                workers.statements, [&] { other_ran.release(); }, "b"),
+            Admission::kTaken);
+  EXPECT_TRUE(other_ran.try_acquire_for(std::chrono::seconds(10)));
+  go.count_down();
+}
+
 TEST(WorkerPool, JobsRunBesideEachOtherUpToTheLimit) {
   std::latch both(2), done(3);
   WorkerPool pool(Options(2, 10));
