@@ -4,9 +4,10 @@
 #include <dirent.h>
 #include <sys/stat.h>
 
+#include <cerrno>
 #include <memory>
-#include <mutex>
 #include <optional>
+#include <unordered_map>
 
 #include "base/ascii.h"
 #include "expr/node.h"
@@ -40,46 +41,68 @@ std::optional<absl::TimeZone> ZoneOfOffset(std::string_view name) {
   return absl::FixedTimeZone(static_cast<int>((hours * 60 + minutes) * (east ? 60 : -60)));
 }
 
-// Names are matched without regard to case. Abseil caches every name that it is asked for, so we
-// ask only for files that a directory lists.
-std::optional<absl::TimeZone> ZoneOfFile(std::string_view name) {
+Status UnknownZone(std::string_view written) {
+  return ExecutionError(fmt::format("time zone \"{}\" not recognized", written),
+                        Reason::kUndefinedTimeZone);
+}
+
+// Whether the call that has set errno may succeed later.
+bool LackedResources() { return errno == EMFILE || errno == ENFILE || errno == ENOMEM; }
+
+// `name` is `written` in lower case: names are matched without regard to case. Abseil caches every
+// name that it is asked for, so we ask only for files that a directory lists.
+Result<absl::TimeZone> ZoneOfFile(std::string_view name, std::string_view written) {
+  const auto failure = [&] {
+    return LackedResources()
+               ? Status(ErrorCode::kUnavailable, "the time zones cannot be read now; retry")
+               : UnknownZone(written);
+  };
   std::string path = "/usr/share/zoneinfo";
-  if (name.find('.') != name.npos || name == "localtime") return std::nullopt;
+  if (name.find('.') != name.npos || name == "localtime") return UnknownZone(written);
   while (!name.empty()) {
     const std::string_view part = name.substr(0, name.find('/'));
     name.remove_prefix(std::min(part.size() + 1, name.size()));
     const std::unique_ptr<DIR, int (*)(DIR*)> directory(opendir(path.c_str()), closedir);
-    if (directory == nullptr) return std::nullopt;
+    if (directory == nullptr) return failure();
     const dirent* entry = readdir(directory.get());
     while (entry != nullptr && AsciiLower(entry->d_name) != part) entry = readdir(directory.get());
-    if (entry == nullptr) return std::nullopt;
+    if (entry == nullptr) return UnknownZone(written);
     path.append("/").append(entry->d_name);
   }
   struct stat file {};
-  absl::TimeZone zone;
-  if (stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode) ||
-      !absl::LoadTimeZone(path, &zone)) {
-    return std::nullopt;
+  if (stat(path.c_str(), &file) != 0) return failure();
+  if (!S_ISREG(file.st_mode)) return UnknownZone(written);
+  // Abseil also remembers for ever that it could not open a path. With one more slash it tries anew.
+  constexpr int kMostSpellings = 8;
+  errno = 0;
+  for (int i = 0; i < kMostSpellings && !LackedResources(); ++i, path = "/" + path) {
+    if (absl::TimeZone zone; absl::LoadTimeZone(path, &zone)) return zone;
   }
-  return zone;
+  return failure();
 }
 
-Result<absl::TimeZone> FindZone(std::string_view written) {
-  constexpr size_t kLongestName = 64;
-  const std::string name = AsciiLower(written.substr(0, CharOffset(written, kLongestName)));
-  const auto unknown = [&] {
-    return ExecutionError(
-        fmt::format("time zone \"{}\" not recognized", written.substr(0, name.size())),
-        Reason::kUndefinedTimeZone);
-  };
-  // Each call in an expression keeps the last name that it has found.
-  if (name.size() < written.size()) return unknown();
+Result<absl::TimeZone> LoadZone(std::string_view name, std::string_view written) {
   for (const auto& known : kZoneAbbreviations) {
     if (name == known.name) return absl::FixedTimeZone(known.hours * 3600);
   }
   if (const std::optional<absl::TimeZone> zone = ZoneOfOffset(name)) return *zone;
-  if (const std::optional<absl::TimeZone> zone = ZoneOfFile(name)) return *zone;
-  return unknown();
+  return ZoneOfFile(name, written);
+}
+
+// A thread reads the disk once for each zone. It does so without WorkMeter::MayWait, because indexes
+// and live filters always have a budget, and so could never use a zone.
+Result<absl::TimeZone> FindZone(std::string_view written) {
+  constexpr size_t kLongestName = 64;
+  constexpr size_t kMostZones = 2048;  // more than tzdata has
+  thread_local std::unordered_map<std::string, absl::TimeZone> zones;
+  const std::string_view begin = written.substr(0, CharOffset(written, kLongestName));
+  if (begin.size() < written.size()) return UnknownZone(begin);
+  std::string name = AsciiLower(written);
+  if (const auto known = zones.find(name); known != zones.end()) return known->second;
+  KDB_ASSIGN_OR_RETURN(const absl::TimeZone zone, LoadZone(name, written));
+  if (zones.size() >= kMostZones) zones.clear();
+  zones.emplace(std::move(name), zone);
+  return zone;
 }
 
 // Operands: the zone, the time.
@@ -92,7 +115,11 @@ class TimeZoneNode final : public Operation {
     constexpr int64_t kMicrosPerSecond = 1'000'000;
     const Datum name = Read(0, frame), time = arg(1).Eval(frame);
     if (name.null || time.null) return Null();
-    const Result<absl::TimeZone> zone = Zone(name.text(), frame);
+    // Each row is charged as if its zone were new, so that whether an index accepts a row does not
+    // depend on the rows before it.
+    constexpr uint64_t kUnitsPerConstant = 200, kUnitsPerName = 10'000;
+    if (!frame.Spend(arg(0).uses_columns() ? kUnitsPerName : kUnitsPerConstant)) return Null();
+    const Result<absl::TimeZone> zone = FindZone(name.text());
     if (!zone.ok()) {
       frame.Fail(zone.status());
       return Null();
@@ -116,24 +143,6 @@ class TimeZoneNode final : public Operation {
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
     return std::make_shared<TimeZoneNode>(type_, std::move(args));
   }
-
- private:
-  // Consecutive rows often have the same zone name. Each row is still charged in full, so that
-  // whether an index accepts a row does not depend on the rows before it.
-  Result<absl::TimeZone> Zone(std::string_view name, EvalFrame& frame) const {
-    constexpr uint64_t kUnitsPerConstant = 200, kUnitsPerName = 10'000;
-    if (!frame.Spend(arg(0).uses_columns() ? kUnitsPerName : kUnitsPerConstant)) return frame.error;
-    const std::lock_guard lock(mutex_);
-    if (last_name_.empty() || name != last_name_) {
-      KDB_ASSIGN_OR_RETURN(last_zone_, FindZone(name));
-      last_name_ = name;
-    }
-    return last_zone_;
-  }
-
-  mutable std::mutex mutex_;
-  mutable std::string last_name_;
-  mutable absl::TimeZone last_zone_;
 };
 
 }  // namespace

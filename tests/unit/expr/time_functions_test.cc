@@ -1,9 +1,29 @@
+#include <sys/resource.h>
+
 #include "build.h"
 
 namespace kalamdb::expr::test {
 namespace {
 
 ExprPtr At(std::string_view text) { return Typed(text, TypeKind::kTimestamp); }
+
+TEST(TimeZones, AreReadOnceAndNotUnknownForLackOfDescriptors) {
+  const ExprPtr local =
+      Call("timezone", Column(0, TypeKind::kText), Text("2024-01-01 12:00:00+00"));
+  const auto in = [&](const char* zone) { return Eval(local, Row({Value::Text(zone)})); };
+  EXPECT_EQ(in("Europe/Berlin"), "2024-01-01 13:00:00");
+  EXPECT_EQ(in("Asia/Tokyo"), "2024-01-01 21:00:00");
+  rlimit usual{};
+  ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &usual), 0);
+  const rlimit none{0, usual.rlim_max};
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &none), 0);
+  const std::string known = in("EUROPE/berlin"), unread = in("Africa/Nairobi");
+  ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &usual), 0);
+  EXPECT_EQ(known, "2024-01-01 13:00:00");
+  EXPECT_EQ(unread, "error: the time zones cannot be read now; retry");
+  EXPECT_EQ(in("Africa/Nairobi"), "2024-01-01 15:00:00");
+  EXPECT_EQ(in("leapseconds"), "error: time zone \"leapseconds\" not recognized");
+}
 
 TEST(TimeFunctions, TruncatesToItsUnit) {
   const std::pair<const char*, const char*> cases[] = {
