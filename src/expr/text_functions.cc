@@ -142,6 +142,8 @@ Datum Translate(const ScalarCall& call, Args a) {
     s->remove_prefix(bytes);
     return bytes == 1 && code >= 0x80 ? code + 0x110000 : code;
   };
+  constexpr size_t kBytesPerEntry = 64;
+  MemoryClaim memory(call.frame.arena->budget());  // of the map
   std::unordered_map<uint32_t, std::string_view> map;
   std::string_view from = a[1].text(), to = a[2].text(), c;
   while (!from.empty()) {
@@ -149,13 +151,18 @@ Datum Translate(const ScalarCall& call, Args a) {
     const std::string_view target = to.empty() ? to : to.substr(0, CharBytes(to));
     map.emplace(key, target);  // the first of equal keys counts
     to.remove_prefix(target.size());
+    if (Status lack = memory.Require(map.size() * kBytesPerEntry); !lack.ok()) {
+      call.frame.Fail(std::move(lack));
+      return call.Null();
+    }
     if (!call.frame.Spend(kUnitsPerLookup)) return call.Null();
   }
   std::string out;
   for (std::string_view s = a[0].text(); !s.empty();) {
     const auto it = map.find(next(&s, &c));
     out.append(it != map.end() ? it->second : c);
-    if (!call.frame.Spend(kUnitsPerLookup)) return call.Null();
+    if (!MayGrowTo(call.frame, out.size()) || !call.frame.Spend(kUnitsPerLookup))
+      return call.Null();
   }
   return call.Copy(out);
 }

@@ -2,6 +2,7 @@
 #include <ctime>
 
 #include "../base/sized.h"
+#include "base/characters.h"
 #include "build.h"
 #include "expr/functions.h"
 
@@ -165,6 +166,24 @@ TEST(ComputedText, OfOneRowIsBounded) {
   EXPECT_EQ(run.Run(**greatest), "error: Expressions make more than 32 MiB of text for one row");
   EXPECT_EQ(run.frame.error.code(), ErrorCode::kLimit);
   EXPECT_LE(run.arena.bytes(), kMaxArenaBytes);
+}
+
+TEST(ComputedText, OfTranslateIsRefusedWhileItGrows) {
+  constexpr size_t kChars = 1 << 20;
+  std::string different;
+  for (uint32_t c = 0x10000; c < 0x20000; ++c) AppendUtf8(&different, c);
+  const Row row({Value::Text(std::string(kChars, 'a')), Value::Text(different)});
+  for (const ExprPtr& e : {Call("translate", Column(0, TypeKind::kText), Text("a"), Text("😀")),
+                           Call("translate", Text("a"), Column(1, TypeKind::kText), Text(""))}) {
+    MemoryBudget budget(1 << 20);
+    WorkMeter meter(nullptr);
+    Evaluation run;
+    run.arena.set_budget(&budget);
+    run.frame.row = &row;
+    run.frame.work = &meter;
+    EXPECT_TRUE(run.Run(*e).starts_with("error: "));
+    EXPECT_LT(meter.spent(), 8 * kChars) << "half of what all characters cost";
+  }
 }
 
 TEST(ComputedText, OfConstantsIsBoundedTogether) {
