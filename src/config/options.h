@@ -26,7 +26,7 @@ struct Ignored {
 
 struct OptionTraits {
   // The bounds of a number, in addition to those of its type.
-  int64_t least = INT64_MIN, most = INT64_MAX;
+  int64_t least = 0, most = INT64_MAX;
   // Environment variables that override the file, separated by commas. The last one wins.
   std::string_view variables = {};
   bool secret = false;  // system.settings leaves it out

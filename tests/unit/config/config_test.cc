@@ -136,6 +136,9 @@ TEST(Config, RefusesWrongTypesAndNumbersOutOfRange) {
       "Failed to load FILE: jobs.max_concurrent: expected an integer, found a string at line 9");
   EXPECT_EQ(Refusal(WithSections("[jobs]\nmax_concurrent = -1\n")),
             "Failed to load FILE: jobs.max_concurrent: -1 is out of range (1 to 64) at line 9");
+  EXPECT_NE(Refusal(WithSections("[retention]\ndefault_deleted_retention_hours = -1\n"))
+                .find("-1 is out of range (0 to "),
+            std::string::npos);
   EXPECT_NE(Refusal(WithSections("[security]\ntrusted_proxy_ranges = [1]\n"))
                 .find("expected a list of strings"),
             std::string::npos);
