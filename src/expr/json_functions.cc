@@ -319,10 +319,15 @@ Datum ExtractPathText(const ScalarCall& call, Args a) {
 class BoundedMemory final : public json::memory_resource {
  public:
   explicit BoundedMemory(MemoryBudget* budget) : claim_(budget) {}
+  // Why std::bad_alloc was thrown.
+  [[nodiscard]] Status refusal() const { return refusal_.ok() ? NotEnoughMemory() : refusal_; }
 
  private:
   void* do_allocate(size_t bytes, size_t /*alignment*/) override {
-    if (bytes > kMaxArenaBytes - used_ || !claim_.Hold(used_ + bytes)) throw std::bad_alloc();
+    refusal_ = bytes > kMaxArenaBytes - used_
+                   ? ExecutionError("a JSON document is too large for @>")
+                   : claim_.Require(used_ + bytes);
+    if (!refusal_.ok()) throw std::bad_alloc();
     void* const p = ::operator new(bytes);  // the library asks for no wider alignment
     used_ += bytes;
     return p;
@@ -336,6 +341,7 @@ class BoundedMemory final : public json::memory_resource {
   }
   size_t used_ = 0;
   MemoryClaim claim_;
+  Status refusal_;
 };
 
 // jsonb's @>: every part of `part` is found in `whole` at the same place; order and repetition in
@@ -417,8 +423,8 @@ std::string SpelledForBoost(std::string_view value) {
 Datum ContainsJson(const ScalarCall& call, Args a) {
   json::parse_options options;
   options.max_depth = kMaxJsonDepth;
+  BoundedMemory memory(call.frame.arena->budget());
   try {
-    BoundedMemory memory(call.frame.arena->budget());
     json::value documents[2] = {json::value(&memory), json::value(&memory)};
     for (size_t i = 0; i < 2; ++i) {
       json::parser parser(&memory, options);
@@ -437,7 +443,8 @@ Datum ContainsJson(const ScalarCall& call, Args a) {
     const bool holds = Containment(call.frame).Holds(documents[0], documents[1], true);
     return call.frame.error.ok() ? Datum::Bool(holds) : call.Null();
   } catch (const std::bad_alloc&) {
-    return call.Fail("a JSON document is too large for @>");
+    call.frame.Fail(memory.refusal());
+    return call.Null();
   }
 }
 

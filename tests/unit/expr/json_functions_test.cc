@@ -47,6 +47,20 @@ TEST(JsonOperators, KeyExistence) {
   EXPECT_EQ(ValueOf("json_contains", Doc(R"({"a":[1]})"), Text("a"), Int(1)), "false");
 }
 
+TEST(JsonOperators, ContainmentAsksForARetryWhenOthersHoldTheMemory) {
+  const ExprPtr contains = Call("@>", Doc('"' + std::string(2 << 20, 'a') + '"'), Doc("1"));
+  MemoryBudget budget(64 << 20);
+  MemoryClaim others(&budget);
+  ASSERT_TRUE(others.Hold(budget.limit()));
+  Evaluation e;
+  e.arena.set_budget(&budget);
+  (void)e.Run(*contains);
+  EXPECT_EQ(e.frame.error.code(), ErrorCode::kUnavailable);
+  others.Release();
+  e.frame.error = {};
+  EXPECT_EQ(e.Run(*contains), "false");
+}
+
 TEST(JsonOperators, ContainmentIsThatOfJsonb) {
   struct Case {
     const char* whole;
