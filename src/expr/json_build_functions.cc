@@ -16,10 +16,11 @@ void AppendValue(EvalFrame& frame, std::string* out, const Datum& d) {
     *out += "null";
     return;
   }
-  std::string_view value;
-  if (d.kind == TypeKind::kJson && ParseJson(d.text(), &value)) {
-    AppendJsonCompact(out, value);
-    return;
+  if (d.kind == TypeKind::kJson) {
+    if (std::string_view value; ParseJson(d.text(), &value)) return AppendJsonCompact(out, value);
+    // Only a value that was built by functions can be so deep.
+    return frame.Fail(
+        ExecutionError(fmt::format("a JSON value has more than {} levels", kMaxJsonDepth)));
   }
   const bool finite = !IsFloating(d.kind) || std::isfinite(d.d);
   if ((IsNumeric(d.kind) && finite) || d.kind == TypeKind::kBoolean ||

@@ -27,5 +27,9 @@ INSERT INTO docs (id, d) SELECT 3, json_agg((repeat('[', 512) || repeat(']', 511
 statement error more than 512 levels
 UPDATE docs SET d = json_build_array(id, (repeat('[', 512) || repeat(']', 512))::json) WHERE id = 1
 
+# A value that is too deep does not turn into a string.
+statement error more than 512 levels
+INSERT INTO docs (id, d) VALUES (3, json_build_array(json_build_array((repeat('[', 512) || repeat(']', 512))::json)))
+
 statement error malformed array literal
 INSERT INTO docs (id, tags) VALUES (3, 'oops')
