@@ -10,6 +10,7 @@
 #include "engine/transaction_statements.h"
 #include "sql/parser.h"
 #include "sql/redact.h"
+#include "types/datum_codec.h"
 
 namespace kalamdb::engine {
 namespace {
@@ -77,11 +78,7 @@ CachedStatementPtr Call::FindPlan() {
   cache_key_.reserve(request.sql.size() + kKeyBesideText);
   cache_key_ += static_cast<char>(request.dialect);
   AppendVarint(&cache_key_, request.declared.size());
-  for (const DataType& type : request.declared) {
-    cache_key_ += {static_cast<char>(type.kind), static_cast<char>(type.precision),
-                   static_cast<char>(type.scale)};
-    AppendVarint(&cache_key_, type.dimension);
-  }
+  for (const DataType& type : request.declared) AppendTypeKey(&cache_key_, type);
   StatementCache::AppendKey(&cache_key_, request.sql, request.ns, request.params);
   // Keeps plans that use an older version of a view from being found.
   AppendVarint(&cache_key_, deps.sources.catalog->views_version());

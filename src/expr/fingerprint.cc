@@ -5,16 +5,10 @@
 #include "base/bytes.h"
 #include "base/sha256.h"
 #include "expr/node.h"
+#include "types/datum_codec.h"
 
 namespace kalamdb::expr {
 namespace {
-
-void AppendType(const DataType& type, std::string* out) {
-  out->push_back(static_cast<char>(type.kind));
-  out->push_back(static_cast<char>(type.precision));
-  out->push_back(static_cast<char>(type.scale));
-  AppendFixed<uint16_t>(out, type.dimension);
-}
 
 void AppendDatum(const Datum& d, std::string* out) {
   out->push_back(static_cast<char>(d.kind));
@@ -38,7 +32,7 @@ void AppendDatum(const Datum& d, std::string* out) {
 // All of the node but its operands.
 void AppendNode(const Expr& expr, std::string* out) {
   out->push_back(static_cast<char>(expr.node()));
-  AppendType(expr.type(), out);
+  AppendTypeKey(out, expr.type());
   switch (expr.node()) {
     case Node::kConstant:
       AppendDatum(expr.constant().datum(), out);

@@ -34,28 +34,32 @@ enum class TypeKind : uint8_t {
 
 struct DataType {
   TypeKind kind = TypeKind::kNull;
-  uint8_t precision = 0;   // kDecimal
-  uint8_t scale = 0;       // kDecimal
-  uint16_t dimension = 0;  // kEmbedding; kList: the kind of its elements, where it is known
+  uint8_t precision = 0;  // kDecimal, or a kList of them
+  uint8_t scale = 0;      // likewise
+  // Tells types of one kind apart; 0: the plain one. Read it with element(), or with MarkOf
+  // (type_marks.h).
+  uint8_t subkind = 0;
+  uint16_t dimension = 0;  // kEmbedding
 
-  static DataType Of(TypeKind kind) { return {kind, 0, 0, 0}; }
+  static DataType Of(TypeKind kind) { return {.kind = kind}; }
   static DataType Decimal(uint8_t precision, uint8_t scale) {
-    return {TypeKind::kDecimal, precision, scale, 0};
+    return {.kind = TypeKind::kDecimal, .precision = precision, .scale = scale};
   }
-  static DataType Embedding(uint16_t n) { return {TypeKind::kEmbedding, 0, 0, n}; }
+  static DataType Embedding(uint16_t n) { return {.kind = TypeKind::kEmbedding, .dimension = n}; }
   // An array of such values.
   static DataType ListOf(const DataType& element) {
     if (element.kind == TypeKind::kList || element.kind == TypeKind::kEmbedding) {
       return Of(TypeKind::kList);
     }
-    return {TypeKind::kList, element.precision, element.scale, static_cast<uint16_t>(element.kind)};
+    return {TypeKind::kList, element.precision, element.scale, static_cast<uint8_t>(element.kind)};
   }
   // Of a kList; kNull where it is not known.
   [[nodiscard]] DataType element() const {
-    return {static_cast<TypeKind>(dimension), precision, scale, 0};
+    return {static_cast<TypeKind>(subkind), precision, scale};
   }
   friend bool operator==(const DataType&, const DataType&) = default;
 };
+static_assert(sizeof(DataType) == 6);  // every column and every node of an expression has one
 
 inline constexpr uint16_t kMaxEmbeddingDimension = 8192;
 inline constexpr uint8_t kMaxDecimalPrecision = 38;

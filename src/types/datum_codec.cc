@@ -29,6 +29,13 @@ void AppendDatum(std::string* out, const Datum& d) {
   }
 }
 
+void AppendTypeKey(std::string* out, const DataType& type) {
+  out->push_back(static_cast<char>(type.kind));
+  out->push_back(static_cast<char>(type.precision));
+  out->push_back(static_cast<char>(type.scale));
+  AppendFixed<uint16_t>(out, type.kind == TypeKind::kEmbedding ? type.dimension : type.subkind);
+}
+
 Datum ReadDatum(ByteReader* in) {
   const auto kind = static_cast<TypeKind>(in->Byte());
   if (in->Byte() != 0) return Datum::Null(kind);

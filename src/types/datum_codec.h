@@ -15,5 +15,7 @@ namespace kalamdb {
 void AppendDatum(std::string* out, const Datum& d);
 // The result points into the reader's bytes. The caller checks `in->ok()`.
 Datum ReadDatum(ByteReader* in);
+// Five bytes that differ for different types, for keys in memory. Nothing reads them back.
+void AppendTypeKey(std::string* out, const DataType& type);
 
 }  // namespace kalamdb

@@ -1,5 +1,5 @@
 // SQL types that store the same values as another type, but behave differently in operators. Such a
-// type has the kind of the other type, and a mark in DataType::dimension.
+// type has the kind of the other type, and a mark in DataType::subkind.
 #pragma once
 
 #include "types/data_type.h"
@@ -15,15 +15,15 @@ enum class TypeMark : uint8_t {
 };
 
 inline DataType MarkedType(TypeMark mark) {
-  return {mark == TypeMark::kZoned ? TypeKind::kTimestamp : TypeKind::kText, 0, 0,
-          static_cast<uint16_t>(mark)};
+  return {.kind = mark == TypeMark::kZoned ? TypeKind::kTimestamp : TypeKind::kText,
+          .subkind = static_cast<uint8_t>(mark)};
 }
 
 // A DATETIME counts as kZoned.
 inline TypeMark MarkOf(const DataType& type) {
   if (type.kind == TypeKind::kDateTime) return TypeMark::kZoned;
   const bool may = type.kind == TypeKind::kText || type.kind == TypeKind::kTimestamp;
-  return may ? static_cast<TypeMark>(type.dimension) : TypeMark::kNone;
+  return may ? static_cast<TypeMark>(type.subkind) : TypeMark::kNone;
 }
 
 inline bool IsFullTextType(const DataType& type) {

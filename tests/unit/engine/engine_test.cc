@@ -117,8 +117,7 @@ TEST_F(EngineTest, ArraysOfDifferentElementsShareNoPlan) {
   };
   const auto translator = std::make_shared<Counting>();
   for (const TypeKind element : {TypeKind::kText, TypeKind::kText, TypeKind::kBigInt}) {
-    DataType array = DataType::Of(TypeKind::kList);
-    array.dimension = static_cast<uint16_t>(element);
+    const DataType array = DataType::ListOf(DataType::Of(element));
     EXPECT_TRUE(Ask("SELECT 1", {.translator = translator, .declared = {array}}).status.ok());
   }
   EXPECT_EQ(translator->parsed, 2);
