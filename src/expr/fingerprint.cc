@@ -10,32 +10,13 @@
 namespace kalamdb::expr {
 namespace {
 
-void AppendDatum(const Datum& d, std::string* out) {
-  out->push_back(static_cast<char>(d.kind));
-  out->push_back(d.null ? '\1' : '\0');
-  if (d.null) return;
-  if (d.has_bytes()) {
-    AppendLengthPrefixed(out, d.text());
-  } else if (d.kind == TypeKind::kBoolean) {
-    out->push_back(d.b ? '\1' : '\0');
-  } else if (d.kind == TypeKind::kDecimal) {
-    out->push_back(static_cast<char>(d.scale));
-    AppendFixed(out, d.words[0]);
-    AppendFixed(out, d.words[1]);
-  } else if (IsFloating(d.kind)) {
-    AppendFixed(out, d.d);
-  } else {
-    AppendFixed(out, d.i);
-  }
-}
-
 // All of the node but its operands.
 void AppendNode(const Expr& expr, std::string* out) {
   out->push_back(static_cast<char>(expr.node()));
   AppendTypeKey(out, expr.type());
   switch (expr.node()) {
     case Node::kConstant:
-      AppendDatum(expr.constant().datum(), out);
+      AppendDatum(out, expr.constant().datum());
       return;
     case Node::kParam:
     case Node::kColumn:
