@@ -4,6 +4,7 @@
 #include <cmath>
 
 #include "expr/node.h"
+#include "types/decimal.h"
 
 namespace kalamdb::expr {
 namespace {
@@ -219,7 +220,7 @@ bool ShortestDecimal(double v, Datum* out) {
   auto [digits, scale] = ShortestDigits(v);
   if (scale > kMaxDecimalPrecision || scale < -(kMaxDecimalPrecision - 17)) return false;
   if (scale < 0) {
-    digits *= PowerOfTen(-scale);
+    digits *= kPowersOfTen[-scale];
     scale = 0;
   }
   *out = Datum::Decimal(digits, static_cast<uint8_t>(scale));

@@ -11,18 +11,10 @@ using Op = ArithmeticOp;
 bool FitsDecimal(Int128 v) { return FitsPrecision(v, kMaxDecimalPrecision); }
 // Two numbers of 38 digits may add up to more than 128 bits.
 bool Add(Int128 a, Int128 b, Int128* out) {
-  const Int128 most = PowerOfTen(38) - 1;
-  if (a > 0 ? b > most - a : b < -most - a) return false;
-  *out = a + b;
-  return true;
+  return !__builtin_add_overflow(a, b, out) && FitsDecimal(*out);
 }
-// Checked by division: the builtin for 128 bits needs a runtime that is not always linked.
 bool Multiply(Int128 a, Int128 b, Int128* out) {
-  const UInt128 ua = MagnitudeOf(a), ub = MagnitudeOf(b);
-  if (ua != 0 && ub > (MagnitudeOf(PowerOfTen(38)) - 1) / ua) return false;
-  const auto product = static_cast<Int128>(ua * ub);
-  *out = (a < 0) != (b < 0) ? -product : product;
-  return true;
+  return !__builtin_mul_overflow(a, b, out) && FitsDecimal(*out);
 }
 
 template <Op op>
@@ -67,8 +59,8 @@ class DecimalNode final : public Operation {
   static int ScaleOf(const Datum& d) { return d.kind == TypeKind::kDecimal ? d.scale : 0; }
   static bool Rescale(Int128* v, int from, int to) {
     if (from == to) return true;
-    if (from < to) return Multiply(*v, PowerOfTen(to - from), v);
-    *v /= PowerOfTen(from - to);
+    if (from < to) return Multiply(*v, kPowersOfTen[to - from], v);
+    *v /= kPowersOfTen[from - to];
     return true;
   }
 };

@@ -75,18 +75,18 @@ Datum DecimalTo(const ScalarCall& call, Args a) {
   if (digits < from) {
     if (from - digits > 38) return Datum::Decimal(0, call.type.scale);
     const int drop = static_cast<int>(from - digits);
-    v = Adjust(v, PowerOfTen(drop), mode);
+    v = Adjust(v, kPowersOfTen[drop], mode);
     // Now in units of 10^-digits.
     const int64_t up = to - digits;
     if (v != 0 && up > 0) {
-      const Int128 limit = PowerOfTen(38) / PowerOfTen(static_cast<int>(up));
+      const Int128 limit = kPowersOfTen[38] / kPowersOfTen[up];
       if (v >= limit || v <= -limit)
         return call.Fail("numeric value out of range", Reason::kOutOfRange);
-      v *= PowerOfTen(static_cast<int>(up));
+      v *= kPowersOfTen[up];
     }
     return Datum::Decimal(v, call.type.scale);
   }
-  return Datum::Decimal(from > to ? v / PowerOfTen(from - to) : v, call.type.scale);
+  return Datum::Decimal(from > to ? v / kPowersOfTen[from - to] : v, call.type.scale);
 }
 
 // DECIMAL(p, s) rounded to a constant number of digits has those; to a computed one, it keeps s.
@@ -126,7 +126,7 @@ Datum DoubleToWhole(const ScalarCall& call, Args a) {
 // A long integer, such as an id, must not silently become its neighbour.
 template <Mode mode>
 Datum IntegerTo(const ScalarCall& call, int64_t value, int64_t digits) {
-  const Int128 unit = PowerOfTen(static_cast<int>(std::clamp<int64_t>(-digits, 0, 20)));
+  const Int128 unit = kPowersOfTen[std::clamp<int64_t>(-digits, 0, 20)];
   const Int128 exact = Adjust(value, unit, mode) * unit;
   if (static_cast<Int128>(static_cast<double>(exact)) == exact)
     return call.Real(static_cast<double>(exact));
@@ -143,14 +143,13 @@ Datum DoubleTo(const ScalarCall& call, Args a) {
   const DecimalDigits decimal = ShortestDigits(x);
   if (digits >= decimal.scale) return call.Real(x);
   if (decimal.scale - digits > kMaxDecimalPrecision) return call.Real(0);
-  const auto kept = static_cast<int64_t>(
-      Adjust(decimal.digits, PowerOfTen(static_cast<int>(decimal.scale - digits)), mode));
+  const auto kept =
+      static_cast<int64_t>(Adjust(decimal.digits, kPowersOfTen[decimal.scale - digits], mode));
   // Beyond 10^22 a power of ten is no exact double.
   if (digits < 0 || digits > 22) {
     return Checked(call, std::strtod(fmt::format("{}e{}", kept, -digits).c_str(), nullptr), x);
   }
-  return call.Real(static_cast<double>(kept) /
-                   static_cast<double>(PowerOfTen(static_cast<int>(digits))));
+  return call.Real(static_cast<double>(kept) / static_cast<double>(kPowersOfTen[digits]));
 }
 
 Datum Power(const ScalarCall& call, Args a) {
