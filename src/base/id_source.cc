@@ -102,9 +102,22 @@ std::string IdSource::Ulid() {
   return out;
 }
 
+void AppendUuidText(std::string* out, std::string_view uuid) {
+  static constexpr char kHex[] = "0123456789abcdef";
+  char text[36];
+  char* p = text;
+  for (size_t i = 0; i < 16; ++i) {
+    if (i == 4 || i == 6 || i == 8 || i == 10) *p++ = '-';
+    const auto byte = static_cast<unsigned char>(uuid[i]);
+    *p++ = kHex[byte >> 4];
+    *p++ = kHex[byte & 15];
+  }
+  out->append(text, sizeof text);
+}
+
 std::string FormatUuid(const unsigned char* bytes) {
-  std::string out = HexEncode({reinterpret_cast<const char*>(bytes), 16});
-  for (const size_t at : {8, 13, 18, 23}) out.insert(at, 1, '-');
+  std::string out;
+  AppendUuidText(&out, {reinterpret_cast<const char*>(bytes), 16});
   return out;
 }
 

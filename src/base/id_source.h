@@ -47,6 +47,8 @@ class IdSource {
 };
 
 void RandomBytes(void* out, size_t n);
+// Hyphenated lower-case text of 16 bytes.
+void AppendUuidText(std::string* out, std::string_view uuid);
 std::string FormatUuid(const unsigned char* bytes);
 // Hyphenated, plain 32 digits, braced or urn:uuid: form, any case. False if it is none.
 bool ParseUuid(std::string_view text, unsigned char* out);

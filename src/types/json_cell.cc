@@ -5,6 +5,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/id_source.h"
 #include "base/json_text.h"
 #include "types/decimal.h"
 #include "types/float_text.h"
@@ -53,19 +54,6 @@ void AppendEmbeddingCell(std::string* out, std::string_view floats) {
 }
 
 }  // namespace
-
-void AppendUuidText(std::string* out, std::string_view uuid) {
-  static constexpr char kHex[] = "0123456789abcdef";
-  char text[36];
-  char* p = text;
-  for (size_t i = 0; i < 16; ++i) {
-    if (i == 4 || i == 6 || i == 8 || i == 10) *p++ = '-';
-    const auto byte = static_cast<unsigned char>(uuid[i]);
-    *p++ = kHex[byte >> 4];
-    *p++ = kHex[byte & 15];
-  }
-  out->append(text, sizeof text);
-}
 
 void AppendJsonDouble(std::string* out, double v) {
   if (!std::isfinite(v)) {

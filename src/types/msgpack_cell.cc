@@ -4,6 +4,7 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/id_source.h"
 #include "base/msgpack.h"
 #include "types/float_text.h"
 #include "types/json_cell.h"

@@ -2,6 +2,7 @@
 #include <cmath>
 
 #include "base/bytes.h"
+#include "base/id_source.h"
 #include "base/json_text.h"
 #include "types/convert.h"
 #include "types/float_text.h"
