@@ -4,34 +4,9 @@
 #include <cstdint>
 
 #include "base/ascii_runs.h"
+#include "base/characters.h"
 
 namespace kalamdb {
-
-namespace {
-
-// Length of the well-formed UTF-8 sequence at p (RFC 3629: no overlong forms, no surrogates, at
-// most U+10FFFF), 0 if there is none.
-size_t Utf8SequenceLength(const unsigned char* p, const unsigned char* end) {
-  const auto tail = [&](int i) { return p + i < end && (p[i] & 0xc0) == 0x80; };
-  const unsigned char c = p[0];
-  if (c < 0x80) return 1;
-  if (c >= 0xc2 && c <= 0xdf) return tail(1) ? 2 : 0;
-  if (c >= 0xe0 && c <= 0xef) {
-    if (!tail(1) || !tail(2)) return 0;
-    if (c == 0xe0 && p[1] < 0xa0) return 0;
-    if (c == 0xed && p[1] > 0x9f) return 0;
-    return 3;
-  }
-  if (c >= 0xf0 && c <= 0xf4) {
-    if (!tail(1) || !tail(2) || !tail(3)) return 0;
-    if (c == 0xf0 && p[1] < 0x90) return 0;
-    if (c == 0xf4 && p[1] > 0x8f) return 0;
-    return 4;
-  }
-  return 0;
-}
-
-}  // namespace
 
 void AppendInteger(std::string* out, int64_t value) {
   if (value >= 0 && value <= 9) return out->push_back(static_cast<char>('0' + value));
@@ -57,7 +32,7 @@ void AppendJsonString(std::string* out, std::string_view text) {
       continue;
     }
     if (c >= 0x80) {
-      if (size_t n = Utf8SequenceLength(p, end); n > 0) {
+      if (const size_t n = WellFormedBytes(text.substr(text.size() - (end - p))); n > 0) {
         p += n;
         continue;
       }
@@ -101,32 +76,20 @@ void AppendJsonString(std::string* out, std::string_view text) {
 }
 
 bool IsValidUtf8(std::string_view text) {
-  const auto* p = reinterpret_cast<const unsigned char*>(text.data());
-  const auto* const end = p + text.size();
-  while (p < end) {
-    if (*p < 0x80) {
-      ++p;
-      continue;
-    }
-    size_t n = Utf8SequenceLength(p, end);
+  while (!text.empty()) {
+    const size_t n = WellFormedBytes(text);
     if (n == 0) return false;
-    p += n;
+    text.remove_prefix(n);
   }
   return true;
 }
 
 std::string ToValidUtf8(std::string_view text) {
   std::string out;
-  const auto* p = reinterpret_cast<const unsigned char*>(text.data());
-  const auto* const end = p + text.size();
-  while (p < end) {
-    const size_t n = Utf8SequenceLength(p, end);
-    if (n == 0) {
-      out.append("\xef\xbf\xbd");
-    } else {
-      out.append(reinterpret_cast<const char*>(p), n);
-    }
-    p += n == 0 ? 1 : n;
+  while (!text.empty()) {
+    const size_t n = WellFormedBytes(text);
+    out.append(n == 0 ? "\xef\xbf\xbd" : text.substr(0, n));
+    text.remove_prefix(n == 0 ? 1 : n);
   }
   return out;
 }

@@ -11,15 +11,7 @@
 namespace kalamdb::expr {
 
 // Bytes of the character at the front of `s`, which is not empty.
-inline size_t CharBytes(std::string_view s) {
-  const auto lead = static_cast<unsigned char>(s[0]);
-  const size_t n = lead < 0xC2 ? 1 : lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : lead < 0xF5 ? 4 : 1;
-  if (n > s.size()) return 1;
-  for (size_t i = 1; i < n; ++i) {
-    if ((static_cast<unsigned char>(s[i]) & 0xC0) != 0x80) return 1;
-  }
-  return n;
-}
+inline size_t CharBytes(std::string_view s) { return std::max<size_t>(1, WellFormedBytes(s)); }
 // Code point of the character at the front; a stray byte is itself.
 uint32_t DecodeChar(std::string_view s, size_t* bytes);
 
