@@ -276,7 +276,7 @@ Result<ExprPtr> MakeDateArithmetic(ArithmeticOp op, std::string_view name,
 Result<ExprPtr> MakeArithmetic(std::string_view name, std::vector<ExprPtr> args) {
   if (args.size() == 1) return MakeUnary(name, std::move(args));
   if (args.size() != 2) {
-    return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", name, args.size()));
+    return WrongArgumentCount(name, args.size());
   }
   ArithmeticOp op = ArithmeticOp::kAdd;
   for (const OpName& known : kOps) {

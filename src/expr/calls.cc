@@ -38,8 +38,8 @@ struct Construct {
   int max_args;  // -1: any number
   Maker make;
 };
-// Sorted by name. What is not here is a plain function or one of the JSON and text operators that
-// the overloads of MakeFunction know.
+// Sorted by name. What is not here is a REGEXP_ function, a plain function, or one of the JSON and
+// text operators that the overloads of MakeFunction know.
 constexpr Construct kConstructs[] = {
     {"!~", 2, 2, MakeRegex},
     {"!~*", 2, 2, MakeRegex},
@@ -89,14 +89,6 @@ constexpr Construct kConstructs[] = {
     {"nullif", 2, 2, MakeConditional},
     {"nvl", 2, 2, MakeConditional},
     {"or", 1, -1, MakeLogic},
-    {"regexp match", 2, 3, MakeRegexFunction},    // the groups as a JSON array
-    {"regexp matches", 2, 3, MakeRegexFunction},  // a JSON array of these
-    {"regexp split", 2, 3, MakeRegexFunction},    // the parts as a JSON array
-    {"regexp_count", 2, 4, MakeRegexFunction},
-    {"regexp_instr", 2, 7, MakeRegexFunction},
-    {"regexp_like", 2, 3, MakeRegexFunction},
-    {"regexp_replace", 3, 6, MakeRegexFunction},
-    {"regexp_substr", 2, 6, MakeRegexFunction},
     {"similar to", 2, 3, MakeRegex},
     {"timezone", 2, 2, MakeTimeZone},
     {"|", 2, 2, MakeArithmetic},
@@ -176,15 +168,16 @@ Status NoOperator(std::string_view name, std::span<const ExprPtr> args) {
       Reason::kUndefinedFunction);
 }
 
+Status WrongArgumentCount(std::string_view name, size_t count) {
+  return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", name, count));
+}
+
 Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
   KDB_RETURN_IF_ERROR(CheckSize(args));
   if (name == "!=") name = "<>";
   // A prefix ~ is the complement of bits, an infix one a regular expression.
   if (name == "~" && args.size() == 1) return MakeArithmetic("~", std::move(args));
-  // SUBSTRING(text FROM pattern).
-  if (name == "substring" && args.size() == 2 && IsTextual(args[1]->type().kind)) {
-    return MakeRegexFunction("substring", std::move(args));
-  }
+  if (IsRegexCall(name, args)) return MakeRegexFunction(name, std::move(args));
   if (name == "||" && JoinsJson(args)) return MakeFunction("{||}", std::move(args));
   if (name == "@>" && std::ranges::any_of(args, IsWrittenArray) &&
       std::ranges::any_of(args, &Expr::uses_columns)) {
@@ -202,7 +195,7 @@ Result<ExprPtr> MakeCall(std::string_view name, std::vector<ExprPtr> args) {
         return InvalidSql(
             fmt::format("{}_DISTANCE() requires exactly two arguments", distance->keyword));
       }
-      return InvalidSql(fmt::format("wrong number of arguments for '{}': {}", name, n));
+      return WrongArgumentCount(name, args.size());
     }
     // The name of the table lives as long as the program; the caller's may not.
     return found->make(found->name, std::move(args));

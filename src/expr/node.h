@@ -93,6 +93,7 @@ inline ExprPtr NullOf(const DataType& type) {
 
 // "operator does not exist: TEXT + INT": as PostgreSQL says it.
 Status NoOperator(std::string_view name, std::span<const ExprPtr> args);
+Status WrongArgumentCount(std::string_view name, size_t count);
 // Whether a node over `args` would be within kMaxDepth and kMaxSize.
 Status CheckSize(std::span<const ExprPtr> args);
 
@@ -121,7 +122,10 @@ Result<ExprPtr> MakeConditional(std::string_view name, std::vector<ExprPtr> args
 Result<ExprPtr> MakeLike(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeRegex(std::string_view name,
                           std::vector<ExprPtr> args);  // ~ family, similar to
-Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> args);  // regexp_...
+// The REGEXP_ functions, and SUBSTRING(text FROM pattern).
+bool IsRegexCall(std::string_view name, std::span<const ExprPtr> args);
+Result<ExprPtr> MakeRegexFunction(std::string_view name,
+                                  std::vector<ExprPtr> args);  // of such a call
 Result<ExprPtr> MakeDistance(std::string_view name, std::vector<ExprPtr> args);
 Result<ExprPtr> MakeFunction(std::string_view name, std::vector<ExprPtr> args);
 

@@ -37,23 +37,53 @@ Result<Flags> ParseFlags(std::string_view text) {
   return flags;
 }
 
-DataType ResultOf(std::string_view name) {
-  if (name == "regexp_like") return DataType::Of(TypeKind::kBoolean);
-  return DataType::Of(name == "regexp_count" || name == "regexp_instr" ? TypeKind::kInt
-                                                                       : TypeKind::kText);
+enum class RegexAction : uint8_t {
+  kLike,
+  kCount,
+  kInstr,
+  kSubstr,
+  kFirstGroup,
+  kReplace,
+  kGroups,
+  kGroupsOfEach,
+  kSplit
+};
+
+struct RegexFunction {
+  std::string_view name;
+  RegexAction action;
+  TypeKind result;
+  // What each argument means, one letter for each: t text, p pattern, r replacement, f flags, and the
+  // numbers s start, n which match, e whether its end is asked for, g which group.
+  std::string_view meanings;
+  // Its name in function_table.cc, which says how many arguments it takes.
+  std::string_view listed_as = name;
+};
+constexpr RegexFunction kRegexFunctions[] = {
+    {"regexp_like", RegexAction::kLike, TypeKind::kBoolean, "tpf"},
+    {"regexp_count", RegexAction::kCount, TypeKind::kInt, "tpsf"},
+    {"regexp_instr", RegexAction::kInstr, TypeKind::kInt, "tpsnefg"},
+    {"regexp_substr", RegexAction::kSubstr, TypeKind::kText, "tpsnfg"},
+    {"regexp_replace", RegexAction::kReplace, TypeKind::kText, "tprsnf"},
+    {"substring", RegexAction::kFirstGroup, TypeKind::kText, "tp"},
+    // For the analytical engine. They give their arrays as JSON text.
+    {"regexp match", RegexAction::kGroups, TypeKind::kText, "tpf", "regexp_match"},
+    {"regexp matches", RegexAction::kGroupsOfEach, TypeKind::kText, "tpf", "regexp_matches"},
+    {"regexp split", RegexAction::kSplit, TypeKind::kText, "tpf", "regexp_split_to_array"},
+};
+
+const RegexFunction* FindRegexFunction(std::string_view name) {
+  const auto* const found = std::ranges::find(kRegexFunctions, name, &RegexFunction::name);
+  return found == std::end(kRegexFunctions) ? nullptr : found;
 }
 
-// What each argument means, one letter for each: t text, p pattern, r replacement, f flags, and the
-// numbers s start, n which match, e whether its end is asked for, g which group.
-std::string_view MeaningsOf(std::string_view name, size_t count, bool fourth_is_number) {
-  if (name == "regexp_count") return "tpsf";
-  if (name == "regexp_instr") return "tpsnefg";
-  if (name == "regexp_substr") return "tpsnfg";
-  if (name != "regexp_replace") return "tpf";
-  return count > 4 || fourth_is_number ? "tprsnf" : "tprf";
+std::string_view MeaningsOf(const RegexFunction& function, size_t count, bool fourth_is_number) {
+  const bool ends_in_flags =
+      function.action == RegexAction::kReplace && count == 4 && !fourth_is_number;
+  return ends_in_flags ? "tprf" : function.meanings;
 }
-std::string_view MeaningsOf(std::string_view name, std::span<const ExprPtr> args) {
-  return MeaningsOf(name, args.size(), args.size() > 3 && IsInteger(args[3]->type().kind));
+std::string_view MeaningsOf(const RegexFunction& function, std::span<const ExprPtr> args) {
+  return MeaningsOf(function, args.size(), args.size() > 3 && IsInteger(args[3]->type().kind));
 }
 bool MeansNumber(char meaning) {
   return std::string_view("sneg").find(meaning) != std::string_view::npos;
@@ -97,9 +127,10 @@ struct RegexArguments {
 
 class RegexFunctionNode final : public Operation {
  public:
-  RegexFunctionNode(std::string_view name, std::vector<ExprPtr> args)
-      : Operation(Node::kCall, name, ResultOf(name), std::move(args)),
-        meanings_(MeaningsOf(name, args_)) {
+  RegexFunctionNode(const RegexFunction& function, std::vector<ExprPtr> args)
+      : Operation(Node::kCall, function.name, DataType::Of(function.result), std::move(args)),
+        function_(function),
+        meanings_(MeaningsOf(function, args_)) {
     compiled_bytes_ = LastPattern::kMaxBytes;
     bytes_ += compiled_bytes_;
   }
@@ -111,31 +142,43 @@ class RegexFunctionNode final : public Operation {
       if (d.null) return Null();
       a.Set(meanings_[i], d);
     }
-    const bool replaces = name_ == "regexp_replace", lists = name_ == "regexp matches";
+    const bool replaces = function_.action == RegexAction::kReplace;
     const Result<Flags> flags = ParseFlags(a.flags);
     if (Status bad = flags.ok() ? a.Check(replaces) : flags.status(); !bad.ok()) {
       frame.Fail(std::move(bad));
       return Null();
     }
-    if (flags->all && !replaces && !lists) {
+    if (flags->all && !replaces && function_.action != RegexAction::kGroupsOfEach) {
       return Fail(frame, "only regexp_replace() and regexp_matches() take the \"global\" option");
     }
     const auto pattern = last_.Get(name_, a.pattern, {}, flags->ignore_case, frame);
     if (pattern == nullptr) return Null();
     if (!IsValidUtf8(a.text)) return Fail(frame, "the text is no UTF-8");
     const Search search{*pattern, a.text, a.StartOffset(), frame};
-    if (name_ == "regexp_like") return Like(search);
-    if (name_ == "regexp_count") return Count(search);
-    if (name_ == "regexp_instr") return Instr(search, a);
-    if (name_ == "regexp match") return Groups(search);
-    if (lists) return GroupsOfEach(search, flags->all);
-    if (name_ == "regexp_substr") return Substr(search, a.nth.value_or(1), a.group);
-    if (name_ == "substring") return Substr(search, 1, 1);
-    if (replaces) return Replace(search, a.replacement, a.nth.value_or(flags->all ? 0 : 1));
-    return Split(search);
+    switch (function_.action) {
+      case RegexAction::kLike:
+        return Like(search);
+      case RegexAction::kCount:
+        return Count(search);
+      case RegexAction::kInstr:
+        return Instr(search, a);
+      case RegexAction::kSubstr:
+        return Substr(search, a.nth.value_or(1), a.group);
+      case RegexAction::kFirstGroup:
+        return Substr(search, 1, 1);
+      case RegexAction::kReplace:
+        return Replace(search, a.replacement, a.nth.value_or(flags->all ? 0 : 1));
+      case RegexAction::kGroups:
+        return Groups(search);
+      case RegexAction::kGroupsOfEach:
+        return GroupsOfEach(search, flags->all);
+      case RegexAction::kSplit:
+        return Split(search);
+    }
+    return Null();
   }
   [[nodiscard]] ExprPtr WithArgs(std::vector<ExprPtr> args) const override {
-    return std::make_shared<RegexFunctionNode>(name_, std::move(args));
+    return std::make_shared<RegexFunctionNode>(function_, std::move(args));
   }
 
  private:
@@ -300,6 +343,7 @@ class RegexFunctionNode final : public Operation {
     return Made(s.frame, out);
   }
 
+  const RegexFunction& function_;
   const std::string_view meanings_;
   LastPattern last_;
 };
@@ -307,12 +351,22 @@ class RegexFunctionNode final : public Operation {
 }  // namespace
 
 bool RegexTakesNumber(std::string_view name, size_t count, size_t argument) {
-  const std::string_view meanings = MeaningsOf(name, count, /*fourth_is_number=*/false);
+  const RegexFunction* const function = FindRegexFunction(name);
+  if (function == nullptr) return false;
+  const std::string_view meanings = MeaningsOf(*function, count, /*fourth_is_number=*/false);
   return argument < meanings.size() && MeansNumber(meanings[argument]);
 }
 
+bool IsRegexCall(std::string_view name, std::span<const ExprPtr> args) {
+  if (name == "substring") return args.size() == 2 && IsTextual(args[1]->type().kind);
+  return FindRegexFunction(name) != nullptr;
+}
+
 Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> args) {
-  const std::string_view meanings = MeaningsOf(name, args);
+  const RegexFunction& function = *FindRegexFunction(name);
+  if (!FindFunction(function.listed_as)->TakesCount(args.size()))
+    return WrongArgumentCount(name, args.size());
+  const std::string_view meanings = MeaningsOf(function, args);
   for (size_t i = 0; i < args.size(); ++i) {
     const TypeKind kind = args[i]->type().kind;
     const bool number = MeansNumber(meanings[i]);
@@ -323,7 +377,7 @@ Result<ExprPtr> MakeRegexFunction(std::string_view name, std::vector<ExprPtr> ar
     KDB_ASSIGN_OR_RETURN(
         args[i], MakeCast(args[i], DataType::Of(number ? TypeKind::kInt : TypeKind::kText)));
   }
-  return ExprPtr(std::make_shared<RegexFunctionNode>(name, std::move(args)));
+  return ExprPtr(std::make_shared<RegexFunctionNode>(function, std::move(args)));
 }
 
 }  // namespace kalamdb::expr
