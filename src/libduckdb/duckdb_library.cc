@@ -56,12 +56,12 @@ ExceptionGlobals* (*&CallbackExceptions())() {
 }
 
 // Connects the library with our callbacks and replacements, once per process. False: it lacks a
-// function that these need.
+// function that these need, or is linked so that its planning could not be ended.
 bool Install(void* library, const DuckDbApi& api) {
   if (!FindReplacedFunctions(library)) return false;
   CallbackStorage() = api;
   MemoryStorage() = DuckDbMemory::Install(library);
-  PlanningGuard::Install(library);
+  if (!PlanningGuard::Install(library)) return false;
   CallbackExceptions() =
       reinterpret_cast<ExceptionGlobals* (*)()>(dlsym(library, "__cxa_get_globals"));
   return true;

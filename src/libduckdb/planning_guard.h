@@ -15,8 +15,8 @@ namespace kalamdb::analytics {
 class PlanningGuard {
  public:
   // `library`: the handle from dlopen. Call it once per process, before any thread uses the
-  // library. False: the library is linked in an unknown way, and guards do nothing.
-  static bool Install(void* library);
+  // library. False: the library is linked in an unknown way, and guards would do nothing.
+  [[nodiscard]] static bool Install(void* library);
   // Refuses a single allocation of this size on any thread. DuckDbMemory does not see these, and
   // one step can fill them before an interrupt arrives. Holds for all databases of the process.
   static void RefuseFrom(size_t bytes);

@@ -1,12 +1,16 @@
 """Statements end: when their time is over, when the server stops, when their client has gone."""
 import concurrent.futures
 import json
+import os
+import shutil
 import signal
 import socket
+import struct
+import tempfile
 import time
 import unittest
 
-from kalamdb import GENEROUS, Live, Server
+from kalamdb import BINARIES, GENEROUS, Live, Server
 
 MEASURES = True
 WAITS = True
@@ -61,6 +65,26 @@ def send_only(root, sql):
     s.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer "
               + root.token.encode() + b"\r\nContent-Length: %d\r\n\r\n" % len(body) + body)
     return s
+
+
+class TestUnguardedLibrary(unittest.TestCase):
+    def test_a_duckdb_whose_planning_could_not_be_ended_is_refused(self):
+        pt_dynamic, dt_soname, dt_flags, df_bind_now = 2, 14, 30, 8
+        with tempfile.TemporaryDirectory() as folder:
+            for name in ("kalamdb-server", "libduckdb.so"):
+                shutil.copy(os.path.join(BINARIES, name), folder)
+            # The library can do without the entry for its own name, which becomes the flag of `-z now`.
+            with open(os.path.join(folder, "libduckdb.so"), "r+b") as library:
+                head = library.read(4096)
+                first, size, count = struct.unpack_from("<32xQ14xHH", head)
+                library.seek(dict(struct.unpack_from("<I4xQ", head, first + i * size) for i in range(count))[pt_dynamic])
+                while struct.unpack("<Q8x", library.read(16)) != (dt_soname,):
+                    pass
+                library.seek(-16, os.SEEK_CUR)
+                library.write(struct.pack("<QQ", dt_flags, df_bind_now))
+            with Server(binaries=folder) as server:
+                error = server.login().error("SELECT count(*) FROM generate_series(1, 2) a, generate_series(1, 2) b")
+                self.assertIn("The analytical engine is not available", error.message)
 
 
 class TestTimeouts(unittest.TestCase):
