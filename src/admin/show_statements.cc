@@ -13,6 +13,7 @@
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "cold/segment.h"
 #include "ddl/table_access.h"
 #include "query/view.h"
@@ -89,18 +90,6 @@ Result<size_t> OrdinalOf(const Deps& deps, std::string_view ns, std::string_view
   return *ordinal;
 }
 
-// Finds a table that the caller may read. Other tables are reported as not found.
-Result<query::TableLookup> FindShown(const Deps& deps, const Scope& scope,
-                                     const sql::TableName& name) {
-  auto found = query::FindReadable(deps.sources, name.schema, name.table, scope.ns, scope.role);
-  if (found.code() == ErrorCode::kTableNotFound || found.code() == ErrorCode::kPermissionDenied) {
-    return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table,
-                                ddl::NamespaceOf(name, scope)),
-                    Reason::kUndefinedTable);
-  }
-  return found;
-}
-
 // What DESCRIBE shows of a table or a view.
 struct Described {
   std::vector<Column> columns;
@@ -108,19 +97,11 @@ struct Described {
   catalog::TablePtr table = nullptr;  // null for views and system tables
 };
 
-// Only administrators learn of views. `find` looks for a table.
-template <typename Find>
-Result<Described> FindDescribed(const Deps& deps, const Scope& scope, const sql::TableName& name,
-                                const Find& find) {
-  KDB_ASSIGN_OR_RETURN(const auto view,
-                       deps.sources.catalog->FindView(ddl::NamespaceOf(name, scope), name.table));
-  if (!view || !IsAdmin(scope.role)) {
-    KDB_ASSIGN_OR_RETURN(const query::TableLookup found, find());
-    const Schema& schema = found.table ? *found.table->schema : *found.virtual_table->schema();
-    return Described{schema.columns(), schema.version(), found.table};
-  }
+Result<Described> DescribeRelation(const Deps& deps, const query::Relation& found) {
+  if (!found.view)
+    return Described{found.schema().columns(), found.schema().version(), found.table};
   KDB_ASSIGN_OR_RETURN(const query::SelectPlanPtr plan,
-                       query::PlanView(*view, deps.sources, deps.analytics, {}));
+                       query::PlanView(*found.view, deps.sources, deps.analytics, {}));
   Described described;
   uint32_t id = 0;
   for (const query::ResultColumn& c : plan->ExpectedColumns()) {
@@ -214,7 +195,10 @@ Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows)
 
 Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
                  const StopToken& stop, query::ResultSink& rows) {
-  KDB_ASSIGN_OR_RETURN(const query::TableLookup found, FindShown(deps, scope, s.name));
+  KDB_ASSIGN_OR_RETURN(
+      const query::Relation found,
+      query::FindShown(deps.sources, s.name.schema, s.name.table, scope.ns, scope.role));
+  if (found.view) return query::NoSuchTable(found.view->ns, found.view->name);
   const catalog::TablePtr& table = found.table;
   if (table == nullptr) return InvalidOperation("System tables have no statistics");
   static constexpr HandmadeColumn kColumns[] = {
@@ -268,9 +252,9 @@ Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
 Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns& s,
                    query::ResultSink& rows) {
   const std::string_view ns = ddl::NamespaceOf(s.name, scope);
-  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(ns, s.name.table));
-  if (view) return NotImplemented("SHOW COLUMNS is for tables; DESC shows those of a view");
-  KDB_RETURN_IF_ERROR(query::FindSource(deps.sources, ns, s.name.table, scope.ns).status());
+  KDB_ASSIGN_OR_RETURN(const query::Relation found,
+                       query::FindRelation(deps.sources, s.name.schema, s.name.table, scope.ns));
+  if (found.view) return NotImplemented("SHOW COLUMNS is for tables; DESC shows those of a view");
   static constexpr HandmadeColumn kColumns[] = {
       {"table_catalog", TypeKind::kText}, {"table_schema", TypeKind::kText},
       {"table_name", TypeKind::kText},    {"column_name", TypeKind::kText},
@@ -293,8 +277,10 @@ Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns&
 
 Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTable& s,
                      query::ResultSink& rows) {
-  const auto find = [&] { return FindShown(deps, scope, s.name); };
-  KDB_ASSIGN_OR_RETURN(const Described found, FindDescribed(deps, scope, s.name, find));
+  KDB_ASSIGN_OR_RETURN(
+      const query::Relation relation,
+      query::FindShown(deps.sources, s.name.schema, s.name.table, scope.ns, scope.role));
+  KDB_ASSIGN_OR_RETURN(const Described found, DescribeRelation(deps, relation));
   static constexpr HandmadeColumn kColumns[] = {{"column_name", TypeKind::kText, false, true},
                                                 {"ordinal_position", TypeKind::kInt, false, true},
                                                 {"column_id", TypeKind::kBigInt, false, true},
@@ -326,17 +312,14 @@ Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTa
 
 Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCreateTable& s,
                        query::ResultSink& rows) {
-  KDB_ASSIGN_OR_RETURN(const auto view, deps.sources.catalog->FindView(
-                                            ddl::NamespaceOf(s.name, scope), s.name.table));
+  KDB_ASSIGN_OR_RETURN(
+      const query::Relation found,
+      query::FindShown(deps.sources, s.name.schema, s.name.table, scope.ns, scope.role));
+  if (found.virtual_table) return InvalidOperation("System tables are not made by a statement");
   std::string text;
-  // Its text names tables and columns that not everybody may know of.
-  if (view && IsAdmin(scope.role)) {
-    text = CreateStatement(*view);
+  if (found.view) {
+    text = CreateStatement(*found.view);
   } else {
-    KDB_ASSIGN_OR_RETURN(const query::TableLookup found, FindShown(deps, scope, s.name));
-    if (found.table == nullptr) {
-      return InvalidOperation("System tables are not made by a statement");
-    }
     const auto find = [&](TableId id) -> Result<catalog::TablePtr> {
       KDB_ASSIGN_OR_RETURN(const catalog::TablePtr other,
                            deps.sources.catalog->FindTableOrNull(id));
@@ -354,10 +337,9 @@ Status ShowCreateTable(const Deps& deps, const Scope& scope, const sql::ShowCrea
 
 Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::DescribeColumns& s,
                        query::ResultSink& rows) {
-  const auto find = [&] {
-    return query::FindSource(deps.sources, s.name.schema, s.name.table, scope.ns);
-  };
-  KDB_ASSIGN_OR_RETURN(const Described found, FindDescribed(deps, scope, s.name, find));
+  KDB_ASSIGN_OR_RETURN(const query::Relation relation,
+                       query::FindRelation(deps.sources, s.name.schema, s.name.table, scope.ns));
+  KDB_ASSIGN_OR_RETURN(const Described found, DescribeRelation(deps, relation));
   static constexpr HandmadeColumn kColumns[] = {{"column_name", TypeKind::kText},
                                                 {"data_type", TypeKind::kText},
                                                 {"is_nullable", TypeKind::kText}};

@@ -7,7 +7,7 @@
 #include "backup/backup_jobs.h"
 #include "backup/restore.h"
 #include "backup/user_export.h"
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "cold/flush_job.h"
 #include "sql/names.h"
 
@@ -77,14 +77,13 @@ Result<Report> FlushOrCompactTable(const Deps& deps, const Scope& scope,
     if (s.work == StorageWork::kFlush) return Report{nothing_pending};
     return not_for("SYSTEM");
   }
-  const auto table = deps.sources.catalog->FindTable(s.name.schema, s.name.table);
-  if (table.code() == ErrorCode::kTableNotFound ||
-      (table.ok() && !query::MayRead(**table, scope.role))) {
+  const Result<query::Relation> found =
+      query::FindShown(deps.sources, s.name.schema, s.name.table, "", scope.role);
+  if (found.code() == ErrorCode::kNotFound || (found.ok() && found->view))
     return NotFound(fmt::format("Table {} not found", name), Reason::kUndefinedTable);
-  }
-  KDB_RETURN_IF_ERROR(table.status());
-  if ((*table)->kind == TableKind::kStream) return not_for("STREAM");
-  const auto job = SubmitJob(deps, s.work, **table);
+  KDB_RETURN_IF_ERROR(found.status());
+  if (found->table->kind == TableKind::kStream) return not_for("STREAM");
+  const auto job = SubmitJob(deps, s.work, *found->table);
   if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kNotFound)
     return Report{nothing_pending};
   if (s.work == StorageWork::kFlush && job.code() == ErrorCode::kIdempotentConflict) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "scan/scan.h"
 #include "scan/sort.h"
 
@@ -33,9 +34,7 @@ struct ScanSource {
   // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has.
   // Its error ends the run.
   std::function<Status(size_t rows, size_t bytes)> check_chunk;
-  [[nodiscard]] const Schema& schema() const {
-    return lookup.table != nullptr ? *lookup.table->schema : *lookup.virtual_table->schema();
-  }
+  [[nodiscard]] const Schema& schema() const { return lookup.schema(); }
 };
 
 struct ScanColumn {

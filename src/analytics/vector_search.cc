@@ -7,6 +7,7 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "catalog/index_key.h"
 #include "sql/build.h"
 #include "sql/clone.h"
@@ -108,7 +109,8 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
   from->table = name.substr(dot + 1);
   from->alias = "t";
   KDB_ASSIGN_OR_RETURN(const query::TableLookup found,
-                       query::FindReadable(sources, from->schema, from->table, "", options.reader));
+                       query::OnlyTable(query::FindReadable(sources, from->schema, from->table, "",
+                                                            options.reader)));
   if (found.table == nullptr || found.table->kind == TableKind::kStream) {
     return SearchError(fmt::format("supports only user/shared tables, got {}",
                                    found.table == nullptr ? "System" : "Stream"));

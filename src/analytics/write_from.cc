@@ -128,15 +128,17 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
       return AddRelation(std::move(relation), table, sql, common->tables);
     }
   }
-  ScanSource source;
-  Result<query::TableLookup> found =
-      query::FindReadable(sources_, table.schema, table.table, default_ns_, options_.reader);
-  if (found.code() == ErrorCode::kTableNotFound) {
-    KDB_ASSIGN_OR_RETURN(std::optional<query::View> view,
-                         query::FindView(sources_, table.schema, table.table, default_ns_));
-    if (view) return WriteView(std::move(*view), table, visible).At(table.location);
+  KDB_ASSIGN_OR_RETURN(
+      query::Relation found,
+      query::FindReadable(sources_, table.schema, table.table, default_ns_, options_.reader)
+          .At(table.location));
+  if (found.view) {
+    KDB_ASSIGN_OR_RETURN(sql::SelectPtr select, query::ParseView(*found.view));
+    return WriteView({std::move(*found.view), std::move(select)}, table, visible)
+        .At(table.location);
   }
-  KDB_ASSIGN_OR_RETURN(source.lookup, std::move(found).At(table.location));
+  ScanSource source;
+  source.lookup = std::move(found);
   const Schema& schema = source.schema();
   const bool stored = source.lookup.table != nullptr;
   if (stored) {

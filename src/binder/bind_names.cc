@@ -1,32 +1,13 @@
-// Which table a name means, who may touch it, and what an output column is called.
+// What an output column is called, and how an answer describes it.
 #include "base/ascii.h"
 #include "base/characters.h"
 #include "binder/binder.h"
 #include "expr/functions.h"
-#include "sql/names.h"
 #include "types/convert.h"
 #include "types/masking.h"
 
 namespace kalamdb::query {
 namespace {
-
-Status Denied(Role role, std::string_view table, std::string_view reason) {
-  return PermissionDenied(fmt::format("Access denied: Role '{}' cannot access table '{}'. {}",
-                                      RoleTitle(role), table, reason));
-}
-
-bool SharedAllows(AccessLevel level, Role role, bool write) {
-  switch (level) {
-    case AccessLevel::kPublic:
-      return !write || IsTrusted(role);
-    case AccessLevel::kPrivate:
-    case AccessLevel::kRestricted:
-      return IsTrusted(role);
-    case AccessLevel::kDba:
-      return IsAdmin(role);
-  }
-  return false;
-}
 
 void AppendList(const std::vector<sql::ExprPtr>& args, std::string* out) {
   for (size_t i = 0; i < args.size(); ++i) {
@@ -161,93 +142,6 @@ ResultColumn DescribeOutput(const sql::SelectItem& item, const expr::Expr& bound
   described.type = OutputType(*item.expr, bound.type(), dialect);
   described.masked = schema != nullptr && ReadsSecret(bound, *schema);
   return described;
-}
-
-Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
-                               std::string_view table, std::string_view default_ns) {
-  std::string_view ns = schema.empty() ? default_ns : schema;
-  TableLookup found;
-  if (sources.virtual_tables != nullptr) {
-    found.virtual_table = sources.virtual_tables->Find(ns, table);
-    if (found.virtual_table != nullptr) return found;
-  }
-  if (!sql::IsSystemNamespace(ns)) {
-    Result<catalog::TablePtr> stored = sources.catalog->FindTable(ns, table);
-    if (stored.ok()) {
-      found.table = stored.Take();
-      return found;
-    }
-    if (stored.code() != ErrorCode::kTableNotFound) return stored.status();
-  }
-  return Status(ErrorCode::kTableNotFound, fmt::format("{}.{}", ns, table));
-}
-
-namespace {
-
-Status SharedDenied(const catalog::TableOutline& table, Role role, std::string_view action) {
-  return Denied(
-      role, table.qualified(),
-      fmt::format("Shared table {} denied (access_level={}). CREATE POLICY lets users read "
-                  "and write rows; ACCESS_LEVEL = 'PUBLIC' lets them read all",
-                  action, AccessLevelTitle(table.options.access_level)));
-}
-
-Status CheckReadStored(const catalog::TableOutline& info, Role role) {
-  switch (info.kind) {
-    case TableKind::kShared:
-      if (SharedAllows(info.options.access_level, role, false)) return Status::Ok();
-      if (info.row_security && IsLoggedIn(role)) return Status::Ok();  // row by row
-      return SharedDenied(info, role, "access");
-    case TableKind::kUser:
-      if (IsLoggedIn(role)) return Status::Ok();
-      return Denied(role, info.qualified(), "User tables require user/service or admin role");
-    case TableKind::kStream:
-      return Status::Ok();  // own events only; nobody's for the anonymous
-    case TableKind::kSystem:
-      break;
-  }
-  if (IsAdmin(role)) return Status::Ok();
-  return Denied(role, info.qualified(), "System tables require 'dba' or 'system' role.");
-}
-
-}  // namespace
-
-bool MayRead(const catalog::TableOutline& table, Role role) {
-  return CheckReadStored(table, role).ok();
-}
-
-Status CheckRead(const TableLookup& table, Role role) {
-  if (table.virtual_table == nullptr) return CheckReadStored(*table.table, role);
-  const VirtualTable& source = *table.virtual_table;
-  const bool allowed = source.admin_only() ? IsAdmin(role) : IsLoggedIn(role);
-  if (allowed) return Status::Ok();
-  return Denied(role, fmt::format("{}.{}", source.ns(), source.name()),
-                "System tables require 'dba' or 'system' role.");
-}
-
-Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema,
-                                 std::string_view table, std::string_view default_ns, Role reader) {
-  KDB_ASSIGN_OR_RETURN(TableLookup found, FindSource(sources, schema, table, default_ns));
-  KDB_RETURN_IF_ERROR(CheckRead(found, reader));
-  if (found.table != nullptr) KDB_RETURN_IF_ERROR(found.table->charge.CheckShare(reader));
-  return found;
-}
-
-Status CheckWrite(const catalog::TableInfo& table, Role role) {
-  switch (table.kind) {
-    case TableKind::kShared:
-      if (SharedAllows(table.options.access_level, role, true)) return Status::Ok();
-      if (table.row_security && IsLoggedIn(role)) return Status::Ok();  // row by row
-      return SharedDenied(table, role, "write");
-    case TableKind::kUser:
-    case TableKind::kStream:
-      if (IsLoggedIn(role)) return Status::Ok();
-      return Denied(role, table.qualified(),
-                    "User table write denied due to insufficient privileges.");
-    case TableKind::kSystem:
-      break;
-  }
-  return Denied(role, table.qualified(), "System tables require 'dba' or 'system' role.");
 }
 
 bool ReadsSecret(const expr::Expr& e, const Schema& schema) {

@@ -83,23 +83,6 @@ ResultColumn DescribeColumn(const Column& column);
 ResultColumn DescribeOutput(const sql::SelectItem& item, const expr::Expr& bound,
                             const Schema* schema, sql::Dialect dialect);
 
-// What a name in FROM refers to.
-struct TableLookup {
-  catalog::TablePtr table;  // one of the two is set
-  std::shared_ptr<const VirtualTable> virtual_table;
-};
-// Names are lower case. kTableNotFound: "Table not found: ns.t".
-Result<TableLookup> FindSource(const Sources& sources, std::string_view schema,
-                               std::string_view table, std::string_view default_ns);
-bool MayRead(const catalog::TableOutline& table, Role role);
-// FindSource followed by CheckRead, for callers that reveal the table's columns. kLimit: see
-// catalog::DefinitionCharge::CheckShare.
-Result<TableLookup> FindReadable(const Sources& sources, std::string_view schema,
-                                 std::string_view table, std::string_view default_ns, Role reader);
-// Read access of a role. kPermissionDenied: "Access denied: Role 'User' cannot access table 'ns.t'.
-// ...".
-Status CheckRead(const TableLookup& table, Role role);
-Status CheckWrite(const catalog::TableInfo& table, Role role);
 // Whether an expression reads a credentials or password_hash column. Its results are then masked
 // for roles other than dba and system.
 bool ReadsSecret(const expr::Expr& e, const Schema& schema);

@@ -7,6 +7,7 @@
 #include "binder/binder.h"
 #include "binder/named_columns.h"
 #include "binder/parameter_rules.h"
+#include "binder/relations.h"
 #include "binder/stored_view.h"
 #include "expr/functions.h"
 #include "sql/lexer.h"
@@ -115,33 +116,29 @@ class Inference {
         return table;
       }
     }
-    const Result<TableLookup> found = FindReadable(sources_, schema, name, ns_, reader_);
-    if (!found.ok()) {
-      Table view = OfView(schema.empty() ? ns_ : schema, name, table.name);
-      view.ns = schema.empty() ? ns_ : schema;
-      return view;
+    const Result<Relation> found = FindReadable(sources_, schema, name, ns_, reader_);
+    if (!found.ok() || found->view) {
+      if (found.ok()) table = OfView(*found->view, table.name);
+      table.ns = NamespaceOf(schema, ns_);
+      return table;
     }
     table.ns = found->table != nullptr ? found->table->ns : schema;
     table.stored = found->table != nullptr;
-    const SchemaPtr columns =
-        found->table != nullptr ? found->table->schema : found->virtual_table->schema();
-    if (!Spend(columns->size())) return table;
-    for (const Column& c : columns->columns()) table.columns.emplace_back(c.name, c.type);
+    if (!Spend(found->schema().size())) return table;
+    for (const Column& c : found->schema().columns()) table.columns.emplace_back(c.name, c.type);
     return table;
   }
 
-  // Without columns if there is no such view.
-  Table OfView(const std::string& ns, const std::string& name, const std::string& alias) {
-    const auto view = sources_.catalog->FindView(ns, name);
-    if (!view.ok() || !*view || views_ == kMaxViewDepth || !Spend((*view)->text.size()))
-      return {alias, {}};
-    const Result<sql::SelectPtr> select = ParseView(**view);
+  // Without columns if they cannot be found out.
+  Table OfView(const catalog::ViewInfo& view, const std::string& alias) {
+    if (views_ == kMaxViewDepth || !Spend(view.text.size())) return {alias, {}};
+    const Result<sql::SelectPtr> select = ParseView(view);
     if (!select.ok()) return {alias, {}};
     std::vector<DataType> no_parameters;
-    Inference inner(sources_, (*view)->default_ns, reader_, &no_parameters);
+    Inference inner(sources_, view.default_ns, reader_, &no_parameters);
     inner.steps_left_ = steps_left_;
     inner.views_ = views_ + 1;
-    Table table = inner.Columns(alias, **select, (*view)->columns);
+    Table table = inner.Columns(alias, **select, view.columns);
     steps_left_ = inner.steps_left_;
     return table;
   }

@@ -2,8 +2,8 @@
 
 #include <fmt/format.h>
 
-#include "binder/binder.h"
 #include "binder/own_rows.h"
+#include "binder/relations.h"
 #include "shard/counters.h"
 #include "sql/lexer.h"
 #include "sql/names.h"
@@ -73,11 +73,11 @@ Status Sequences::Set(const expr::EvalFrame& frame, std::string_view name, int64
 Result<std::string> Sequences::OwnedBy(const expr::EvalFrame& frame, std::string_view table,
                                        std::string_view column) const {
   KDB_ASSIGN_OR_RETURN(const sql::TableName name, sql::ParseTableName(table, scope_.ns));
-  KDB_ASSIGN_OR_RETURN(const auto view, sources_.catalog->FindView(name.schema, name.table));
-  if (view || sql::IsSystemNamespace(name.schema)) return std::string();
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr found,
-                       sources_.catalog->FindTable(name.schema, name.table));
-  KDB_RETURN_IF_ERROR(CheckRead({found, nullptr}, frame.role));
+  if (sql::IsSystemNamespace(name.schema)) return std::string();
+  KDB_ASSIGN_OR_RETURN(const Relation relation,
+                       FindReadable(sources_, name.schema, name.table, scope_.ns, frame.role));
+  const catalog::TablePtr& found = relation.table;
+  if (found == nullptr) return std::string();
   const std::optional<size_t> ordinal = found->schema->Find(sql::FoldCase(column));
   if (!ordinal) {
     return Status(ErrorCode::kColumnNotFound,

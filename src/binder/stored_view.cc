@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "binder/relations.h"
 #include "sql/parser.h"
 
 namespace kalamdb::query {
@@ -18,7 +19,7 @@ Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view) {
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns) {
   KDB_ASSIGN_OR_RETURN(std::optional<catalog::ViewInfo> info,
-                       sources.catalog->FindView(schema.empty() ? default_ns : schema, name));
+                       sources.catalog->FindView(NamespaceOf(schema, default_ns), name));
   if (!info) return std::optional<View>();
   KDB_ASSIGN_OR_RETURN(sql::SelectPtr select, ParseView(*info));
   return std::optional<View>(View{std::move(*info), std::move(select)});

@@ -20,7 +20,7 @@ struct View {
 // kCorruption: the stored text is not a query.
 Result<sql::SelectPtr> ParseView(const catalog::ViewInfo& view);
 
-// None: no view has the name.
+// None: no view has the name. Unlike FindRelation, it loads no table of that name.
 Result<std::optional<View>> FindView(const Sources& sources, std::string_view schema,
                                      std::string_view name, std::string_view default_ns);
 

@@ -6,7 +6,7 @@
 #include <iterator>
 #include <set>
 
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "catalog/index_key.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"

@@ -444,7 +444,7 @@ Result<catalog::TablePtr> FreeFromReferences(const Deps& deps, const Scope& scop
 
 Result<Report> DropOneIndex(const Deps& deps, const Scope& scope, const sql::DropIndex& s) {
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
-  const std::string ns = s.schema.empty() ? scope.ns : s.schema;
+  const std::string ns(NamespaceOf({s.schema, s.name}, scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, s.name, "alter"));
   if (s.naming != sql::DropIndex::Naming::kName) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, {ns, s.table}));

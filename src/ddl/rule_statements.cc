@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "binder/relations.h"
 #include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
 #include "ddl/existing_rows.h"

@@ -6,12 +6,13 @@
 #include <set>
 
 #include "binder/own_rows.h"
+#include "binder/relations.h"
 #include "sql/names.h"
 
 namespace kalamdb::ddl {
 
 std::string_view NamespaceOf(const sql::TableName& name, const Scope& scope) {
-  return name.schema.empty() ? std::string_view(scope.ns) : std::string_view(name.schema);
+  return query::NamespaceOf(name.schema, scope.ns);
 }
 
 Status CheckMayUseNamespace(const Scope& scope, std::string_view ns, std::string_view verb) {
@@ -56,10 +57,7 @@ Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
   KDB_RETURN_IF_ERROR(CheckNotAnonymous(scope));
   KDB_RETURN_IF_ERROR(CheckNamespace(scope, ns, name.table, "alter"));
   auto found = deps.sources.catalog->FindTable(ns, name.table);
-  if (found.code() == ErrorCode::kTableNotFound) {
-    return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
-                    Reason::kUndefinedTable);
-  }
+  if (found.code() == ErrorCode::kTableNotFound) return query::NoSuchTable(ns, name.table);
   KDB_RETURN_IF_ERROR(found.status());
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, **found));
   if (deps.checks_actor) KDB_RETURN_IF_ERROR((*found)->charge.CheckShare(scope.role));

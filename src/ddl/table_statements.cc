@@ -3,7 +3,7 @@
 
 #include <set>
 
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "catalog/meta_keys.h"
 #include "ddl/column_change.h"
 #include "ddl/dependents.h"
@@ -83,7 +83,7 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   }
   if (auto existing = catalog.FindTable(ns, name); existing.ok()) {
     // The answer must not reveal the kind of a table that the caller may not read.
-    const bool readable = query::CheckRead({*existing, nullptr}, scope.role).ok();
+    const bool readable = query::MayRead(**existing, scope.role);
     if (s.if_not_exists)
       return Report{CreatedMessage(readable ? (*existing)->kind : kind, ns, name) +
                     " earlier: it already exists, and is unchanged"};
@@ -183,8 +183,7 @@ Result<catalog::TablePtr> FindToDrop(const Deps& deps, const Scope& scope,
   if (!scope.BothMay(may)) return Unauthorized("Insufficient privileges to drop this table");
   if (found.ok()) KDB_RETURN_IF_ERROR(CheckOnlyOwnRows(deps, scope, **found));
   if (!missing) return found;
-  return NotFound(fmt::format("Table '{}' not found in namespace '{}'", name.table, ns),
-                  Reason::kUndefinedTable);
+  return query::NoSuchTable(ns, name.table);
 }
 
 // Nothing depends on the table any more. The caller holds the catalog's lock.

@@ -10,22 +10,17 @@ Result<catalog::TablePtr> FindTarget(const Sources& sources, DmlKind kind, std::
   const std::string_view verb = kind == DmlKind::kInsert   ? "insert"
                                 : kind == DmlKind::kUpdate ? "update"
                                                            : "delete";
-  std::string_view ns = schema.empty() ? std::string_view(options.default_ns) : schema;
-  if (sql::IsSystemNamespace(ns)) {
+  const std::string_view ns = NamespaceOf(schema, options.default_ns);
+  const auto is_of_system = [&] {
     return InvalidOperation(fmt::format("Cannot {} system table '{}.{}'", verb, ns, table));
+  };
+  if (sql::IsSystemNamespace(ns)) return is_of_system();
+  KDB_ASSIGN_OR_RETURN(Relation found, FindRelation(sources, schema, table, options.default_ns));
+  if (found.view) {
+    return InvalidOperation(
+        fmt::format("Cannot {} view '{}.{}': write to its tables", verb, ns, table));
   }
-  Result<TableLookup> source = FindSource(sources, schema, table, options.default_ns);
-  if (source.code() == ErrorCode::kTableNotFound) {
-    KDB_ASSIGN_OR_RETURN(const auto view, sources.catalog->FindView(ns, table));
-    if (view) {
-      return InvalidOperation(
-          fmt::format("Cannot {} view '{}.{}': write to its tables", verb, ns, table));
-    }
-  }
-  KDB_ASSIGN_OR_RETURN(TableLookup found, std::move(source));
-  if (found.table == nullptr || found.table->kind == TableKind::kSystem) {
-    return InvalidOperation(fmt::format("Cannot {} system table '{}.{}'", verb, ns, table));
-  }
+  if (found.table == nullptr || found.table->kind == TableKind::kSystem) return is_of_system();
   // An account that may not read the table must not learn its columns.
   if (Status closed = CheckRead(found, options.reader); !closed.ok()) {
     return kind == DmlKind::kInsert ? CheckWrite(*found.table, options.reader) : closed;

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "dml/dml.h"
 #include "scan/row_rules.h"
 

@@ -3,7 +3,7 @@
 #include <absl/cleanup/cleanup.h>
 #include <fmt/format.h>
 
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "cold/checksum.h"
 #include "engine/execute_as.h"
 #include "engine/session.h"
@@ -24,7 +24,8 @@ Result<catalog::TablePtr> FileService::FindTable(std::string_view ns, std::strin
                                                  std::string_view what) const {
   Status takes_none =
       BadFileRequest(fmt::format("{} not supported for stream or system tables", what));
-  const Result<query::TableLookup> found = query::FindSource(deps_.sources, ns, name, ns);
+  const Result<query::TableLookup> found =
+      query::OnlyTable(query::FindRelation(deps_.sources, ns, name, ns));
   if (found.code() == ErrorCode::kTableNotFound || found.code() == ErrorCode::kNotFound) {
     return Status(ErrorCode::kTableNotFound, fmt::format("Table '{}:{}' not found", ns, name));
   }
@@ -72,9 +73,8 @@ Result<FileService::Target> FileService::FindTarget(
     KDB_ASSIGN_OR_RETURN(const std::string target, TargetOf(*statement.execute_as, request.params));
     KDB_ASSIGN_OR_RETURN(scope, ImpersonatedScopeAhead(deps_, scope, target));
   }
-  KDB_ASSIGN_OR_RETURN(
-      catalog::TablePtr table,
-      FindTable(name.schema.empty() ? scope.ns : name.schema, name.table, "File uploads are"));
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindTable(query::NamespaceOf(name.schema, scope.ns),
+                                                          name.table, "File uploads are"));
   KDB_RETURN_IF_ERROR(CheckWriteTarget(scope, *table, /*in_transaction=*/false));
   KDB_RETURN_IF_ERROR(query::CheckWrite(*table, scope.role));
   if (!table->schema->has_files()) {

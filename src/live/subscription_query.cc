@@ -8,6 +8,7 @@
 #include "base/bytes.h"
 #include "base/withheld_errors.h"
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "live/row_encoding.h"
 #include "query/view.h"
 #include "scan/row_rules.h"

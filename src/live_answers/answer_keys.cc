@@ -8,6 +8,7 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "query/aggregate.h"
 #include "sql/build.h"
 #include "sql/clone.h"

@@ -6,6 +6,7 @@
 #include <numeric>
 #include <set>
 
+#include "binder/relations.h"
 #include "expr/equality.h"
 #include "expr/functions.h"
 #include "expr/user_functions.h"
@@ -61,7 +62,7 @@ class DependencyWalk final : public sql::TreeWalk {
   void LeaveTable(sql::TableRef* table) override {
     if (table->kind != sql::TableRef::Kind::kTable || NamesWithQuery(*table) || !status.ok())
       return;
-    const std::string ns = table->schema.empty() ? default_ns_ : table->schema;
+    const std::string ns(query::NamespaceOf(table->schema, default_ns_));
     if (ns.empty() && bare_name.empty()) bare_name = table->table;
     const std::string name = fmt::format("{}.{}", ns, table->table);
     if (sql::IsSystemNamespace(ns)) {

@@ -8,6 +8,7 @@
 
 #include "binder/binder.h"
 #include "binder/context.h"
+#include "binder/relations.h"
 #include "scan/scan.h"
 #include "shard/row_counts.h"
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "query/aggregate.h"
 #include "query/row_limit.h"
 #include "query/select.h"

@@ -13,10 +13,10 @@ using expr::ExprPtr;
 
 Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sources,
                                   const PlanOptions& options, BindScope* scope) {
-  KDB_ASSIGN_OR_RETURN(TableLookup from, FindReadable(sources, ref.schema, ref.table,
-                                                      options.default_ns, options.reader)
+  KDB_ASSIGN_OR_RETURN(TableLookup from, OnlyTable(FindReadable(sources, ref.schema, ref.table,
+                                                                options.default_ns, options.reader))
                                              .At(ref.location));
-  scope->schema = from.table ? from.table->schema.get() : from.virtual_table->schema().get();
+  scope->schema = &from.schema();
   scope->ns = from.table ? std::string_view(from.table->ns) : from.virtual_table->ns();
   // The name as it was written: a table may have aliases.
   scope->table = ref.table;

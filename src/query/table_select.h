@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "binder/binder.h"
+#include "binder/relations.h"
 #include "query/select.h"
 #include "scan/scan.h"
 

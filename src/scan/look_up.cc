@@ -9,6 +9,7 @@
 
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "binder/relations.h"
 #include "expr/functions.h"
 #include "expr/user_functions.h"
 #include "scan/index_range.h"
@@ -367,8 +368,9 @@ Result<ExprPtr> LookUpBinder::BindSubquery(const sql::Expr& ast, const BindScope
   const sql::Select& select = *ast.subquery;
   KDB_RETURN_IF_ERROR(CheckShape(select, in));
   const sql::TableRef& from = *select.from[0];
-  KDB_ASSIGN_OR_RETURN(TableLookup found,
-                       FindSource(sources_, from.schema, from.table, ns_).At(from.location));
+  KDB_ASSIGN_OR_RETURN(
+      TableLookup found,
+      OnlyTable(FindRelation(sources_, from.schema, from.table, ns_)).At(from.location));
   if (found.table == nullptr || found.table->kind != TableKind::kShared) {
     return Refuse("from a SHARED table");
   }

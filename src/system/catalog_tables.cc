@@ -1,7 +1,7 @@
 // What the catalog knows: system.namespaces, schemas, storages, tables, columns and describe.
 #include <fmt/format.h>
 
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "shard/table_stats.h"
 #include "system/table_families.h"
 

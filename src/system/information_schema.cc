@@ -2,7 +2,7 @@
 // the tables that it may read.
 #include <fmt/format.h>
 
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "expr/functions.h"
 #include "system/table_families.h"
 
@@ -34,8 +34,7 @@ Status ForEachVisible(const ScanContext& context, bool with_columns,
       return more = visit({table.ns, table.name, false, table.schema.get()});
     }));
   }
-  // The names and texts of views reveal tables that not everybody may know about.
-  if (more && !with_columns && context.catalog != nullptr && IsAdmin(context.role)) {
+  if (more && !with_columns && context.catalog != nullptr && query::MayKnowViews(context.role)) {
     KDB_RETURN_IF_ERROR(
         context.catalog->ForEachView([&](const catalog::ViewInfo& view) -> Result<bool> {
           return more = visit({view.ns, view.name, true, nullptr, view.text});

@@ -1,5 +1,5 @@
 // system.manifest: what segments each owner's part of a table has.
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "catalog/meta_keys.h"
 #include "cold/manifest.h"
 #include "scan/row_rules.h"

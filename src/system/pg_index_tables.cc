@@ -3,8 +3,8 @@
 
 #include <map>
 
-#include "binder/binder.h"
 #include "binder/definition_text.h"
+#include "binder/relations.h"
 #include "catalog/index_key.h"
 #include "scan/row_rules.h"
 #include "system/pg_relations.h"

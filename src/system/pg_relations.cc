@@ -7,7 +7,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "binder/binder.h"
+#include "binder/relations.h"
 #include "binder/sequences.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
@@ -100,8 +100,7 @@ Status ForEachPgRelation(const ScanContext& context,
       r.owner = PgOwnerShown(context, s.created_by);
       return more = visit(r);
     }));
-    // The names and texts of views reveal tables that not everybody may know about.
-    if (more && IsAdmin(context.role)) {
+    if (more && query::MayKnowViews(context.role)) {
       const auto show = [&](const catalog::ViewInfo& view) -> Result<bool> {
         PgRelation r;
         r.oid = PgNamedOid(view.ns, view.name);
