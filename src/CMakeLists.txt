@@ -87,7 +87,7 @@ kdb_room(dml DEPS query)
 kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
 kdb_room(ddl DEPS dml auth jobs workers
-         SELDOM ".*_(statements|access)" "(alter|change|column|constraint|transaction|truncate)_.*" dependents deps)
+         SELDOM ".*_(statements|access)" table_change "(alter|change|column|constraint|transaction|truncate)_.*" dependents deps)
 kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
 kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)

@@ -10,6 +10,7 @@
 #include "ddl/rule_statements.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "ddl/table_statements.h"
 #include "ddl/type_statements.h"
 #include "dml/default_value.h"
@@ -119,10 +120,9 @@ class Alteration {
 
   Result<Report> Comment(const std::string& text) {
     next_.comment = text;
-    catalog::TablePtr changed;
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                         deps_.sources.catalog->PrepareChangeRules(table_, next_, &changed));
-    KDB_RETURN_IF_ERROR(CommitWithAudit("COMMENT", std::move(change)));
+    KDB_RETURN_IF_ERROR(
+        ReplaceTable(deps_, table_, next_,
+                     Signature{scope_, "ALTER_TABLE", table_->qualified(), "Operation: COMMENT"}));
     return Altered("COMMENT");
   }
 

@@ -3,6 +3,7 @@
 
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 

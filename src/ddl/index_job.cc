@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "ddl/existing_rows.h"
-#include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "jobs/parameters.h"
 
 namespace kalamdb::ddl {

@@ -162,17 +162,19 @@ std::string CreatedMessage(const catalog::TableInfo& table, const sql::IndexSpec
   return fmt::format("Index {}.{} created successfully", table.ns, name);
 }
 
+Signature SignIndex(const Scope& scope, std::string action, const catalog::TableInfo& table,
+                    const std::string& index) {
+  return {scope, std::move(action), table.ns + "." + index, "Table: " + table.qualified()};
+}
+
 // The entries of a vector index are the same for all metrics.
 Status ChangeMetric(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                     const catalog::IndexInfo& index, VectorMetric metric) {
   if (index.metric == metric) return {};
   catalog::TableInfo wanted = *table;
   wanted.indexes[static_cast<size_t>(&index - table->indexes.data())].metric = metric;
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       table, std::move(wanted), &changed));
-  return CommitAudited(deps, scope, std::move(change), "CREATE_INDEX", table->ns + "." + index.name,
-                       fmt::format("Table: {}", table->qualified()));
+  return ReplaceTable(deps, table, std::move(wanted),
+                      SignIndex(scope, "CREATE_INDEX", *table, index.name));
 }
 
 }  // namespace
@@ -321,6 +323,7 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
     for (const std::string& text : s.index.expressions) index.terms.push_back({text, nullptr});
     index.condition.text = s.index.condition;
     index.building = !deps.committer->HasMade(table->id);
+    name = index.name;
     catalog::TableInfo wanted = *table;
     wanted.indexes.push_back(std::move(index));
     KDB_RETURN_IF_ERROR(CheckIndexCount(wanted.indexes.size()));
@@ -329,22 +332,18 @@ Result<Report> MakeIndex(const Deps& deps, const Scope& scope, const sql::Create
       return InvalidOperation(
           fmt::format("A table may have {} full-text indexes", kMaxTextIndexes));
     }
-    catalog::TablePtr changed;
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                         catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-    KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, table.get(), *changed));
-    const catalog::IndexInfo& made = changed->indexes.back();
-    name = made.name;
-    created = CreatedMessage(*changed, s.index, name);
-
-    KDB_RETURN_IF_ERROR(SignChange(deps, scope, &change, "CREATE_INDEX", ns + "." + name,
-                                   fmt::format("Table: {}", changed->qualified())));
-    jobs::JobRequest request = JobFor(*changed, made, /*is_new=*/true);
+    KDB_ASSIGN_OR_RETURN(PreparedTable next,
+                         PrepareTable(deps, table, std::move(wanted),
+                                      SignIndex(scope, "CREATE_INDEX", *table, name)));
+    created = CreatedMessage(*table, s.index, name);
+    jobs::JobRequest request = JobFor(*next.table, next.table->indexes.back(), /*is_new=*/true);
     request.account = CountedAccount(scope);
     request.failure = failure;
     std::optional<jobs::JobTicket> build;
-    KDB_RETURN_IF_ERROR(deps.committer->AddJobForRows(deps, &change, std::move(request), &build));
-    KDB_RETURN_IF_ERROR(deps.committer->ApplyIndex(deps, std::move(change), std::move(lock), stop));
+    KDB_RETURN_IF_ERROR(
+        deps.committer->AddJobForRows(deps, &next.change, std::move(request), &build));
+    KDB_RETURN_IF_ERROR(
+        deps.committer->ApplyIndex(deps, std::move(next.change), std::move(lock), stop));
     if (!build) return Report{created};
     job = build->id();
   }
@@ -413,15 +412,14 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
                                       std::optional<jobs::JobTicket>* rebuild) {
   catalog::TableInfo wanted = *table;
   for (catalog::IndexInfo& other : wanted.indexes) other.building |= other.number == index.number;
-  catalog::TablePtr unread;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareChangeRules(table, std::move(wanted), &unread));
+  KDB_ASSIGN_OR_RETURN(PreparedTable next, PrepareTable(deps, table, std::move(wanted)));
   if (!index.building) {
     jobs::JobRequest request = JobFor(*table, index, /*is_new=*/false);
     request.idempotency_key.clear();  // the job that built the index may not have ended yet
-    KDB_RETURN_IF_ERROR(deps.committer->AddJobForRows(deps, &change, std::move(request), rebuild));
+    KDB_RETURN_IF_ERROR(
+        deps.committer->AddJobForRows(deps, &next.change, std::move(request), rebuild));
   }
-  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(change)));
+  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(next.change)));
   return deps.sources.catalog->FindTableById(table->id);
 }
 
@@ -506,24 +504,20 @@ Result<Report> DropOneIndex(const Deps& deps, const Scope& scope, const sql::Dro
 
 Status DropIndexOf(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const catalog::IndexInfo& index) {
-  std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, index, &rebuild));
-  return CommitAudited(deps, scope, std::move(change), "DROP_INDEX", table->ns + "." + index.name,
-                       fmt::format("Table: {}", table->qualified()));
+  return RemoveIndex(deps, table, index, SignIndex(scope, "DROP_INDEX", *table, index.name));
 }
 
-Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
-                                             const catalog::IndexInfo& index,
-                                             std::optional<jobs::JobTicket>* rebuild) {
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, index, rebuild));
+Status RemoveIndex(const Deps& deps, const catalog::TablePtr& table,
+                   const catalog::IndexInfo& index, const std::optional<Signature>& signature) {
+  std::optional<jobs::JobTicket> rebuild;
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr unread, StopReading(deps, table, index, &rebuild));
   catalog::TableInfo wanted = *unread;
   std::erase_if(wanted.indexes, [&](const auto& other) { return other.number == index.number; });
   std::erase_if(wanted.references, [&](const auto& r) { return r.entries == index.number; });
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       unread, std::move(wanted), &changed));
-  if (*rebuild) (*rebuild)->Withdraw(&change);
-  return change;
+  KDB_ASSIGN_OR_RETURN(PreparedTable next,
+                       PrepareTable(deps, unread, std::move(wanted), signature));
+  if (rebuild) rebuild->Withdraw(&next.change);
+  return CommitChange(deps, std::move(next.change));
 }
 
 Status CheckIndexesOfNewTable(const catalog::TableInfo& table) {

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "ddl/deps.h"
+#include "ddl/table_change.h"
 #include "sql/statement.h"
 
 namespace kalamdb::ddl {
@@ -21,12 +22,10 @@ Result<Report> DropIndex(const Deps& deps, const Scope& scope, const sql::DropIn
 Status DropIndexOf(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const catalog::IndexInfo& index);
 
-// Takes the index out of all plans with a commit of its own, and returns the change that deletes it
-// and the foreign key that it serves. Keep `rebuild` until that change is committed, and hold the
-// catalog's lock throughout.
-Result<catalog::MetaChange> PrepareDropIndex(const Deps& deps, const catalog::TablePtr& table,
-                                             const catalog::IndexInfo& index,
-                                             std::optional<jobs::JobTicket>* rebuild);
+// Takes the index out of all plans with one commit. A second one deletes it, and the foreign key
+// that it serves. The caller holds the catalog's lock.
+Status RemoveIndex(const Deps& deps, const catalog::TablePtr& table,
+                   const catalog::IndexInfo& index, const std::optional<Signature>& signature);
 
 // Checks the number and the names of the indexes, once the foreign keys have added theirs.
 Status CheckIndexesOfNewTable(const catalog::TableInfo& table);

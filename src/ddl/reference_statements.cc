@@ -15,6 +15,7 @@
 #include "ddl/index_statements.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -198,8 +199,7 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
 Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
                                           const sql::AddReference& s,
                                           PendingValidation* validation) {
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  const std::lock_guard lock(catalog.ddl_lock());
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.table));
   KDB_ASSIGN_OR_RETURN(
       const catalog::ReferenceInfo reference,
@@ -210,14 +210,12 @@ Result<catalog::TablePtr> CommitReference(const Deps& deps, const Scope& scope,
   }
   TableInfo wanted = *table;
   wanted.references.push_back(reference);
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog.PrepareChangeRules(table, std::move(wanted), &changed));
+  const Signature signature{scope, "ADD_REFERENCE", table->qualified(), "Name: " + reference.name};
+  KDB_ASSIGN_OR_RETURN(PreparedTable next, PrepareTable(deps, table, std::move(wanted), signature));
   KDB_RETURN_IF_ERROR(
-      validation->AddTo(&change, table, {Constraint::Kind::kReference, reference.name}));
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ADD_REFERENCE",
-                                    table->qualified(), fmt::format("Name: {}", reference.name)));
-  return changed;
+      validation->AddTo(&next.change, table, {Constraint::Kind::kReference, reference.name}));
+  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(next.change)));
+  return next.table;
 }
 
 // Makes the index belong to the first reference that uses it. False: none does.
@@ -236,9 +234,7 @@ Status DropUnusedIndex(const Deps& deps, TableId id, const std::string& name) {
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));
   const IndexInfo* const index = table == nullptr ? nullptr : table->FindIndex(name);
   if (index == nullptr || index->building || table->IsNeededByReference(*index)) return {};
-  std::optional<jobs::JobTicket> rebuild;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, PrepareDropIndex(deps, table, *index, &rebuild));
-  return CommitChange(deps, std::move(change));
+  return RemoveIndex(deps, table, *index, std::nullopt);
 }
 
 }  // namespace
@@ -305,7 +301,6 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
 
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                            const std::string& name) {
-  catalog::Catalog& catalog = *deps.sources.catalog;
   TableInfo wanted = *table;
   const auto is_it = [&](const catalog::ReferenceInfo& r) { return r.name == name; };
   if (std::erase_if(wanted.references, is_it) == 0) return false;
@@ -313,13 +308,9 @@ Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::
   const IndexInfo* const index = table->FindIndex(name);
   const bool with_index =
       index != nullptr && table->BelongsToReference(*index) && !PassOnIndex(index->number, &wanted);
-  std::optional<jobs::JobTicket> rebuild;
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       with_index ? PrepareDropIndex(deps, table, *index, &rebuild)
-                                  : catalog.PrepareChangeRules(table, std::move(wanted), &changed));
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_REFERENCE",
-                                    table->qualified(), fmt::format("Name: {}", name)));
+  const Signature signature{scope, "DROP_REFERENCE", table->qualified(), "Name: " + name};
+  KDB_RETURN_IF_ERROR(with_index ? RemoveIndex(deps, table, *index, signature)
+                                 : ReplaceTable(deps, table, std::move(wanted), signature));
   return true;
 }
 

@@ -13,6 +13,7 @@
 #include "ddl/free_name.h"
 #include "ddl/replaced_time.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "scan/row_rules.h"
 #include "scan/scan.h"
 #include "sql/each_expr.h"
@@ -176,17 +177,14 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
     KDB_ASSIGN_OR_RETURN(const int64_t after_commit, TimeAfterCommit(deps));
     wanted.policies_millis = std::max(after_commit, old->policies_millis + 1);
   }
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &changed));
-  KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, old.get(), *changed));
-  if (kind.of_policy) change.resume_millis = changed->policies_millis;
+  const Signature signature{scope, std::string(kind.action), old->qualified(), "Name: " + rule};
+  KDB_ASSIGN_OR_RETURN(PreparedTable next, PrepareTable(deps, old, std::move(wanted), signature));
+  if (kind.of_policy) next.change.resume_millis = next.table->policies_millis;
   if (validation != nullptr) {
-    KDB_RETURN_IF_ERROR(validation->AddTo(&change, old, {Constraint::Kind::kCheck, rule}));
+    KDB_RETURN_IF_ERROR(validation->AddTo(&next.change, old, {Constraint::Kind::kCheck, rule}));
   }
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), std::string(kind.action),
-                                    old->qualified(), fmt::format("Name: {}", rule)));
-  return kind.of_policy ? AsCommitted(deps, changed) : changed;
+  KDB_RETURN_IF_ERROR(CommitChange(deps, std::move(next.change)));
+  return kind.of_policy ? AsCommitted(deps, next.table) : next.table;
 }
 
 Status CheckText(const std::string& text) {

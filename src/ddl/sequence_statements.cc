@@ -9,6 +9,7 @@
 #include "ddl/dependents.h"
 #include "ddl/free_name.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "ddl/transaction_tables.h"
 #include "sql/names.h"
 #include "sql/parser.h"

@@ -90,13 +90,6 @@ Status CheckReferredSize(const Deps& deps, const Scope& scope, const catalog::Ta
   return {};
 }
 
-Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted) {
-  catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       table, std::move(wanted), &changed));
-  return CommitChange(deps, std::move(change));
-}
-
 Status CheckTableLimit(const Deps& deps, const Scope& scope, const std::string& ns, size_t more) {
   // The last quarter is for services, and for users who have fewer tables than this.
   constexpr size_t kFewTables = 16;

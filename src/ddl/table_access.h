@@ -29,9 +29,6 @@ Status CheckOnlyOwnRows(const Deps& deps, const Scope& scope, const catalog::Tab
 Result<catalog::TablePtr> FindToAlter(const Deps& deps, const Scope& scope,
                                       const sql::TableName& name);
 
-// Commits `wanted`, a changed copy of the table (Catalog::PrepareChangeRules), as a part of a
-// statement that has its audit entry elsewhere. With the catalog's lock held.
-Status ReplaceTable(const Deps& deps, const catalog::TablePtr& table, catalog::TableInfo wanted);
 // kLimit: the statement would make the table too large for memory. `wanted` is the table that the
 // catalog has prepared; `old` is null for a new one. It never refuses an undo.
 Status CheckGrowth(const Deps& deps, const Scope& scope, const catalog::TableInfo* old,

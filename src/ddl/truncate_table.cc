@@ -6,6 +6,7 @@
 #include "ddl/dependents.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "ddl/table_statements.h"
 #include "ddl/transaction_tables.h"
 #include "jobs/cleanup.h"

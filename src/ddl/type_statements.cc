@@ -11,6 +11,7 @@
 #include "ddl/dependents.h"
 #include "ddl/rule_statements.h"
 #include "ddl/table_access.h"
+#include "ddl/table_change.h"
 #include "scan/row_rules.h"
 #include "sql/column_spec.h"
 #include "sql/named_type.h"
@@ -65,8 +66,7 @@ Status AddLabel(const sql::AlterType& s, std::vector<std::string>* labels) {
 // Sets the checks of the table's columns of `type` to this condition, as a part of `change`.
 Status AddCondition(const Deps& deps, const Scope& scope, TableId id, const std::string& type,
                     const std::string& condition, catalog::MetaChange* change) {
-  catalog::Catalog& catalog = *deps.sources.catalog;
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
   catalog::TableInfo wanted = *table;
   bool differs = false;
   for (catalog::CheckInfo& check : wanted.checks) {
@@ -74,10 +74,9 @@ Status AddCondition(const Deps& deps, const Scope& scope, TableId id, const std:
   }
   if (!differs) return {};
   KDB_RETURN_IF_ERROR(CheckMayAlter(deps, scope, *table));
-  catalog::TablePtr changed;
-  const auto of_table = catalog.PrepareChangeRules(table, std::move(wanted), &changed);
-  if (!of_table.ok()) return of_table.status().Prefixed(table->qualified() + ": ");
-  change->batch.Append(of_table->batch);
+  const Result<PreparedTable> next = PrepareTable(deps, table, std::move(wanted));
+  if (!next.ok()) return next.status().Prefixed(table->qualified() + ": ");
+  change->batch.Append(next->change.batch);
   return {};
 }
 

@@ -44,6 +44,15 @@ class LargeDefinitions(unittest.TestCase):
                 self.assertIn("one at a time", ann.error(sql).message)
             ann.sql("ALTER TABLE a.early DROP CONSTRAINT early_p_fkey; DROP TABLE a.early")
 
+    def test_a_comment_does_not_make_a_full_definition_larger(self):
+        with Server() as server:
+            root = server.login()
+            root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+            ann = server.login("ann")
+            ann.sql("CREATE USER TABLE t (id INT PRIMARY KEY, %s)" % ", ".join("c%d INT" % i for i in range(900)))
+            root.sql("".join("ALTER TABLE t ALTER c0 SET DEFAULT %d;" % version for version in range(70)))
+            self.assertIn("KiB of memory", ann.error("COMMENT ON TABLE t IS 'more'").message)
+
     def test_ddl_does_not_decode_the_columns_of_other_tables(self):
         with Server() as server:
             root = server.login()
