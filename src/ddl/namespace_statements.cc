@@ -134,20 +134,22 @@ Result<Report> DropNamespace(const Deps& deps, const Scope& scope, const sql::Dr
   }
   KDB_ASSIGN_OR_RETURN(const Dependents dependents, DependentsOfNamespace(deps, s.name));
   const auto inside = [&](const sql::TableName& name) { return name.schema == s.name; };
-  std::vector<sql::TableName> views;
-  if (s.cascade) {
-    KDB_ASSIGN_OR_RETURN(views, ViewsOver(deps, inside, stop));
-  }
-  // A transaction holds the definitions of all tables in memory, so it is begun only when needed.
-  if (!deps.committer->stages() && (!dependents.empty() || !views.empty())) {
-    lock.unlock();
+  if (s.cascade && !deps.committer->stages()) {
+    // A transaction holds the definitions of all tables in memory, so it is begun only when needed.
+    bool has_steps = !dependents.empty();
+    if (!has_steps) {
+      KDB_ASSIGN_OR_RETURN(const std::vector<sql::TableName> views, ViewsOver(deps, inside, stop));
+      has_steps = !views.empty();
+    }
+    if (!has_steps) return DropFreeNamespace(deps, scope, s);
+    lock.unlock();  // others may add dependents now, so the transaction searches again
     return Atomically(deps, scope, stop,
                       [&](const Deps& staged) { return DropNamespace(staged, scope, s, stop); });
   }
   KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, dependents, s.cascade));
   KDB_ASSIGN_OR_RETURN(Report report, DropFreeNamespace(deps, scope, s));
   lock.unlock();
-  if (!views.empty()) KDB_RETURN_IF_ERROR(DropViewsOver(deps, scope, inside, stop, &report));
+  if (s.cascade) KDB_RETURN_IF_ERROR(DropViewsOver(deps, scope, inside, stop, &report));
   return report;
 }
 
