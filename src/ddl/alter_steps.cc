@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "ddl/column_change.h"
-#include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
@@ -19,16 +18,6 @@
 
 namespace kalamdb::ddl {
 namespace {
-
-Status DropDependentsOfColumn(const Deps& deps, const Scope& scope, const sql::AlterTable& s) {
-  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, s.name));
-  const std::optional<size_t> ordinal = table->schema->Find(s.column.name);
-  if (!ordinal) return {};
-  KDB_ASSIGN_OR_RETURN(const Dependents dependents,
-                       DependentsOfColumn(deps, scope.role, table, *ordinal));
-  return DropOrRefuse(deps, scope, dependents, s.cascade);
-}
 
 // The sequence of the statement's column if that is an identity.
 std::optional<catalog::SequenceInfo> IdentityOf(const Deps& deps, const Scope& scope,
@@ -141,23 +130,23 @@ struct StepRunner {
 
 Result<Report> AlterTable(const Deps& deps, const Scope& scope, const sql::AlterTable& s,
                           const StopToken& stop) {
-  const bool drops = s.op == sql::AlterTable::Op::kDropColumn &&
-                     (s.cascade || RulesOf(scope.dialect).drop_column_cascades);
-  const bool modifies = s.op == sql::AlterTable::Op::kModifyColumn;
-  if (!drops) {
-    // Decided under the lock: others may add a CHECK or an identity until then.
-    bool has_steps = false;
-    Result<Report> report = AlterDefinition(deps, scope, s, stop, [&] {
-      has_steps = modifies && (MayBreakRule(deps, scope, s) || IdentityOf(deps, scope, s));
-      return has_steps ? InvalidOperation("this change needs a transaction") : Status();
+  if (s.op == sql::AlterTable::Op::kDropColumn &&
+      (s.cascade || RulesOf(scope.dialect).drop_column_cascades)) {
+    return Atomically(deps, scope, stop, [&](const Deps& staged) {
+      return DropColumnAndDependents(staged, scope, s);
     });
-    if (!has_steps) return report;
   }
+  // Decided under the lock: others may add a CHECK or an identity until then.
+  bool has_steps = false;
+  Result<Report> report = AlterDefinition(deps, scope, s, stop, [&] {
+    has_steps = s.op == sql::AlterTable::Op::kModifyColumn &&
+                (MayBreakRule(deps, scope, s) || IdentityOf(deps, scope, s));
+    return has_steps ? InvalidOperation("this change needs a transaction") : Status();
+  });
+  if (!has_steps) return report;
   return Atomically(deps, scope, stop, [&](const Deps& staged) -> Result<Report> {
-    KDB_RETURN_IF_ERROR(drops ? DropDependentsOfColumn(staged, scope, s)
-                              : RetypeIdentity(staged, scope, s));
-    if (modifies) return RetypeAndTestRows(staged, scope, s, stop);
-    return AlterDefinition(staged, scope, s, stop);
+    KDB_RETURN_IF_ERROR(RetypeIdentity(staged, scope, s));
+    return RetypeAndTestRows(staged, scope, s, stop);
   });
 }
 

@@ -51,8 +51,14 @@ const Column* ColumnNeedingNotNull(const catalog::TableInfo& table, const sql::A
 // One ALTER TABLE with the catalog's lock held.
 class Alteration {
  public:
-  Alteration(const Deps& deps, const Scope& scope, catalog::TablePtr table)
-      : deps_(deps), scope_(scope), table_(std::move(table)), next_(*table_) {}
+  // `column_is_free`: the caller has dropped all that depends on the column, under the same lock.
+  Alteration(const Deps& deps, const Scope& scope, catalog::TablePtr table,
+             bool column_is_free = false)
+      : deps_(deps),
+        scope_(scope),
+        column_is_free_(column_is_free),
+        table_(std::move(table)),
+        next_(*table_) {}
 
   // `checks`: of the new column's type. `change`: what the rows that are there have still to be
   // looked at for.
@@ -129,7 +135,13 @@ class Alteration {
  private:
   Status ChangeSequences(const sql::AlterTable& s, std::vector<Column>* columns) {
     if (s.op == Op::kDropColumn || s.op == Op::kDropIdentity) {
-      return sequences_.Drop(table_->schema->column(*table_->schema->Find(s.column.name)).id);
+      const uint32_t id = table_->schema->column(*table_->schema->Find(s.column.name)).id;
+      if (!column_is_free_) {
+        KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfOwnedSequence(deps_, *table_, id));
+        KDB_RETURN_IF_ERROR(DropOrRefuse(deps_, scope_, users, /*cascade=*/false));
+      }
+      sequences_.Drop(id);
+      return {};
     }
     const bool sets_default = s.op == Op::kAddColumn || s.op == Op::kAddIdentity ||
                               s.op == Op::kSetDefault || s.op == Op::kDropDefault;
@@ -221,6 +233,7 @@ class Alteration {
 
   const Deps& deps_;
   const Scope& scope_;
+  const bool column_is_free_;
   catalog::TablePtr table_;
   catalog::TableInfo next_;  // has the checks and sequences of the next version
   ColumnSequences sequences_{deps_, scope_, &next_};
@@ -283,6 +296,21 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
   const Status scanned = CheckRows(deps, *before, change, stop);
   KDB_RETURN_IF_ERROR(unfinished != nullptr ? scanned : own.Finish(scope, scanned));
   return WithIgnoredClauses(std::move(report), s.without_effect);
+}
+
+Result<Report> DropColumnAndDependents(const Deps& deps, const Scope& scope,
+                                       const sql::AlterTable& s) {
+  const std::lock_guard lock(deps.sources.catalog->ddl_lock());
+  KDB_ASSIGN_OR_RETURN(catalog::TablePtr table, FindToAlter(deps, scope, s.name));
+  if (const std::optional<size_t> ordinal = table->schema->Find(s.column.name)) {
+    KDB_ASSIGN_OR_RETURN(const Dependents dependents,
+                         DependentsOfColumn(deps, scope.role, table, *ordinal));
+    KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, dependents, s.cascade));
+    KDB_ASSIGN_OR_RETURN(table, deps.sources.catalog->FindTableById(table->id));
+  }
+  ColumnChange change;
+  return Alteration(deps, scope, table, /*column_is_free=*/true)
+      .ChangeColumn(s, {}, &change, nullptr);
 }
 
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <iterator>
 #include <set>
 
@@ -226,10 +227,7 @@ Result<Dependents> DependentsOfColumn(const Deps& deps, Role caller, const catal
   for (const catalog::IndexInfo& index : table->indexes) {
     if (catalog::IndexReads(*table, index, column)) add_own(Dependent::Kind::kIndex, index.name);
   }
-  if (const catalog::ColumnSequence* const its = table->SequenceOf(column.id); its && its->owned) {
-    const auto is_it = [&](TableId t, uint32_t c) { return t == table->id && c == column.id; };
-    KDB_RETURN_IF_ERROR(AppendTo(&all, DependentsOfSequence(deps, its->sequence, is_it)));
-  }
+  KDB_RETURN_IF_ERROR(AppendTo(&all, DependentsOfOwnedSequence(deps, *table, column.id)));
   return all;
 }
 
@@ -245,10 +243,18 @@ Result<Dependents> DependentsOfKey(const Deps& deps, Role caller, const catalog:
   return ForeignKeysTo(deps, caller, *table, uses_it);
 }
 
-Result<Dependents> DependentsOfSequence(const Deps& deps, const catalog::SequenceInfo& sequence,
-                                        const ColumnPredicate& goes) {
-  return SequenceUsers(deps, [&](const TableOutline& table, const catalog::ColumnSequence& its) {
-    return its.IsCopyOf(sequence) && !(goes && goes(table.id, its.column));
+Result<Dependents> DependentsOfSequence(const Deps& deps, const catalog::SequenceInfo& sequence) {
+  return SequenceUsers(deps, [&](const TableOutline&, const catalog::ColumnSequence& its) {
+    return its.IsCopyOf(sequence);
+  });
+}
+
+Result<Dependents> DependentsOfOwnedSequence(const Deps& deps, const TableInfo& table,
+                                             uint32_t column) {
+  const catalog::ColumnSequence* const own = table.SequenceOf(column);
+  if (own == nullptr || !own->owned) return Dependents();
+  return SequenceUsers(deps, [&](const TableOutline& other, const catalog::ColumnSequence& its) {
+    return its.IsCopyOf(own->sequence) && !(other.id == table.id && its.column == column);
   });
 }
 

@@ -5,7 +5,6 @@
 // The caller holds the catalog's lock from the search until the object is dropped.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -46,10 +45,10 @@ Result<Dependents> DependentsOfColumn(const Deps& deps, Role caller, const catal
 // The FOREIGN KEYs, also of the table itself, that refer to the key of this unique index.
 Result<Dependents> DependentsOfKey(const Deps& deps, Role caller, const catalog::TablePtr& table,
                                    const catalog::IndexInfo& index);
-// `goes`, which may be empty, tells the columns that are dropped with the sequence.
-using ColumnPredicate = std::function<bool(TableId table, uint32_t column)>;
-Result<Dependents> DependentsOfSequence(const Deps& deps, const catalog::SequenceInfo& sequence,
-                                        const ColumnPredicate& goes = {});
+Result<Dependents> DependentsOfSequence(const Deps& deps, const catalog::SequenceInfo& sequence);
+// The other users of the sequence that the column with this id owns, if it owns one.
+Result<Dependents> DependentsOfOwnedSequence(const Deps& deps, const catalog::TableInfo& table,
+                                             uint32_t column);
 // One for each table with columns of the type, which is given as ns.name.
 Result<Dependents> DependentsOfType(const Deps& deps, const std::string& type);
 // The FOREIGN KEYs of other tables to this one.

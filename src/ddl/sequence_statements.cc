@@ -291,15 +291,10 @@ Status ColumnSequences::Define(const sql::ColumnSpec& spec, Column* column) {
   return Attach(std::move(its), &table_);
 }
 
-Status ColumnSequences::Drop(uint32_t column) {
-  if (const ColumnSequence* const its = table_.SequenceOf(column); its != nullptr && its->owned) {
-    const auto is_it = [&](TableId t, uint32_t c) { return t == table_.id && c == column; };
-    KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfSequence(deps_, its->sequence, is_it));
-    KDB_RETURN_IF_ERROR(DropOrRefuse(deps_, scope_, users, /*cascade=*/false));
+void ColumnSequences::Drop(uint32_t column) {
+  if (const ColumnSequence* const its = table_.SequenceOf(column); its != nullptr && its->owned)
     writes_.Append(catalog::Catalog::PrepareDropSequence(its->sequence).batch);
-  }
   std::erase_if(table_.sequences, [&](const ColumnSequence& its) { return its.column == column; });
-  return {};
 }
 
 }  // namespace kalamdb::ddl

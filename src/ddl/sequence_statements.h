@@ -32,8 +32,8 @@ class ColumnSequences {
   // The column is new, or has another default: makes the sequence that `spec` asks for, or finds
   // the one that the default names.
   Status Define(const sql::ColumnSpec& spec, Column* column);
-  // The column is dropped, or is no longer an identity.
-  Status Drop(uint32_t column);
+  // The column is dropped, or is no longer an identity. Nothing else uses a sequence that it owns.
+  void Drop(uint32_t column);
   // Adds the sequences that were made and dropped to the change of the table.
   void AddTo(catalog::MetaChange* change) const { change->batch.Append(writes_); }
 

@@ -37,8 +37,12 @@ Result<Report> AlterDefinition(const Deps& deps, const Scope& scope, const sql::
                                const std::function<Status()>& under_lock = {},
                                PendingValidation* unfinished = nullptr);
 
-// DROP COLUMN, DROP DEFAULT or DROP NOT NULL of this table, whatever `s` calls it. With the catalog's
-// lock held.
+// Call it in a transaction.
+Result<Report> DropColumnAndDependents(const Deps& deps, const Scope& scope,
+                                       const sql::AlterTable& s);
+
+// DROP COLUMN, DROP DEFAULT or DROP NOT NULL of this table, whatever `s` calls it. With the
+// catalog's lock held.
 Status RelaxColumn(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
                    const sql::AlterTable& s);
 
