@@ -365,7 +365,6 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
   ColumnSpec& spec = column->spec;
   Result<std::string> name = ParseConstraintName(cursor);
   if (!name.ok()) return name.status();
-  if (*name == "not" && cursor->Is("NULL")) return cursor->Expected("a name for the constraint");
   if (const bool not_null = cursor->AcceptAll({"NOT", "NULL"});
       not_null || cursor->Accept("NULL")) {
     if (column->nullability_given && spec.not_null != not_null) {
@@ -420,7 +419,6 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
     column->without_effect.emplace_back("COLLATE");
     if (Result<std::string> name = cursor->Name("a collation"); !name.ok()) return name.status();
   } else if (!name->empty()) {
-    // In CONSTRAINT UNIQUE, the keyword was taken for the name.
     return cursor->Expected(fmt::format("a constraint behind its name '{}'", *name));
   } else {
     return false;
@@ -431,7 +429,13 @@ Result<bool> ParseConstraint(TokenCursor* cursor, ParsedColumn* column, bool* id
 }  // namespace
 
 Result<std::string> ParseConstraintName(TokenCursor* cursor) {
-  return cursor->Accept("CONSTRAINT") ? cursor->Name("a constraint name") : std::string();
+  if (!cursor->Accept("CONSTRAINT")) return std::string();
+  // If a word that begins a constraint were taken for the name, the constraint would be lost.
+  for (const std::string_view reserved : {"CHECK", "COLLATE", "CONSTRAINT", "DEFAULT", "FOREIGN",
+                                          "NOT", "NULL", "PRIMARY", "REFERENCES", "UNIQUE"}) {
+    if (cursor->Is(reserved)) return cursor->Expected("a constraint name");
+  }
+  return cursor->Name("a constraint name");
 }
 
 Result<std::string> ParseCheck(TokenCursor* cursor) {

@@ -208,8 +208,17 @@ statement message stamps_m_idx2
 CREATE INDEX ON stamps (m)
 
 # A keyword must not be taken for the name, and the constraint lost.
-statement error a constraint behind its name 'unique'
+statement error a constraint name
 CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT UNIQUE)
 
-statement error a name for the constraint
+statement error a constraint name
 CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT NOT NULL)
+
+statement error a constraint name
+CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT DEFAULT NULL)
+
+statement error a constraint behind its name 'lonely'
+CREATE TABLE nameless (id INT PRIMARY KEY, a INT CONSTRAINT lonely)
+
+statement ok
+CREATE TABLE quoted (id INT PRIMARY KEY, a INT CONSTRAINT "not" NULL)
