@@ -27,7 +27,7 @@ namespace kalamdb::admin {
 
 namespace {
 
-using RowFilter = std::function<Result<bool>(std::span<const Datum>)>;
+using RowFilter = std::function<bool(std::span<const Datum>)>;
 
 Datum TextOrNull(const std::string& text) {
   return text.empty() ? Datum::Null(TypeKind::kText) : Datum::Text(text);
@@ -46,14 +46,16 @@ Result<std::shared_ptr<const query::VirtualTable>> FindVirtual(const Deps& deps,
   return InternalError(fmt::format("system table {}.{} is missing", ns, name));
 }
 
-// Visits the rows as the caller sees them, until `visit` fails. Whether the caller may ask is for
-// the statement to decide.
+// Visits the rows as the caller sees them, until `visit` fails or the statement must stop. Whether
+// the caller may ask is for the statement to decide.
 Status ForEachRow(const Deps& deps, const Scope& scope, const query::VirtualTable& table,
+                  const StopToken& stop,
                   const std::function<Status(std::span<const Datum>)>& visit) {
   Status stopped;
   KDB_RETURN_IF_ERROR(
       table.Scan(deps.sources.catalog, scope.user, scope.role, [&](std::span<const Datum> cells) {
-        stopped = visit(cells);
+        stopped = stop.Check();
+        if (stopped.ok()) stopped = visit(cells);
         return stopped.ok();
       }));
   return stopped;
@@ -61,12 +63,12 @@ Status ForEachRow(const Deps& deps, const Scope& scope, const query::VirtualTabl
 
 // The rows of a table of `system` that `filter` lets through; null: all.
 Status EmitSystemTable(const Deps& deps, const Scope& scope, std::string_view name,
-                       query::ResultSink& rows, const RowFilter& filter = nullptr) {
+                       const StopToken& stop, query::ResultSink& rows,
+                       const RowFilter& filter = nullptr) {
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", name));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
-  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) -> Status {
-    KDB_ASSIGN_OR_RETURN(const bool shown, filter ? filter(cells) : Result<bool>(true));
-    return shown ? rows.Row(cells) : Status();
+  return ForEachRow(deps, scope, *table, stop, [&](std::span<const Datum> cells) {
+    return !filter || filter(cells) ? rows.Row(cells) : Status();
   });
 }
 
@@ -121,28 +123,28 @@ std::string WebSocketUrl(const ServerSection& server) {
 
 }  // namespace
 
-Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
-  return EmitSystemTable(deps, scope, "namespaces", rows);
+Status ShowNamespaces(const Deps& deps, const Scope& scope, const StopToken& stop,
+                      query::ResultSink& rows) {
+  return EmitSystemTable(deps, scope, "namespaces", stop, rows);
 }
 
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
                   const StopToken& stop, query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const size_t ns, OrdinalOf(deps, "system", "schemas", "namespace_id"));
   KDB_ASSIGN_OR_RETURN(const size_t latest, OrdinalOf(deps, "system", "schemas", "is_latest"));
-  return EmitSystemTable(
-      deps, scope, "schemas", rows, [&](std::span<const Datum> cells) -> Result<bool> {
-        KDB_RETURN_IF_ERROR(stop.Check());  // most rows may be of former versions
-        return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
-      });
+  return EmitSystemTable(deps, scope, "schemas", stop, rows, [&](std::span<const Datum> cells) {
+    return !cells[latest].null && cells[latest].b && (!s.ns || cells[ns].text() == *s.ns);
+  });
 }
 
-Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
+Status ShowStorages(const Deps& deps, const Scope& scope, const StopToken& stop,
+                    query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const size_t config, OrdinalOf(deps, "system", "storages", "config_json"));
   KDB_ASSIGN_OR_RETURN(const size_t directory,
                        OrdinalOf(deps, "system", "storages", "base_directory"));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "storages"));
   KDB_RETURN_IF_ERROR(rows.Begin(ColumnsOf(*table->schema())));
-  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, stop, [&](std::span<const Datum> cells) {
     std::vector<Datum> shown(cells.begin(), cells.end());
     // A configuration may hold secrets under any name, and a directory is a path on the server.
     for (const size_t hidden : {config, directory}) {
@@ -152,8 +154,9 @@ Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& row
   });
 }
 
-Status ShowManifest(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
-  return EmitSystemTable(deps, scope, "manifest", rows);
+Status ShowManifest(const Deps& deps, const Scope& scope, const StopToken& stop,
+                    query::ResultSink& rows) {
+  return EmitSystemTable(deps, scope, "manifest", stop, rows);
 }
 
 Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
@@ -236,21 +239,22 @@ Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
   return rows.Row(cells);
 }
 
-Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows) {
+Status ShowAll(const Deps& deps, const Scope& scope, const StopToken& stop,
+               query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const size_t name, OrdinalOf(deps, "system", "settings", "name"));
   KDB_ASSIGN_OR_RETURN(const size_t value, OrdinalOf(deps, "system", "settings", "value"));
   static constexpr HandmadeColumn kColumns[] = {{"name", TypeKind::kText},
                                                 {"value", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "system", "settings"));
-  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, stop, [&](std::span<const Datum> cells) {
     const Datum shown[] = {cells[name], cells[value]};
     return rows.Row(shown);
   });
 }
 
 Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns& s,
-                   query::ResultSink& rows) {
+                   const StopToken& stop, query::ResultSink& rows) {
   const std::string_view ns = ddl::NamespaceOf(s.name, scope);
   KDB_ASSIGN_OR_RETURN(const query::Relation found,
                        query::FindRelation(deps.sources, s.name.schema, s.name.table, scope.ns));
@@ -266,7 +270,7 @@ Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns&
   }
   KDB_RETURN_IF_ERROR(rows.Begin(HandmadeColumns(kColumns)));
   KDB_ASSIGN_OR_RETURN(const auto table, FindVirtual(deps, "information_schema", "columns"));
-  return ForEachRow(deps, scope, *table, [&](std::span<const Datum> cells) {
+  return ForEachRow(deps, scope, *table, stop, [&](std::span<const Datum> cells) {
     if (cells[ordinals[1]].text() != ns || cells[ordinals[2]].text() != s.name.table)
       return Status();
     Datum shown[std::size(kColumns)];

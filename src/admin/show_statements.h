@@ -7,20 +7,24 @@
 
 namespace kalamdb::admin {
 
-Status ShowNamespaces(const Deps& deps, const Scope& scope, query::ResultSink& rows);
+Status ShowNamespaces(const Deps& deps, const Scope& scope, const StopToken& stop,
+                      query::ResultSink& rows);
 Status ShowTables(const Deps& deps, const Scope& scope, const sql::ShowTables& s,
                   const StopToken& stop, query::ResultSink& rows);
-Status ShowStorages(const Deps& deps, const Scope& scope, query::ResultSink& rows);
+Status ShowStorages(const Deps& deps, const Scope& scope, const StopToken& stop,
+                    query::ResultSink& rows);
 // Roles other than dba and system see only their own scopes.
-Status ShowManifest(const Deps& deps, const Scope& scope, query::ResultSink& rows);
+Status ShowManifest(const Deps& deps, const Scope& scope, const StopToken& stop,
+                    query::ResultSink& rows);
 // The caller's own exports.
 Status ShowExport(const Deps& deps, const Scope& scope, query::ResultSink& rows);
 // Covers all rows of the table. In a table with owners, a non-admin gets only their own rows.
 Status ShowStats(const Deps& deps, const Scope& scope, const sql::ShowStats& s,
                  const StopToken& stop, query::ResultSink& rows);
-Status ShowAll(const Deps& deps, const Scope& scope, query::ResultSink& rows);
+Status ShowAll(const Deps& deps, const Scope& scope, const StopToken& stop,
+               query::ResultSink& rows);
 Status ShowColumns(const Deps& deps, const Scope& scope, const sql::ShowColumns& s,
-                   query::ResultSink& rows);
+                   const StopToken& stop, query::ResultSink& rows);
 Status DescribeTable(const Deps& deps, const Scope& scope, const sql::DescribeTable& s,
                      query::ResultSink& rows);
 // The statement that recreates the table, without its rows.

@@ -180,20 +180,24 @@ struct Actions {
     return admin::ShowTables(d, scope, s, stop, rows);
   }
   Shown operator()(const sql::ShowNamespaces&) const {
-    return admin::ShowNamespaces(d, scope, rows);
+    return admin::ShowNamespaces(d, scope, stop, rows);
   }
-  Shown operator()(const sql::ShowStorages&) const { return admin::ShowStorages(d, scope, rows); }
-  Shown operator()(const sql::ShowManifest&) const { return admin::ShowManifest(d, scope, rows); }
+  Shown operator()(const sql::ShowStorages&) const {
+    return admin::ShowStorages(d, scope, stop, rows);
+  }
+  Shown operator()(const sql::ShowManifest&) const {
+    return admin::ShowManifest(d, scope, stop, rows);
+  }
   Shown operator()(const sql::ShowStats& s) const {
     return admin::ShowStats(d, scope, s, stop, rows);
   }
   Shown operator()(const sql::ShowColumns& s) const {
-    return admin::ShowColumns(d, scope, s, rows);
+    return admin::ShowColumns(d, scope, s, stop, rows);
   }
   Shown operator()(const sql::DescribeColumns& s) const {
     return admin::DescribeColumns(d, scope, s, rows);
   }
-  Shown operator()(const sql::ShowAll&) const { return admin::ShowAll(d, scope, rows); }
+  Shown operator()(const sql::ShowAll&) const { return admin::ShowAll(d, scope, stop, rows); }
   Shown operator()(const sql::ShowExport&) const { return admin::ShowExport(d, scope, rows); }
   Shown operator()(const sql::Explain& s) const {
     return Explain(steps, s, rows).Shifted(statement.text.find(s.query));
