@@ -58,7 +58,7 @@ Status ScanRows(const Deps& deps, const catalog::TableInfo& table, const Constra
   if (constraint.kind == Kind::kReference) {
     const auto it =
         std::ranges::find(table.references, constraint.name, &catalog::ReferenceInfo::name);
-    return ProveReference(deps, table.id, *it, stop);
+    return ProveReference(deps, table, *it, stop);
   }
   return CheckOneCheck(deps.sources, rows, table, constraint.name, stop);
 }

@@ -7,6 +7,7 @@
 #include <optional>
 #include <utility>
 
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
 #include "ddl/constraint_validation.h"
@@ -255,17 +256,19 @@ Status AddReferences(const Deps& deps, const Scope& scope, const sql::CreateTabl
   return CheckIndexesOfNewTable(*table);
 }
 
-Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,
-                      const StopToken& stop) {
+Status ProveReference(const Deps& deps, const TableInfo& table,
+                      const catalog::ReferenceInfo& reference, const StopToken& stop) {
   const auto with_it_alone = [&]() -> Result<catalog::TablePtr> {
-    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableById(id));
-    auto copy = std::make_shared<TableInfo>(*table);
+    KDB_ASSIGN_OR_RETURN(const catalog::TablePtr now,
+                         deps.sources.catalog->FindTableOrNull(table.id));
+    if (now == nullptr) return catalog::ChangedByOthers("table " + table.qualified());
+    auto copy = std::make_shared<TableInfo>(*now);
     copy->indexes.clear();
     copy->references = {reference};
     return catalog::TablePtr(std::move(copy));
   };
-  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, with_it_alone());
-  return PresentInSteps(deps, table, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
+  KDB_ASSIGN_OR_RETURN(const catalog::TablePtr first, with_it_alone());
+  return PresentInSteps(deps, first, /*index=*/0, /*proves_references=*/true, stop, with_it_alone)
       .status();
 }
 
@@ -278,7 +281,7 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
       ResolveReference(deps, scope, s.reference, table->schema->columns(), *table));
   KDB_RETURN_IF_ERROR(catalog::CheckNameOf(planned, *table));  // before its index is made
   const bool proves_now = !deps.committer->stages();
-  if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, table->id, planned, stop));
+  if (proves_now) KDB_RETURN_IF_ERROR(ProveReference(deps, *table, planned, stop));
   if (planned.entries == 0) {
     const auto columns = catalog::ColumnNames(*table, planned.columns);
     sql::CreateIndex create{s.table, {planned.name, {columns.begin(), columns.end()}}};
@@ -293,7 +296,7 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr changed, std::move(committed));
   const Status late =
-      proves_now ? ProveReference(deps, changed->id, changed->references.back(), stop) : Status();
+      proves_now ? ProveReference(deps, *changed, changed->references.back(), stop) : Status();
   KDB_RETURN_IF_ERROR(validation.Finish(scope, late));
   return Report{
       fmt::format("Constraint {} of {} created successfully", planned.name, table->qualified())};

@@ -18,8 +18,9 @@ Result<Report> AddReference(const Deps& deps, const Scope& scope, const sql::Add
                             const StopToken& stop);
 
 // Makes the writer check that the rows which the table's committed rows refer to exist.
-Status ProveReference(const Deps& deps, TableId id, const catalog::ReferenceInfo& reference,
-                      const StopToken& stop);
+// kConflict: the table was dropped or emptied meanwhile.
+Status ProveReference(const Deps& deps, const catalog::TableInfo& table,
+                      const catalog::ReferenceInfo& reference, const StopToken& stop);
 
 // Drops the FOREIGN KEY and returns whether it existed. The caller holds the catalog's lock.
 Result<bool> DropReference(const Deps& deps, const Scope& scope, const catalog::TablePtr& table,
