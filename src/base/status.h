@@ -75,8 +75,9 @@ constexpr bool IsTransient(ErrorCode code) {
 // Which constraint a row has violated, for programs that must not read messages. Empty: not known.
 struct Violation {
   std::string ns = {}, table = {}, constraint = {};
-  std::string column = {};  // for NOT NULL
-  std::string detail = {};  // the key that exists already, in PostgreSQL's words
+  std::string column = {};               // for NOT NULL
+  std::string detail = {};               // the key that exists already, in PostgreSQL's words
+  uint32_t referred = 0, referring = 0;  // ids of tables, if rows still refer to a key that goes
 };
 
 class [[nodiscard]] Status {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/characters.h"
+#include "binder/relations.h"
 #include "engine/execute_as.h"
 #include "engine/explain.h"
 #include "engine/transaction_statements.h"
@@ -20,6 +21,22 @@ constexpr size_t kPlannedBytes = 16 << 10;
 
 // Bytes that the key of a cached plan usually has beside its text.
 constexpr size_t kKeyBesideText = 48;
+
+// The writer knows no roles, so it names the FOREIGN KEY that refuses a delete, and the table that
+// a cascade has reached. These names are only for those who may read both tables.
+Status WithoutHiddenNames(catalog::Catalog* catalog, const Status& status, Role reader) {
+  const Violation* const violation = status.violation();
+  if (violation == nullptr || violation->referring == 0) return status;
+  for (const TableId id : {violation->referred, violation->referring}) {
+    // A table that the reader's own transaction has made is not in this catalog.
+    const Result<catalog::TablePtr> table = catalog->FindTableOrNull(id);
+    if (table.ok() && (*table == nullptr || query::MayRead(**table, reader))) continue;
+    return {status.code(),
+            "update or delete violates foreign key constraint of another table: rows refer to it",
+            status.reason()};
+  }
+  return status;
+}
 
 }  // namespace
 
@@ -202,7 +219,8 @@ void Call::Fail(const Status& status, bool running, size_t number, std::string_v
   const Ending ending = MakeEnding(status.code());
   // The slowest of all are killed, or run out of time.
   if (running) ReportIfSlow(ending.took_millis);
-  answer->Fail({status, running, number, text, request.sql, has_committed}, ending);
+  const Status shown = WithoutHiddenNames(deps.sources.catalog, status, request.role);
+  answer->Fail({shown, running, number, text, request.sql, has_committed}, ending);
 }
 
 void Call::FailTransaction() {

@@ -116,11 +116,12 @@ Status MissingParent(std::string_view table, const std::string& constraint) {
 
 Status References::Demand::Failure() const {
   if (referrers.empty()) return MissingParent(table, constraint);
+  if (code == ErrorCode::kRetry) return {code, "rows were added that refer to a deleted row"};
   const std::string message = fmt::format(
       R"(update or delete on table "{}" violates foreign key constraint "{}": rows refer to it)",
       table, constraint);
-  if (code == ErrorCode::kRetry) return {code, message};
-  return Status(code, message, Reason::kForeignKeyViolation).About({.constraint = constraint});
+  return Status(code, message, Reason::kForeignKeyViolation)
+      .About({.constraint = constraint, .referred = referred, .referring = referring});
 }
 
 Status References::Change(const catalog::TableInfo& table, const IndexedRow& row,
@@ -157,8 +158,9 @@ Status References::Change(const catalog::TableInfo& table, const IndexedRow& row
     }
     demand.table = table.name;
     demand.constraint = r.name;
-    demand.referrers =
-        storage::IndexPrefix(r.table == 0 ? table.id : r.table, r.entries, row.owner);
+    demand.referred = table.id;
+    demand.referring = r.table == 0 ? table.id : r.table;
+    demand.referrers = storage::IndexPrefix(demand.referring, r.entries, row.owner);
     if (!AppendValues(*values, &demand.referrers)) continue;
     // The same key may be there again.
     const std::optional<size_t> key = table.schema->primary_key();

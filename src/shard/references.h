@@ -68,6 +68,7 @@ class References {
     std::string table, constraint;  // names: of the table that is written, and of the foreign key
     ErrorCode code = ErrorCode::kConstraintViolation;
     std::optional<int64_t> judged_at = {};
+    TableId referred = 0, referring = 0;  // only with `referrers`
 
     // For the client, if the demand is not met.
     [[nodiscard]] Status Failure() const;

@@ -247,3 +247,25 @@ query
 SHOW CREATE TABLE replaced
 ----
 replaced|CREATE TABLE {ns}.replaced (↵  id INT PRIMARY KEY,↵  code INT↵) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PRIVATE')
+
+# A refused DELETE names no constraint, and no table, that its sender may not read.
+statement ok
+CREATE TABLE people (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'PUBLIC');
+CREATE TABLE suspects (id INT PRIMARY KEY REFERENCES people) WITH (ACCESS_LEVEL = 'DBA');
+CREATE TABLE spies (id INT PRIMARY KEY REFERENCES people ON DELETE CASCADE) WITH (ACCESS_LEVEL = 'DBA');
+CREATE TABLE letters (id INT PRIMARY KEY REFERENCES spies) WITH (ACCESS_LEVEL = 'PUBLIC');
+INSERT INTO people VALUES (1), (2); INSERT INTO suspects VALUES (1); INSERT INTO spies VALUES (2); INSERT INTO letters VALUES (2)
+
+statement error "suspects_id_fkey"
+DELETE FROM people WHERE id = 1
+
+user service
+
+statement error update or delete violates foreign key constraint of another table
+DELETE FROM people WHERE id = 1
+
+statement error update or delete violates foreign key constraint of another table
+BEGIN; DELETE FROM people WHERE id = 1; COMMIT
+
+statement error update or delete violates foreign key constraint of another table
+DELETE FROM people WHERE id = 2
