@@ -94,6 +94,9 @@ bool Call::Impersonate(const sql::Impersonation& written, size_t i) {
 CachedStatementPtr Call::FindPlan() {
   cache_key_.reserve(request.sql.size() + kKeyBesideText);
   cache_key_ += static_cast<char>(request.dialect);
+  // A role that may not read a table is refused by the planner. With the plan of a higher role it
+  // would get another error, and so learn which statements that role has sent.
+  cache_key_ += static_cast<char>(request.role);
   AppendVarint(&cache_key_, request.declared.size());
   for (const DataType& type : request.declared) AppendTypeKey(&cache_key_, type);
   StatementCache::AppendKey(&cache_key_, request.sql, request.ns, request.params);

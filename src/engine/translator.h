@@ -18,7 +18,7 @@ class Translator {
     bool must_be_short = false;          // others wait for this thread: long work is kNeedsWorker
     std::string_view ns = {};            // the request's; ParseAndTranslate sets it
   };
-  // All accounts share cached plans. So a translation is kOnce if it has read anything that is not
+  // Accounts share cached plans. So a translation is kOnce if it has read anything that is not
   // in their key (Call::FindPlan), such as the value of a parameter or a setting of the session.
   enum class Use : uint8_t { kAgain, kOnce };
 

@@ -25,6 +25,15 @@ class ExecuteAs(PgTest):
         ann.sql(SELECT, ["ann", 1])
         self.assertIn("cannot target 'bob'", ann.error(SELECT, ["bob", 1]).message)
 
+    def test_a_refusal_does_not_tell_whether_an_administrator_has_sent_the_statement(self):
+        self.root.sql("CREATE TABLE closed (id INT PRIMARY KEY)")
+        ann = self.server.login("ann")
+        for sql in ("EXECUTE AS USER 'ann' (DELETE FROM closed WHERE id = 1)", "EXECUTE AS USER 'ann' (SELECT * FROM closed)", "SELECT * FROM closed"):
+            before = ann.error(sql)
+            self.root.post({"sql": sql})
+            after = ann.error(sql)
+            self.assertEqual((after.message, after.details), (before.message, before.details))
+
     def test_what_is_no_id_is_refused(self):
         for params in ([None], [True], [1.5], [""], ["a/b"], []):
             self.assertIn("EXECUTE AS USER", self.root.error("EXECUTE AS USER $1 (SELECT 1)", params).message)
