@@ -41,7 +41,7 @@ struct Sources {
   // system.*, information_schema.*; null for live queries, and in some tests.
   VirtualTables* virtual_tables = nullptr;
   IdSource* ids = nullptr;
-  const Clock* clock = nullptr;  // for the policies of live queries; statements bring their time
+  const Clock* clock = nullptr;  // for live queries and DDL; other statements bring their time
   // The budget for everything that statements compute and are about to write; null: no bound.
   MemoryBudget* memory = nullptr;
   // Stops runs that have no token of their own; may be null.

@@ -30,10 +30,11 @@ Status CheckRows(const Deps& deps, const catalog::TableInfo& table, const Column
                  const StopToken& stop) {
   if (!change.depends_on_rows()) return {};
   const storage::ReadView rows = RowsToJudge(deps, table);
-  if (change.not_null) return CheckNoNulls(rows, table, *change.not_null, stop);
+  if (change.not_null) return CheckNoNulls(deps.sources, rows, table, *change.not_null, stop);
   deps.committer->RelyOnRows(table.id);
-  return query::ScanAllOwners(
-      rows, table, stop, [&](std::string_view, const query::StoredRow&) -> Result<bool> {
+  return ScanUnexpired(
+      deps.sources, rows, table, stop,
+      [&](std::string_view, const query::StoredRow&) -> Result<bool> {
         return Status(
             ErrorCode::kInvalidSchemaEvolution,
             fmt::format("a column that {} can be added to an empty table only", change.why_empty));

@@ -53,7 +53,8 @@ Status ScanRows(const Deps& deps, const catalog::TableInfo& table, const Constra
                 const StopToken& stop) {
   const storage::ReadView rows(deps.sources.store);
   if (constraint.kind == Kind::kNotNull) {
-    return CheckNoNulls(rows, table, *table.schema->FindById(constraint.column), stop);
+    return CheckNoNulls(deps.sources, rows, table, *table.schema->FindById(constraint.column),
+                        stop);
   }
   if (constraint.kind == Kind::kReference) {
     const auto it =

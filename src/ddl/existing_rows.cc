@@ -10,7 +10,7 @@
 #include "catalog/index_key.h"
 #include "catalog/postings.h"
 #include "catalog/write_cost.h"
-#include "scan/scan.h"
+#include "scan/visibility.h"
 #include "shard/shard_map.h"
 #include "types/row_codec.h"
 
@@ -27,6 +27,20 @@ Status HasNullRows(const Column& column) {
 
 }  // namespace
 
+Status ScanUnexpired(const query::Sources& sources, const storage::ReadView& rows,
+                     const catalog::TableInfo& table, const StopToken& stop,
+                     const query::RowVisitor& visit) {
+  query::RunContext context;
+  context.now_micros = sources.clock->WallMicros();
+  // Not Visibility::Sees: events from a clock that was ahead are hidden now, but appear later.
+  const int64_t oldest = query::Visibility(table, context, /*include_deleted=*/false).oldest_seq();
+  const auto unexpired = [&](std::string_view key, const query::StoredRow& row) -> Result<bool> {
+    if (row.view().insert_seq() < oldest) return true;
+    return visit(key, row);
+  };
+  return query::ScanAllOwners(rows, table, stop, unexpired);
+}
+
 Status CheckOneCheck(const query::Sources& sources, const storage::ReadView& rows,
                      const catalog::TableInfo& table, const std::string& name,
                      const StopToken& stop) {
@@ -35,13 +49,13 @@ Status CheckOneCheck(const query::Sources& sources, const storage::ReadView& row
   return CheckExistingRows(sources, rows, with_it_alone, stop, /*tests_nulls=*/false);
 }
 
-Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
-                    const StopToken& stop) {
+Status CheckNoNulls(const query::Sources& sources, const storage::ReadView& rows,
+                    const catalog::TableInfo& table, size_t ordinal, const StopToken& stop) {
   const auto check = [&](std::string_view, const query::StoredRow& row) -> Result<bool> {
     if (row.Column(ordinal).null) return HasNullRows(table.schema->column(ordinal));
     return true;
   };
-  return query::ScanAllOwners(rows, table, stop, check);
+  return ScanUnexpired(sources, rows, table, stop, check);
 }
 
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
@@ -62,7 +76,7 @@ Status CheckExistingRows(const query::Sources& sources, const storage::ReadView&
     if (rules != nullptr) KDB_RETURN_IF_ERROR(rules->Check(table, frame, row, /*is_stored=*/true));
     return true;
   };
-  return query::ScanAllOwners(rows, table, stop, check);
+  return ScanUnexpired(sources, rows, table, stop, check);
 }
 
 Status CheckSameNames(const catalog::Catalog& catalog, const storage::ReadView& before,

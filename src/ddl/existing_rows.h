@@ -6,6 +6,7 @@
 
 #include "ddl/deps.h"
 #include "scan/row_rules.h"
+#include "scan/scan.h"
 
 namespace kalamdb::ddl {
 
@@ -22,6 +23,12 @@ inline storage::ReadView RowsToJudge(const Deps& deps, const catalog::TableInfo&
   return deps.committer->RowsToJudge(deps, table.id);
 }
 
+// Visits the rows of all owners that a new rule must hold for. Expired events of a STREAM table are
+// still stored, but nobody can read, change or delete them.
+Status ScanUnexpired(const query::Sources& sources, const storage::ReadView& rows,
+                     const catalog::TableInfo& table, const StopToken& stop,
+                     const query::RowVisitor& visit);
+
 // kConstraintViolation: a row fails one of the table's checks, or lacks a value that is NOT NULL.
 Status CheckExistingRows(const query::Sources& sources, const storage::ReadView& rows,
                          const catalog::TableInfo& table, const StopToken& stop,
@@ -31,8 +38,8 @@ Status CheckOneCheck(const query::Sources& sources, const storage::ReadView& row
                      const catalog::TableInfo& table, const std::string& name,
                      const StopToken& stop);
 // The same for NULLs in one column.
-Status CheckNoNulls(const storage::ReadView& rows, const catalog::TableInfo& table, size_t ordinal,
-                    const StopToken& stop);
+Status CheckNoNulls(const query::Sources& sources, const storage::ReadView& rows,
+                    const catalog::TableInfo& table, size_t ordinal, const StopToken& stop);
 
 // kConflict: the names of the table or of its columns may have meant others in `before`, which has a snapshot.
 Status CheckSameNames(const catalog::Catalog& catalog, const storage::ReadView& before,

@@ -3,6 +3,7 @@ import threading
 import time
 import unittest
 
+from clusters import until
 from kalamdb import Live, Server, SqlError, sized
 
 ALTERATIONS = sized(60, 200)
@@ -204,6 +205,16 @@ class AlterTable(unittest.TestCase):
         self.assertIn("Insufficient privileges", ann.error("DROP TABLE n.notes").message)
         ann.sql("CREATE TABLE n.made_by_ann (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
         ann.sql("ALTER TABLE n.made_by_ann ADD COLUMN mood TEXT; ALTER TABLE n.made_by_ann DROP COLUMN v; DROP TABLE n.made_by_ann")
+
+    def test_expired_events_do_not_stand_against_a_new_rule(self):
+        self.root.sql("CREATE NAMESPACE IF NOT EXISTS n")
+        for name, seconds in (("fresh", 3600), ("expired", 1)):
+            self.root.sql("CREATE STREAM TABLE n.%s (id INT, v TEXT) WITH (TTL_SECONDS = %d)" % (name, seconds))
+            self.root.sql("INSERT INTO n.%s VALUES (1, NULL)" % name)
+        until(lambda: not self.root.rows("SELECT id FROM n.expired"), "the event has expired")
+        for change in ("ALTER v SET NOT NULL", "ADD CHECK (id > 1)", "ADD u UUID DEFAULT UUID_V7()"):
+            self.root.error("ALTER TABLE n.fresh " + change)
+            self.root.sql("ALTER TABLE n.expired " + change)
 
     def test_a_table_with_many_versions_can_still_be_emptied_and_renamed(self):
         table(self.root, "versions")
