@@ -156,6 +156,14 @@ class TestCatalog(PgTest):
         self.assertEqual(self.rows("select * from information_schema.sequences WHERE sequence_schema = 'counted'"),
                          [("kalam", "counted", "ids", "bigint", "7", "1", "900", "50", "NO")])
 
+    def test_a_table_has_indexes_if_it_has_a_key_or_an_index(self):
+        self.addCleanup(self.db.execute, "DROP SCHEMA indexed CASCADE")
+        for sql in ("CREATE SCHEMA indexed", "CREATE TABLE indexed.bare (n INT)", "CREATE TABLE indexed.keyed (id INT PRIMARY KEY)",
+                    "CREATE TABLE indexed.sorted (n INT)", "CREATE INDEX ON indexed.sorted (n)"):
+            self.db.execute(sql)
+        self.assertEqual(self.rows("SELECT tablename, hasindexes FROM pg_tables WHERE schemaname = 'indexed' ORDER BY 1"),
+                         [("bare", False), ("keyed", True), ("sorted", True)])
+
     def test_keys_in_the_standard_views(self):
         self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
                                    "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "
