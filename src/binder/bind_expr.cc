@@ -82,7 +82,8 @@ Result<ExprPtr> Concatenate(std::span<const ExprPtr> pieces) {
   return expr::MakeCall("||", {std::move(left), std::move(right)});
 }
 
-// In the units of a WorkMeter. A pattern is compiled when it is bound, and its repetitions are written out.
+// In the units of a WorkMeter. A pattern is compiled when it is bound, and its repetitions are
+// written out.
 uint64_t UnitsToBind(const sql::Expr& ast) {
   constexpr uint64_t kUnitsPerNode = 200, kUnitsPerPattern = 100'000;
   const bool pattern =

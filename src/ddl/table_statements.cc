@@ -212,8 +212,8 @@ Result<Report> DropTables(const Deps& deps, const Scope& scope, const sql::DropT
                           const StopToken& stop) {
   std::unique_lock lock(deps.sources.catalog->ddl_lock());
   TablesById tables;
-  std::vector<std::pair<sql::TableName, TableId>>
-      named;  // each name once; 0: there is no such table
+  // Each name once, with the id 0 if there is no such table.
+  std::vector<std::pair<sql::TableName, TableId>> named;
   std::set<std::pair<std::string_view, std::string_view>> seen;
   for (const sql::TableName& name : s.names) {
     const std::string_view ns = NamespaceOf(name, scope);

@@ -36,8 +36,8 @@ Status FillNamespaces(const ScanContext& context, RowWriter& rows) {
   return {};
 }
 
-// The stored tables that the reader may read, then the persisted ones of this room as tables of kind SYSTEM. They are as old
-// as the namespace `default`: both came with the data directory.
+// The stored tables that the reader may read, then the persisted ones of this room as tables of
+// kind SYSTEM. They are as old as the namespace `default`: both came with the data directory.
 Status ForEachCatalogTable(const ScanContext& context,
                            const std::function<bool(const TableInfo&)>& visit) {
   catalog::Catalog* catalog = context.catalog;
