@@ -475,7 +475,8 @@ Result<ReferenceSpec> ParseReferences(TokenCursor* cursor) {
   }
   for (SeenClauses seen;;) {
     if (cursor->Accept("MATCH")) {
-      if (!cursor->Accept("SIMPLE")) return NotImplemented("MATCH FULL and MATCH PARTIAL");
+      if (!cursor->Accept("SIMPLE"))
+        return NotImplemented("MATCH FULL and MATCH PARTIAL are not supported");
     } else if (cursor->AcceptAll({"ON", "DELETE"})) {
       KDB_RETURN_IF_ERROR(seen.Add("ON DELETE"));
       Result<OnDelete> action = ParseAction(cursor);

@@ -231,6 +231,7 @@ class CreateTableParser {
 Result<StatementVariant> ParseCreateTable(TokenCursor cursor, std::optional<TableKind> prefix) {
   Result<CreateTable> table = CreateTableParser(&cursor, prefix).Parse();
   if (!table.ok()) {
+    // Clients expect this code also for a clause that is not supported.
     return InvalidSql(fmt::format("Invalid CREATE TABLE statement: {}", table.status().message()),
                       table.status().reason())
         .At(table.status().position());
