@@ -15,12 +15,11 @@ class Conversation {
   void FromServer(std::string_view bytes);
 
   [[nodiscard]] bool logged_in() const { return logged_in_; }
-  // Whether the server has answered all that could change data, and the client would read an error
-  // now as the reason why its session ends. It may be false for an idle session: the server skips
-  // some messages without an answer, such as a Sync during COPY.
-  [[nodiscard]] bool idle() const {
-    return owed_ == 0 && !executes_ && !after_error_ && server_.between_messages();
-  }
+  // Whether the client would read an error now as the reason why its connection ends.
+  [[nodiscard]] bool takes_error() const { return !after_error_ && server_.between_messages(); }
+  // Whether the server has also answered all that could change data. It may be false for an idle
+  // session: the server skips some messages without an answer, such as a Sync during COPY.
+  [[nodiscard]] bool idle() const { return takes_error() && owed_ == 0 && !executes_; }
 
  private:
   class Direction {

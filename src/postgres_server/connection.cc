@@ -401,7 +401,9 @@ void PostgresConnection::OnClose() {
 
 void PostgresConnection::OnShutdown() {
   if (phase_ == Phase::kEnding || (session_ != nullptr && session_->busy())) return;
-  Refuse(postgres::kAdminShutdown, postgres::kEndedByAdministrator);
+  // After kCannotConnect a client tries the next server that it knows.
+  Refuse(session_ != nullptr ? postgres::kAdminShutdown : postgres::kCannotConnect,
+         postgres::kEndedByAdministrator);
   if (FlushAnswers()) ChooseWait();
 }
 

@@ -13,7 +13,6 @@ using auth::AuthFailure;
 using postgres::MessageWriter;
 
 constexpr std::string_view kMechanism = "SCRAM-SHA-256";
-constexpr std::string_view kNodeIsFull = "this node of the cluster has no room for another session";
 constexpr std::string_view kIoError = "58030";
 
 // 'R', with what the client is asked for.
@@ -93,14 +92,10 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
 
 void PostgresConnection::FindLeader() {
   ServerContext& context = *loop_->context();
-  const size_t taken = context.websockets + sessions_->size() + kSocketsOfRelay;
   // A request to cancel ends at once, and its sender does not try again.
-  if (login_->start.kind == postgres::StartUp::Kind::kSession) {
-    if (!context.AllowLogin(peer_)) return WaitForTurn(&PostgresConnection::FindLeader);
-    if (taken > context.max_websockets + kSocketsOfRelay * kSocketsForAdmins)
-      return Refuse(postgres::kCannotConnect, kNodeIsFull);
-  }
-  const bool is_full = taken > context.max_websockets || context.MemoryIsShort();
+  if (login_->start.kind == postgres::StartUp::Kind::kSession && !context.AllowLogin(peer_))
+    return WaitForTurn(&PostgresConnection::FindLeader);
+  const bool is_full = sessions_->RoomForRelay(context) != PostgresSessions::Room::kAnybody;
   loop_->CountRequest();
   phase_ = Phase::kChecking;
   DisarmRead();
@@ -122,7 +117,8 @@ void PostgresConnection::Relay(Login* login) {
                   fmt::format("this node of the cluster cannot reach its leader: {}",
                               link.status().message()));
   }
-  if (context.shutting_down) return Refuse(postgres::kCannotConnect, "the server is shutting down");
+  if (context.shutting_down)
+    return Refuse(postgres::kCannotConnect, postgres::kEndedByAdministrator);
   if (!FlushAnswers()) return;
   if (blocked()) return Close();  // the client has not read the answer to its first message
   const bool counted = std::exchange(counted_, false);

@@ -90,12 +90,16 @@ class ClientEnd final : public RelayEnd {
     ChooseWait();
   }
   void SendAnswer(std::string_view bytes) {
-    const bool was_stranger = IsStranger();
-    conversation_.FromServer(bytes);
-    if (was_stranger && !IsStranger()) {
+    postgres::Conversation next = conversation_;
+    next.FromServer(bytes);
+    if (IsStranger() && next.logged_in()) {
+      // Others may have logged in since the leader was told whether there is room.
+      if (sessions_->RoomForRelay(*loop_->context()) == PostgresSessions::Room::kNobody)
+        return End(kNodeIsFull);
       sessions_->OnRelayBegun();
       DisarmRead();
     }
+    conversation_ = next;
     Send(bytes);
     if (loop_->context()->shutting_down) OnShutdown();
   }
@@ -110,13 +114,17 @@ class ClientEnd final : public RelayEnd {
     conversation_.FromClient(bytes);
     other_->Send(bytes);
   }
-  // Only an idle client is told why. Any other sees its connection break, as when a server dies,
-  // because its statement may have been done.
+  // A client with a statement under way is not told why. It sees its connection break, as when a
+  // server dies, because the statement may have been done. Nor is a stranger whose leader has
+  // closed, because that is how a request to cancel ends.
   void OnOtherClosed() override {
-    if (conversation_.idle()) {
+    if (IsStranger() ? !why_.empty() && conversation_.takes_error() : conversation_.idle()) {
       std::string error;
       postgres::AppendError(
-          &error, {.severity = "FATAL", .state = postgres::kAdminShutdown, .message = why_});
+          &error,
+          {.severity = "FATAL",
+           .state = IsStranger() ? postgres::kCannotConnect : postgres::kAdminShutdown,
+           .message = why_.empty() ? "the leader of the cluster is lost: connect again" : why_});
       Send(error);
     }
     ChooseWait();
@@ -150,7 +158,7 @@ class ClientEnd final : public RelayEnd {
   PostgresSessions* const sessions_;
   const bool counted_;
   postgres::Conversation conversation_;
-  std::string_view why_ = "the leader of the cluster is lost: connect again";
+  std::string_view why_;  // of End
 };
 
 class LeaderEnd final : public RelayEnd {

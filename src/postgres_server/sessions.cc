@@ -2,6 +2,7 @@
 
 #include "base/id_source.h"
 #include "postgres_server/connection.h"
+#include "server/file_budget.h"
 #include "server/io_loop.h"
 #include "server/server_context.h"
 
@@ -56,6 +57,13 @@ void PostgresSessions::Remove(uint32_t process) {
   size_ = places_.size();
   account->second.listeners.erase(process);
   if (account->second.sessions == 0) accounts_.erase(account);
+}
+
+PostgresSessions::Room PostgresSessions::RoomForRelay(const ServerContext& context) const {
+  const size_t taken = context.websockets + size() + kSocketsOfRelay;
+  if (taken > context.max_websockets + kSocketsOfRelay * kSocketsForAdmins) return Room::kNobody;
+  return taken > context.max_websockets || context.MemoryIsShort() ? Room::kAdministrators
+                                                                   : Room::kAnybody;
 }
 
 void PostgresSessions::Visit(uint32_t process, std::function<void(PostgresConnection*)> visit) {

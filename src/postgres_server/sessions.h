@@ -17,9 +17,12 @@
 namespace kalamdb::server {
 
 class PostgresConnection;
+struct ServerContext;
 
 // That a relayed session takes at its follower.
 inline constexpr size_t kSocketsOfRelay = 2;
+inline constexpr std::string_view kNodeIsFull =
+    "this node of the cluster has no room for another session";
 
 struct CancelKey {
   uint32_t process = 0, secret = 0;
@@ -45,6 +48,9 @@ class PostgresSessions final : public SessionPort,
   std::optional<CancelKey> Add(IoLoop* loop, PostgresConnection* connection, size_t most,
                                bool relayed, postgres::Account* account);
   void Remove(uint32_t process);
+  // For whom this node can relay one more session.
+  enum class Room : uint8_t { kAnybody, kAdministrators, kNobody };
+  [[nodiscard]] Room RoomForRelay(const ServerContext& context) const;
   // For a session that this node relays, from its login on.
   void OnRelayBegun() { ++relays_; }
   void OnRelayEnded() { --relays_; }

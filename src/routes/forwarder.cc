@@ -56,7 +56,7 @@ Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words
 
 void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   LeaderWatch& watch = gate_->watch();
-  for (;;) {
+  for (bool has_tried = false;;) {
     const uint64_t version = watch.version();
     if (request.ticket && !watch.LeadsHere(request.ticket->term)) break;
     // Taken before the state is read, so that Stop interrupts every attempt that is made.
@@ -69,6 +69,9 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
       return reply->BeginAgain({BytesOfRequest(std::move(request))});
     }
     if (attempt && Try(*attempt, &request, reply)) return;
+    // The time that a file has travelled was no wait for a leader.
+    if (attempt && request.http.file && !std::exchange(has_tried, true))
+      request.arrived = std::chrono::steady_clock::now();
     if (watch.version() != version && attempt) continue;
     if (!gate_->IsWorthWaitingForLeader(request.arrived)) break;
     watch.WaitForChange(version, LeaderWatch::kLookAgain);

@@ -166,6 +166,26 @@ class Sessions(Relays):
         self.assertRaisesRegex(psycopg.OperationalError, "has no room", follower.pg, "user_e")
         self.session(follower).execute("SELECT 1")
 
+    def test_logins_that_overlap_do_not_overrun_a_follower(self):
+        _, follower, _ = self.serve(performance="max_connections = 40")
+        opened = []
+
+        def log_in(more):  # all have begun before the first one ends
+            with contextlib.suppress(ConnectionError):
+                opened.append(self.enterContext(contextlib.closing(Wire(follower, before_proof=lambda: more and log_in(more - 1)))))
+        log_in(29)
+        self.assertEqual(len(opened), 40 // 2 + 3)
+
+    def test_a_login_at_a_node_that_changes_its_role_is_sent_to_the_next_host(self):
+        leader, follower, _ = self.serve()
+        logins = [self.enterContext(socket.create_connection((node.host, node.pg_port), timeout=30)) for node in (leader, follower)]
+        for s in logins:
+            s.sendall(message("", struct.pack("!i", 3 << 16), "user", "root", ""))
+            self.assertEqual(s.recv(1000)[:1], b"R")
+        self.cluster.hand_to(follower)
+        for s in logins:
+            self.assertIn(b"\0C57P03\0", s.recv(1000))
+
     def test_a_slow_reader_gets_all_of_its_result(self):
         _, follower, _ = self.serve(GENEROUS + "[websocket]\nslow_client_secs = 3\n")
         wire = self.wire(follower)
