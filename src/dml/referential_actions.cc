@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "binder/relations.h"
 #include "dml/assignments.h"
 #include "dml/dml_target.h"
 #include "scan/visibility.h"
@@ -188,8 +189,13 @@ class Cascade {
     for (const BoundAssignment& column : change->cleared) {
       nulls.push_back(Datum::Null(table.schema->column(column.ordinal).type.kind));
     }
-    KDB_RETURN_IF_ERROR(ApplyValues(table, row, change->cleared, nulls, rules.get(), frame,
-                                    /*always=*/true, &write.row));
+    const Status applied = ApplyValues(table, row, change->cleared, nulls, rules.get(), frame,
+                                       /*always=*/true, &write.row);
+    if (applied.violation() != nullptr && !MayRead(table, context_.role)) {
+      return Status(applied.code(), "ON DELETE SET NULL violates a constraint of another table",
+                    applied.reason());
+    }
+    KDB_RETURN_IF_ERROR(applied);
     // The new version also stores the defaults of columns that were added since the old one.
     KDB_RETURN_IF_ERROR(
         memory_->AddBytes(std::max(write.row.size(), change->row.size()) - change->row.size()));

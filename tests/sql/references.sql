@@ -254,7 +254,8 @@ CREATE TABLE people (id INT PRIMARY KEY) WITH (ACCESS_LEVEL = 'PUBLIC');
 CREATE TABLE suspects (id INT PRIMARY KEY REFERENCES people) WITH (ACCESS_LEVEL = 'DBA');
 CREATE TABLE spies (id INT PRIMARY KEY REFERENCES people ON DELETE CASCADE) WITH (ACCESS_LEVEL = 'DBA');
 CREATE TABLE letters (id INT PRIMARY KEY REFERENCES spies) WITH (ACCESS_LEVEL = 'PUBLIC');
-INSERT INTO people VALUES (1), (2); INSERT INTO suspects VALUES (1); INSERT INTO spies VALUES (2); INSERT INTO letters VALUES (2)
+CREATE TABLE tails (id INT PRIMARY KEY, who INT REFERENCES people ON DELETE SET NULL, CONSTRAINT secret CHECK (who IS NOT NULL)) WITH (ACCESS_LEVEL = 'DBA');
+INSERT INTO people VALUES (1), (2), (3); INSERT INTO tails VALUES (1, 3); INSERT INTO suspects VALUES (1); INSERT INTO spies VALUES (2); INSERT INTO letters VALUES (2)
 
 statement error "suspects_id_fkey"
 DELETE FROM people WHERE id = 1
@@ -269,3 +270,6 @@ BEGIN; DELETE FROM people WHERE id = 1; COMMIT
 
 statement error update or delete violates foreign key constraint of another table
 DELETE FROM people WHERE id = 2
+
+statement error ON DELETE SET NULL violates a constraint of another table
+DELETE FROM people WHERE id = 3
