@@ -343,6 +343,7 @@ Status DescribeColumns(const Deps& deps, const Scope& scope, const sql::Describe
                        query::ResultSink& rows) {
   KDB_ASSIGN_OR_RETURN(const query::Relation relation,
                        query::FindRelation(deps.sources, s.name.schema, s.name.table, scope.ns));
+  if (relation.view && !query::MayKnowViews(scope.role)) return query::OnlyTable(relation).status();
   KDB_ASSIGN_OR_RETURN(const Described found, DescribeRelation(deps, relation));
   static constexpr HandmadeColumn kColumns[] = {{"column_name", TypeKind::kText},
                                                 {"data_type", TypeKind::kText},

@@ -282,7 +282,7 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   KDB_RETURN_IF_ERROR(CheckUnused(deps, s.id, stop));
   lock.lock();
   if (deps.sources.storages->NewUsesOf(s.id) != uses)
-    return StillInUse(s.id, "a user or an upload has just begun to use it");
+    return StillInUse(s.id, "a user or an upload may just have begun to use it; retry");
   // Tables are few beside accounts and files, so they are searched again and not counted.
   KDB_RETURN_IF_ERROR(CheckNoTableUses(deps, s.id, stop).status());
   KDB_ASSIGN_OR_RETURN(storage, deps.sources.storages->Find(s.id));  // it may have been altered

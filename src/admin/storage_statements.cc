@@ -79,7 +79,7 @@ Result<Report> FlushOrCompactTable(const Deps& deps, const Scope& scope,
   }
   const Result<query::Relation> found =
       query::FindShown(deps.sources, s.name.schema, s.name.table, "", scope.role);
-  if (found.code() == ErrorCode::kNotFound || (found.ok() && found->view))
+  if (found.code() == ErrorCode::kNotFound || (found.ok() && found->table == nullptr))
     return NotFound(fmt::format("Table {} not found", name), Reason::kUndefinedTable);
   KDB_RETURN_IF_ERROR(found.status());
   if (found->table->kind == TableKind::kStream) return not_for("STREAM");

@@ -1,5 +1,5 @@
-// What a plan may know of a parameter. All accounts share cached plans, and the key of a plan has
-// only these shapes. So planners get no values.
+// What a plan may know of a parameter. The accounts of a role share cached plans, and the key of a
+// plan has only these shapes. So planners get no values.
 #pragma once
 
 #include <cstdint>
