@@ -113,7 +113,9 @@ TEST_F(GateTest, AFollowerIsCurrentWhileItsServerKeepsUpWithALeaderThatItHears) 
   Publish(2);
   Pass(3'000);
   EXPECT_FALSE(gate_.IsCurrent());
-  EXPECT_EQ(gate_.MillisWithoutLeader(), 3'000);
+  EXPECT_TRUE(gate_.HearsLeader());
+  Pass(2'001);
+  EXPECT_FALSE(gate_.HearsLeader());
 }
 
 TEST_F(GateTest, OnlyALeaderWithTheLeaseLetsNodesJoin) {
