@@ -71,7 +71,7 @@ ForwardedRequest ForwardedRequestOf(const Exchange& x) {
   request.http.body = x.body;
   request.head = x.head_bytes;
   request.chunked = x.head.chunked;
-  request.ticket = TicketOf(*x.context, x.head);
+  request.ticket = x.ticket;
   constexpr std::pair<net::Header, const char*> kPassed[] = {
       {net::Header::kAuthorization, "Authorization"},
       {net::Header::kCookie, "Cookie"},
@@ -153,7 +153,7 @@ class ForwardRoute final : public Route {
     const bool is_small = !head.chunked && head.content_length <= AuthRoute::kMaxBody;
     if (IsForAuth(head) || (is_small && !IsLongForm(*x))) return Identify(x);
     if (auto refusal = RequireBearer(x)) return refusal;
-    const bool spools = x->context->deps.follows && !TicketOf(*x->context, head) &&
+    const bool spools = x->context->deps.follows && !x->ticket &&
                         head.content_length <= x->context->staging->account_limit();
     if (spools || !IsLongForm(*x)) return std::nullopt;
     return NotLeader(*x);

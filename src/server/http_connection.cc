@@ -178,7 +178,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   exchange.context = &context;
   exchange.connection = this;
   exchange.head_bytes = head_bytes;
-  const bool forwarded = TicketOf(context, head).has_value();
+  exchange.ticket = TicketOf(context, head);
+  const bool forwarded = exchange.ticket.has_value();
   // A node that forwards reads in large steps, and ends a stalled answer itself.
   send_class_ = forwarded ? DeadlineClass::kSocketSlow : DeadlineClass::kSend;
   const net::ClientAddress client = context.proxies.Resolve(peer_, head, forwarded);

@@ -21,7 +21,7 @@ struct ServerContext;
 bool IsFromNode(const Exchange& exchange);
 // An empty share for the body of a request.
 MemoryShare MemoryFor(const Exchange& exchange);
-// The ticket of a request that another node has forwarded.
+// For Exchange::ticket.
 std::optional<cluster::Ticket> TicketOf(const ServerContext& context, const net::RequestHead& head);
 // The size limit of a body, also after unpacking, for a route whose own limit is `limit`.
 size_t LimitBody(const Exchange& exchange, size_t limit);

@@ -8,6 +8,7 @@
 
 #include "auth/authenticator.h"
 #include "base/memory_share.h"
+#include "cluster/ticket.h"
 #include "net/client_address.h"
 #include "net/request.h"
 #include "server/response.h"
@@ -36,10 +37,12 @@ struct Exchange {
   const Route* route = nullptr;  // null: there is none for its path
   net::RequestHead head;
   std::string_view head_bytes;
-  IpAddress client;         // after the proxy rules
-  bool local = false;       // a process of this machine, as far as anybody can tell
-  bool from_node = false;   // another node of the cluster has sent it
-  auth::Identity identity;  // set by Authenticate
+  IpAddress client;        // after the proxy rules
+  bool local = false;      // a process of this machine, as far as anybody can tell
+  bool from_node = false;  // another node of the cluster has sent it
+  // Another node has forwarded it for a client.
+  std::optional<cluster::Ticket> ticket;
+  auth::Identity identity;                    // set by Authenticate
   int64_t token_expires_seconds = INT64_MAX;  // Unix time; set with `identity`
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves
   int64_t started_micros = 0;  // monotonic
