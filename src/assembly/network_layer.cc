@@ -102,7 +102,8 @@ Status NetworkLayer::Open(ProcessParts* process, OpenSockets* sockets) {
 }
 
 void NetworkLayer::Stop(OpenSockets* kept) {
-  if (forwarder != nullptr) forwarder->Stop(/*has_successor=*/kept != nullptr);
+  if (forwarder != nullptr)
+    forwarder->Stop(kept != nullptr ? ServerPhase::kChangingRole : ServerPhase::kEnding);
   if (http != nullptr) http->Stop(kept);
 }
 

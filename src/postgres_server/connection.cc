@@ -348,8 +348,7 @@ void PostgresConnection::ChooseWait() {
     if (FlushAnswers()) ChooseWait();
     return;
   }
-  if (phase_ == Phase::kOpen && loop_->context()->shutting_down.load(std::memory_order_relaxed) &&
-      !session_->busy()) {
+  if (phase_ == Phase::kOpen && !loop_->context()->serves() && !session_->busy()) {
     return OnShutdown();
   }
   if (phase_ == Phase::kOpen && revoked_ && !session_->busy() && !yielded() && !blocked()) {

@@ -117,8 +117,7 @@ void PostgresConnection::Relay(Login* login) {
                   fmt::format("this node of the cluster cannot reach its leader: {}",
                               link.status().message()));
   }
-  if (context.shutting_down)
-    return Refuse(postgres::kCannotConnect, postgres::kEndedByAdministrator);
+  if (!context.serves()) return Refuse(postgres::kCannotConnect, postgres::kEndedByAdministrator);
   if (!FlushAnswers()) return;
   if (blocked()) return Close();  // the client has not read the answer to its first message
   const bool counted = std::exchange(counted_, false);

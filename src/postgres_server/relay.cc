@@ -101,7 +101,7 @@ class ClientEnd final : public RelayEnd {
     }
     conversation_ = next;
     Send(bytes);
-    if (loop_->context()->shutting_down) OnShutdown();
+    if (!loop_->context()->serves()) OnShutdown();
   }
   // `why` is static text.
   void End(std::string_view why) {

@@ -65,7 +65,7 @@ class AuthRoute : public Route {
   static void AnswerAfterHashing(Exchange* x, workers::WorkerPool* pool, std::string share,
                                  std::function<Response()> make) {
     x->AnswerFrom(pool, std::move(share), [server = x->context, make = std::move(make)] {
-      return server->has_successor
+      return server->changes_role()
                  ? AuthError(503, "NOT_LEADER", "The leader is changing; try again")
                  : make();
     });

@@ -189,7 +189,7 @@ class RelayRoute final : public NodeRoute {
     if (!client || !ParseInt64(parameter("term"), &term) || x->head.chunked)
       return x->Answer(Response::Empty(400));
     const ServerDeps& deps = x->context->deps;
-    if (deps.follows || x->context->shutting_down || !deps.cluster->HoldsLeaderLease() ||
+    if (deps.follows || !x->context->serves() || !deps.cluster->HoldsLeaderLease() ||
         !deps.cluster->watch().LeadsHere(static_cast<uint64_t>(term))) {
       return x->Answer(Response::Empty(cluster::kDeclined));
     }

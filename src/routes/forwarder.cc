@@ -47,9 +47,10 @@ std::string BytesOfRequest(ForwardedRequest request) {
 
 }  // namespace
 
-void Forwarder::Stop(bool has_successor) {
-  state_ = has_successor ? State::kChanges : State::kEnds;
-  gate_->watch().Interrupt(has_successor ? LeaderWatch::kHandOverGrace : kShutdownGrace);
+void Forwarder::Stop(ServerPhase phase) {
+  phase_ = phase;
+  gate_->watch().Interrupt(phase == ServerPhase::kEnding ? kShutdownGrace
+                                                         : LeaderWatch::kHandOverGrace);
 }
 
 Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }
@@ -59,11 +60,11 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   for (bool has_tried = false;;) {
     const uint64_t version = watch.version();
     if (request.ticket && !watch.LeadsHere(request.ticket->term)) break;
-    // Taken before the state is read, so that Stop interrupts every attempt that is made.
+    // Taken before the phase is read, so that Stop interrupts every attempt that is made.
     const std::optional<Attempt> attempt =
         request.ticket || !follows_ ? std::nullopt : watch.NextAttempt();
-    if (state_ == State::kEnds) break;
-    if (state_ == State::kChanges || gate_->HoldsLeaderLease()) {
+    if (phase_ == ServerPhase::kEnding) break;
+    if (phase_ == ServerPhase::kChangingRole || gate_->HoldsLeaderLease()) {
       if (request.http.file)
         return reply->Complete(Refusal(503, "NOT_LEADER", NotLeaderMessage(*gate_)));
       return reply->BeginAgain({BytesOfRequest(std::move(request))});
@@ -81,7 +82,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
 
 bool Forwarder::LeaderRefuses(std::string_view token) {
   const std::optional<Attempt> attempt = gate_->watch().NextAttempt();
-  if (!attempt || state_ != State::kRuns) return false;
+  if (!attempt || phase_ != ServerPhase::kServing) return false;
   const std::unique_ptr<client::HttpClient> http = Connection(attempt->address);
   if (http == nullptr) return false;
   http->SetInterrupt(attempt->give_up->fd());
@@ -102,7 +103,8 @@ bool Forwarder::HadNoEffect(const Attempt& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + LeaderWatch::kLeaderWait;
   for (;;) {
     const uint64_t version = gate_->watch().version();
-    const bool last = state_ != State::kRuns || std::chrono::steady_clock::now() > deadline;
+    const bool last =
+        phase_ != ServerPhase::kServing || std::chrono::steady_clock::now() > deadline;
     const cluster::TicketOutcome outcome = outcome_(attempt);
     if (last || outcome != cluster::TicketOutcome::kOpen) {
       return outcome == cluster::TicketOutcome::kNoEffect;

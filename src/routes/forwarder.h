@@ -12,6 +12,7 @@
 #include "client/http_client.h"
 #include "cluster/gate.h"
 #include "server/reply_channel.h"
+#include "server/server_phase.h"
 
 namespace kalamdb::server {
 
@@ -49,11 +50,9 @@ class Forwarder {
   // when no leader answers. Blocks.
   bool LeaderRefuses(std::string_view token);
   // The server stops: requests no longer wait for a leader, and wait only briefly for its answer.
-  void Stop(bool has_successor);
+  void Stop(ServerPhase phase);
 
  private:
-  enum class State : uint8_t { kRuns, kChanges, kEnds };
-
   // False: the request has had no effect, and may be sent again.
   bool Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply);
   [[nodiscard]] std::string TicketLine(const Attempt& attempt) const;
@@ -66,7 +65,7 @@ class Forwarder {
   const Outcome outcome_;
   const bool follows_;
   const std::chrono::milliseconds wait_limit_;
-  std::atomic<State> state_ = State::kRuns;
+  std::atomic<ServerPhase> phase_ = ServerPhase::kServing;
   std::mutex mutex_;
   std::string leader_;                                     // the address that `idle_` connect to
   std::vector<std::unique_ptr<client::HttpClient>> idle_;  // under mutex_

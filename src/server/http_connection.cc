@@ -136,7 +136,7 @@ std::string_view HttpConnection::Consume(std::string_view in) {
       if (pending_ && pending_->reading_body()) break;
       continue;
     }
-    if (loop_->context()->has_successor) break;
+    if (loop_->context()->changes_role()) break;
     if (in.starts_with("\r\n")) {  // a blank line before the request line means nothing
       in.remove_prefix(2);
       if (pending_) pending_->scanned = 0;
@@ -446,7 +446,7 @@ void HttpConnection::ChooseWait() {
   if (closed() || lingering()) return;
   ChargeUnread(account_);
   const bool ends = state_ == State::kEnding;
-  if (loop_->context()->has_successor && (ends ? blocked() : !has_request())) return Park();
+  if (loop_->context()->changes_role() && (ends ? blocked() : !has_request())) return Park();
   if (ends) {
     pending_.reset();
     DisarmRead();
@@ -492,7 +492,7 @@ void HttpConnection::OnClose() {
 }
 
 void HttpConnection::OnShutdown() {
-  if (loop_->context()->has_successor) return ChooseWait();
+  if (loop_->context()->changes_role()) return ChooseWait();
   if (!has_request() && !blocked() && !(pending_ && pending_->reading_body()) && !lingering())
     Close();
 }

@@ -47,7 +47,7 @@ void HttpConnection::Park() {
 }
 
 void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
-  if (loop->context()->has_successor) return loop->Park(std::move(parked));
+  if (loop->context()->changes_role()) return loop->Park(std::move(parked));
   HttpConnection* const c = Accept(loop, std::move(parked.transport), parked.peer);
   if (c == nullptr) return;
   c->Guard([&] {

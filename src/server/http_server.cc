@@ -230,8 +230,7 @@ Result<std::unique_ptr<HttpServer>> HttpServer::Start(const ServerDeps& deps,
 void HttpServer::Stop(OpenSockets* left) {
   if (impl_->stopped) return;
   impl_->stopped = true;
-  impl_->context.has_successor = left != nullptr;
-  impl_->context.shutting_down = true;
+  impl_->context.phase = left != nullptr ? ServerPhase::kChangingRole : ServerPhase::kEnding;
   for (const auto& acceptor : impl_->acceptors) {
     impl_->loops[0]->Post([a = acceptor.get(), left] { a->End(left); });
   }

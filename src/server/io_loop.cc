@@ -321,8 +321,8 @@ void IoLoop::CountRequest() {
 
 void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   net::Socket socket(fd);
-  if (context_->shutting_down && (wire == Wire::kPostgres || !context_->has_successor)) return;
-  const bool crowded = open >= context_->max_sockets && !context_->has_successor &&
+  if (wire == Wire::kPostgres ? !context_->serves() : context_->ends()) return;
+  const bool crowded = open >= context_->max_sockets && !context_->changes_role() &&
                        !CloseOldest({DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive});
   // Clients that hold on to their refusals must not keep another node of the cluster out.
   if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
@@ -332,7 +332,7 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   std::unique_ptr<net::TlsSession> tls;
   if (context_->deps.tls && !(tls = context_->deps.tls->Accept(fd))) return;
   net::Transport transport(std::move(socket), std::move(tls));
-  if (context_->has_successor) return Park({std::move(transport), peer});
+  if (context_->changes_role()) return Park({std::move(transport), peer});
   if (crowded) {
     if (context_->deps.cluster != nullptr)
       return HttpConnection::BeginIfNode(this, std::move(transport), peer);
@@ -414,7 +414,7 @@ void IoLoop::Remove(Stream* stream) {
   if (stream->next_) stream->next_->prev_ = stream->prev_;
   stream->prev_ = nullptr;
   stream->next_ = std::exchange(first_closed_, stream);
-  if (connections_.fetch_sub(1) == 1 && context_->shutting_down.load(std::memory_order_relaxed)) {
+  if (connections_.fetch_sub(1) == 1 && !context_->serves()) {
     std::lock_guard lock(mutex_);
     emptied_.notify_all();
   }
@@ -429,7 +429,7 @@ void IoLoop::BeginShutdown(bool sessions_only) {
   }
   for (Stream* s : all) {
     if (!s->closed()) s->Guard([s] { s->OnShutdown(); });
-    if (context_->has_successor && (s->lingering() || s->blocked())) s->Guard([s] { s->Close(); });
+    if (context_->changes_role() && (s->lingering() || s->blocked())) s->Guard([s] { s->Close(); });
     s->Unref();
   }
 }

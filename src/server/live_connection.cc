@@ -134,7 +134,7 @@ void LiveConnection::OnClose() {
 }
 
 void LiveConnection::OnShutdown() {
-  const bool changes = loop_->context()->has_successor;
+  const bool changes = loop_->context()->changes_role();
   Close(ws::kGoingAway, changes ? kNodeChanges : kShuttingDown);
   if (changes && Flush()) Stream::Close();
 }

@@ -15,6 +15,7 @@
 #include "server/io_loop.h"
 #include "server/rate_limiter.h"
 #include "server/request_memory.h"
+#include "server/server_phase.h"
 #include "server/unread_answers.h"
 #include "storage/data_directory.h"
 
@@ -58,11 +59,10 @@ struct ServerContext {
   const std::string temp_directory = data.Path(storage::part::kTemporary);
   std::string api_address;  // host:port, as clients reach it
 
-  std::atomic<bool> shutting_down{false};
-  // Set before shutting_down. The next server takes over the HTTP connections, and all requests
-  // wait for that server. So this one does not wait for clients to close their connections.
-  std::atomic<bool> has_successor{false};
-  [[nodiscard]] bool ends() const { return shutting_down && !has_successor; }
+  std::atomic<ServerPhase> phase{ServerPhase::kServing};
+  [[nodiscard]] bool serves() const { return phase == ServerPhase::kServing; }
+  [[nodiscard]] bool changes_role() const { return phase == ServerPhase::kChangingRole; }
+  [[nodiscard]] bool ends() const { return phase == ServerPhase::kEnding; }
   std::atomic<size_t> connections_peak{0};  // written by the acceptor
   std::atomic<size_t> websockets{0};
   std::atomic<size_t> websockets_peak{0};

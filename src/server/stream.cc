@@ -226,7 +226,7 @@ void Stream::Expired(DeadlineClass which) {
 
 void Stream::Linger() {
   if (lingering_ || closed_) return;
-  if (loop_->context()->has_successor) return Close();
+  if (loop_->context()->changes_role()) return Close();
   lingering_ = true;
   transport_.EndSending();
   ArmRead(DeadlineClass::kLinger);

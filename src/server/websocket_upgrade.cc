@@ -47,7 +47,7 @@ std::optional<Response> RefuseLive(const Exchange& exchange) {
       return refuse(TooManyRequests());
     }
   }
-  if (context->shutting_down.load()) return refuse(Response::Text(503, "Server is shutting down"));
+  if (!context->serves()) return refuse(Response::Text(503, "Server is shutting down"));
   const cluster::Gate* const gate = context->deps.cluster;
   if (gate != nullptr && !gate->IsCurrent()) {
     return refuse(Response::Text(503, "This node does not know the newest data; ask another one"));
