@@ -1,12 +1,19 @@
 # KalamDB. One static library per room of src/. A room calls only rooms below it, which tests/rooms.py
 # checks. docs/architecture.md draws the order.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(kalamdb VERSION 0.1.0 LANGUAGES C CXX ASM)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_C_STANDARD 23)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# There are no modules. The search for them would read every file twice, and rules out unity builds.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "KalamDB needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. Name another one in CC and CXX.")
+endif()
 
 option(KDB_ANALYTICS "DuckDB as the second query engine" ON)
 option(KDB_LIVE "live queries over WebSocket" ON)

@@ -3,6 +3,8 @@ find_package(Threads REQUIRED)
 
 add_compile_options(-Wall -Wextra -Wpedantic -Werror -Wno-missing-field-initializers
                     -fno-strict-aliasing -fvisibility=hidden)
+# Debian's Abseil includes <ciso646>, which has a #warning.
+add_compile_options(-Wno-cpp)
 # Errors of toml++ come back as values.
 add_compile_definitions(TOML_EXCEPTIONS=0 SPDLOG_FMT_EXTERNAL BOOST_JSON_NO_LIB
                         BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_CONCEPTS)
@@ -54,6 +56,8 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # gcc would clear and copy structures with `rep` instructions, which are slow to start.
     add_compile_options(-mstringop-strategy=libcall)
+    # Defaults of -O2. Files with -Og need them too, to use the same precompiled header.
+    add_compile_options(-munroll-only-small-loops -mvzeroupper)
   endif()
   # libgcc_s stays shared: DuckDB's library brings it, and exceptions that cross from one to the
   # other need one unwinder.
