@@ -142,7 +142,7 @@ int main(int argc, char** argv) {
       Peer& peer = peers[static_cast<size_t>(fd)];
       if (peer == Peer::kUnknown) {
         const std::string_view request(buffer.data(), static_cast<size_t>(got));
-        if (request.find("Sec-WebSocket-Key: ") != std::string_view::npos) {
+        if (request.contains("Sec-WebSocket-Key: ")) {
           peer = Peer::kWebSocket;
           WriteAll(fd, Upgrade(request));
           continue;

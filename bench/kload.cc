@@ -441,9 +441,7 @@ class Subscribers {
       Fail("closed: " + std::string(payload.substr(std::min<size_t>(2, payload.size()))));
     if (opcode != 1) return;
     const std::string_view head = payload.substr(0, 200);
-    const auto is = [head](std::string_view type) {
-      return head.find(type) != std::string_view::npos;
-    };
+    const auto is = [head](std::string_view type) { return head.contains(type); };
     if (is(R"("type":"change")")) {
       last_ = Clock::now();
       if (changes_++ == 0) first_ = last_;

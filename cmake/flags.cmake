@@ -8,11 +8,10 @@ add_compile_options(-Wno-cpp)
 # Errors of toml++ come back as values.
 add_compile_definitions(TOML_EXCEPTIONS=0 SPDLOG_FMT_EXTERNAL BOOST_JSON_NO_LIB
                         BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_DISABLE_CONCEPTS)
-# fmt 9 and Boost 1.81 trip warnings of gcc 12 inside their own code; they are system headers, and
+# fmt 9 and Boost 1.81 trip warnings of gcc inside their own code; they are system headers, and
 # templates instantiated from ours still report these two.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict
-                     )
+  add_compile_options(-Wno-maybe-uninitialized -Wno-stringop-overflow -Wno-array-bounds -Wno-restrict)
 else()
   add_compile_options(-Wno-gnu-zero-variadic-macro-arguments)
 endif()

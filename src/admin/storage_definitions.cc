@@ -96,7 +96,7 @@ Result<bool> IsPlaceInUse(const Deps& deps, const StorageInfo& dropped) {
 Status TakeDirectory(const Deps& deps, StorageInfo* storage) {
   if (!cold::InDirectory(*storage)) return {};
   const std::string& given = storage->base_directory;
-  if (given.find('\0') != std::string::npos || given.find("..") != std::string::npos) {
+  if (given.contains('\0') || given.contains("..")) {
     return InvalidOperation("the directory of a storage must not contain '..' or NUL");
   }
   const fs::path directory = (fs::absolute(given) / "").lexically_normal();

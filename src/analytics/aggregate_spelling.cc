@@ -79,8 +79,8 @@ std::optional<DataType> AggregateType(const AggregateCall& call) {
   std::optional<DataType> type;
   if (value != nullptr && value->type) type = ResultFor(call.function, *value->type);
   // An array of fractions asks for an array of percentiles.
-  const bool several = call.function.name.find("percentile") != std::string_view::npos &&
-                       call.args.back().Is(TypeKind::kList);
+  const bool several =
+      call.function.name.contains("percentile") && call.args.back().Is(TypeKind::kList);
   return several ? DataType::ListOf(type.value_or(DataType())) : type;
 }
 
@@ -88,7 +88,7 @@ std::optional<DataType> AggregateType(const AggregateCall& call) {
 Result<Fragment> SpellByTable(const AggregateCall& call, std::optional<DataType> type) {
   const std::string_view name = call.function.name, spelling = call.function.duckdb;
   const size_t first = spelling.find('$');
-  if (first == std::string_view::npos && spelling.find('(') == std::string_view::npos) {
+  if (first == std::string_view::npos && !spelling.contains('(')) {
     return Fragment::Of(ApplyToArguments(call, spelling), type);
   }
   const size_t open = spelling.rfind('(', first);

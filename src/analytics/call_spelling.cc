@@ -258,8 +258,7 @@ Result<std::vector<std::string>> WriteTexts(const expr::FunctionInfo& function,
 Result<std::string> ExpandTemplate(std::string_view function, std::string_view spelling,
                                    const std::vector<std::string>& args) {
   std::string sql;
-  if (spelling.find('$') == std::string_view::npos &&
-      spelling.find('(') == std::string_view::npos) {
+  if (!spelling.contains('$') && !spelling.contains('(')) {
     sql = std::string(spelling) + "(";
     for (size_t i = 0; i < args.size(); ++i) sql += (i > 0 ? ", " : "") + args[i];
     return sql + ")";

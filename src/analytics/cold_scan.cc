@@ -39,7 +39,7 @@ std::optional<std::string> Constant(const Datum& d, const DataType& type) {
     return std::nullopt;
   }
   std::string constant = DuckDbConstant(d, type);
-  if (constant.find('\0') != std::string::npos) return std::nullopt;
+  if (constant.contains('\0')) return std::nullopt;
   return constant;
 }
 

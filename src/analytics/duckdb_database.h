@@ -74,8 +74,7 @@ class AnalyticalRun {
   // The failure of a function that DuckDB reports in `text`; OK when it is none.
   [[nodiscard]] Status Explanation(std::string_view text) const {
     std::lock_guard lock(mutex_);
-    const bool meant =
-        !explanation_.ok() && text.find(explanation_.message()) != std::string_view::npos;
+    const bool meant = !explanation_.ok() && text.contains(explanation_.message());
     return meant ? explanation_ : Status::Ok();
   }
 

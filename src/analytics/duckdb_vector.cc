@@ -347,8 +347,8 @@ Result<Datum> VectorReader::Read(uint64_t row, Arena* arena) const {
     case DUCKDB_TYPE_UUID: {
       const auto h = At<duckdb_hugeint>(row);
       char bytes[16];
-      StoreFixed(bytes, __builtin_bswap64(static_cast<uint64_t>(h.upper) ^ kSignBit));
-      StoreFixed(bytes + 8, __builtin_bswap64(h.lower));
+      StoreFixed(bytes, std::byteswap(static_cast<uint64_t>(h.upper) ^ kSignBit));
+      StoreFixed(bytes + 8, std::byteswap(h.lower));
       return Datum::Bytes(TypeKind::kUuid, arena->Copy({bytes, 16}));
     }
     case DUCKDB_TYPE_ENUM: {

@@ -18,7 +18,7 @@ namespace kalamdb::analytics {
 EqualSide EqualSide::Of(const TableColumn& found, const std::vector<Relation*>& droppable) {
   if (found.relation == nullptr) return {};
   return {ScanColumn{static_cast<size_t>(found.relation->scan), found.ordinal},
-          std::ranges::count(droppable, found.relation) != 0};
+          std::ranges::contains(droppable, found.relation)};
 }
 
 OrderKey OrderKey::Of(const sql::OrderItem& item) {

@@ -81,14 +81,12 @@ const char* Move(int64_t timestamp, int64_t months, int64_t days, Int128 micros,
 }  // namespace
 
 const char* MultiplyInterval(duckdb_interval span, double factor, duckdb_interval* out) {
-  return ScaleInterval(
-      span, [factor](double v) { return v * factor; }, out);
+  return ScaleInterval(span, [factor](double v) { return v * factor; }, out);
 }
 
 const char* DivideInterval(duckdb_interval span, double divisor, duckdb_interval* out) {
   if (divisor == 0) return "division by zero";
-  return ScaleInterval(
-      span, [divisor](double v) { return v / divisor; }, out);
+  return ScaleInterval(span, [divisor](double v) { return v / divisor; }, out);
 }
 
 const char* MoveLater(int64_t timestamp, duckdb_interval span, int64_t* out) {

@@ -41,7 +41,7 @@ std::optional<SemiJoin> EqualityOf(const RangeJoin& range, const std::vector<Sem
     if (join.from.scan == range.from) return join;
     for (const SemiJoin& before : joins) {
       if (before.to == join.from && before.from.scan == range.from &&
-          std::ranges::count(joins, SemiJoin{before.to, before.from}) != 0) {
+          std::ranges::contains(joins, SemiJoin{before.to, before.from})) {
         return SemiJoin{before.from, join.to};
       }
     }
@@ -191,7 +191,7 @@ class NestedWalk {
       const bool has_range =
           range_ == nullptr || (!order.empty() && order[0] == range_->to.ordinal &&
                                 (range_->above ? path.lower : path.upper) != nullptr);
-      if (std::ranges::count(fixed, equal) == 0 || !has_range || fixed.size() <= most_fixed)
+      if (!std::ranges::contains(fixed, equal) || !has_range || fixed.size() <= most_fixed)
         continue;
       most_fixed = fixed.size();
       scan.path = std::move(path);

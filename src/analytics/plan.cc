@@ -163,7 +163,7 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
     if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
     if (std::exchange(attempt.tells_rows, false)) continue;
     if (took > kLongestRunBeforeSort || attempt.ordered == OrderedLimit::kSortsAll ||
-        statement_.sql.find(kEndOfOrderedLimit) == std::string::npos) {
+        !statement_.sql.contains(kEndOfOrderedLimit)) {
       return status;
     }
     attempt.ordered = OrderedLimit::kSortsAll;

@@ -102,7 +102,7 @@ struct LevelState {
 
   // Whether what is being written decides which rows of this scan stay.
   [[nodiscard]] bool Filters(int scan) const {
-    return in_where && std::ranges::count(kept_scans, scan) == 0;
+    return in_where && !std::ranges::contains(kept_scans, scan);
   }
 };
 

@@ -307,7 +307,7 @@ void SqlWriter::NoteSemiJoins(const EqualSide& a, const EqualSide& b) {
   for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
     const SemiJoin join{*from.column, *to.column};
     std::vector<SemiJoin>& joins = statement_.semi_joins;
-    if (!to.droppable || joins.size() == kMaxSemiJoins || std::ranges::count(joins, join) != 0)
+    if (!to.droppable || joins.size() == kMaxSemiJoins || std::ranges::contains(joins, join))
       continue;
     if (CanSemiJoin(join, statement_.scans)) joins.push_back(join);
   }

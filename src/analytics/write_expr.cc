@@ -296,7 +296,7 @@ Result<Fragment> SqlWriter::WriteLiteral(const sql::Expr& e) {
     }
     case TypeKind::kText: {
       Fragment text;
-      if (d.text().find('\0') != std::string_view::npos) {
+      if (d.text().contains('\0')) {
         text = Fragment::Of(Bind({BoundValue::Kind::kLiteral, 0, e.value}), type);
       } else {
         text = Fragment::Of(QuoteText(d.text()), type);

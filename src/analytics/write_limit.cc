@@ -83,7 +83,7 @@ void SqlWriter::NotePage(const sql::Select& select, const Scope& scope, Rows row
   }
   const auto [relation, ordinal] = extreme != nullptr ? FindTableColumn(scope, *extreme->args[0])
                                                       : FirstSortColumn(select, scope);
-  if (std::ranges::count(scope.relations, relation) == 0 || relation->nullable) return;
+  if (!std::ranges::contains(scope.relations, relation) || relation->nullable) return;
   const auto scan = static_cast<size_t>(relation->scan);
   const ScanSource& source = statement_.scans[scan];
   const catalog::TableInfo* const table = source.lookup.table.get();

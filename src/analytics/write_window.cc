@@ -158,7 +158,7 @@ bool ExcludesRows(const sql::Expr& call, const Scope& scope) {
 
 bool JoinsWholePartition(const sql::Expr& call, const Scope& scope) {
   if (call.over == nullptr || call.distinct ||
-      expr::FindFunction(call.name)->duckdb.find("string_agg") == std::string_view::npos)
+      !expr::FindFunction(call.name)->duckdb.contains("string_agg"))
     return false;
   const Result<WindowClauses> clauses = ClausesOf(*call.over, scope);
   return clauses.ok() && clauses->whole();

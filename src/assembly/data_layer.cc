@@ -204,7 +204,7 @@ Result<bool> DataLayer::NoteRewind() {
   KDB_ASSIGN_OR_RETURN(restored_millis,
                        catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
   const std::string mark = runtime_.data.Path(storage::part::kRewound);
-  struct stat file {};
+  struct stat file{};
   const bool marked = ::stat(mark.c_str(), &file) == 0;
   if (!marked && errno != ENOENT) return ErrnoError("read", mark);
   // A follower cannot store the time. It keeps its mark until a leader has stored a later one.

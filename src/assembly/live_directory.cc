@@ -13,12 +13,12 @@ using live::LiveInfo;
 
 constexpr std::string_view kKilled = "killed";
 
-constexpr std::string LiveInfo::*kLiveTexts[] = {
+constexpr std::string LiveInfo::* kLiveTexts[] = {
     &LiveInfo::user,  &LiveInfo::connection_id, &LiveInfo::subscription_id, &LiveInfo::ns,
     &LiveInfo::table, &LiveInfo::query,         &LiveInfo::options_json};
-constexpr int64_t LiveInfo::*kLiveNumbers[] = {&LiveInfo::created_millis,
-                                               &LiveInfo::last_update_millis,
-                                               &LiveInfo::last_ping_millis, &LiveInfo::changes};
+constexpr int64_t LiveInfo::* kLiveNumbers[] = {&LiveInfo::created_millis,
+                                                &LiveInfo::last_update_millis,
+                                                &LiveInfo::last_ping_millis, &LiveInfo::changes};
 
 LiveInfo ReadLiveInfo(ByteReader* in) {
   LiveInfo info;

@@ -12,8 +12,7 @@ namespace kalamdb::auth {
 
 std::string_view BadChoiceReason(std::string_view user) {
   const auto plain = [](char c) {
-    return IsDigit(c) || (c >= 'a' && c <= 'z') ||
-           std::string_view("._-+@").find(c) != std::string_view::npos;
+    return IsDigit(c) || (c >= 'a' && c <= 'z') || std::string_view("._-+@").contains(c);
   };
   if (!std::all_of(user.begin(), user.end(), plain)) {
     return "Choose a name of small letters a to z, digits, and . _ - + @";

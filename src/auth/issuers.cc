@@ -200,7 +200,7 @@ Result<VerifiedClaims> Issuers::Verify(const Jwt& jwt, Patience patience) {
   if (!claims || claims->subject.empty())
     return refuse("it names no subject, or is no token for logging in");
   const std::string& client = issuer->trusted.client_id;
-  if (!client.empty() && std::ranges::find(claims->audiences, client) == claims->audiences.end()) {
+  if (!client.empty() && !std::ranges::contains(claims->audiences, client)) {
     return refuse(fmt::format("it is not for '{}' (aud)", client));
   }
   const int64_t age = (clock_->MonotonicMicros() - published->fetched_micros) / kSecond;

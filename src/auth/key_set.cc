@@ -213,7 +213,7 @@ Result<KeySet> KeySet::Parse(std::string_view text) {
 }
 
 bool KeySet::Has(std::string_view id) const {
-  return std::ranges::find(keys_->all, id, &Key::id) != keys_->all.end();
+  return std::ranges::contains(keys_->all, id, &Key::id);
 }
 
 bool KeySet::Verify(const Jwt& jwt) const {

@@ -71,7 +71,7 @@ void LoginBook::Set(const std::string& id, Entry entry) {
 bool LoginBook::Knows(const User& user, std::string_view network) {
   const std::lock_guard lock(mutex_);
   const std::vector<std::string> networks = Current(user).networks;
-  return std::find(networks.begin(), networks.end(), network) != networks.end();
+  return std::ranges::contains(networks, network);
 }
 
 size_t LoginBook::CountNetworks(const User& user) {

@@ -43,7 +43,7 @@ Status Weak(std::string_view why) {
 }  // namespace
 
 Result<std::string> HashBcrypt(std::string_view password, int cost) {
-  if (password.find('\0') != std::string_view::npos) {
+  if (password.contains('\0')) {
     return InvalidOperation("Password must not contain NUL");
   }
   if (cost < 4 || cost > 31) return InvalidOperation("bcrypt cost must be between 4 and 31");
@@ -60,7 +60,7 @@ Result<std::string> HashBcrypt(std::string_view password, int cost) {
 }
 
 bool MatchesBcrypt(std::string_view password, const std::string& hash) {
-  if (!hash.starts_with("$2") || password.find('\0') != std::string_view::npos) return false;
+  if (!hash.starts_with("$2") || password.contains('\0')) return false;
   const std::string computed = Crypt(password, hash.c_str());
   return !computed.empty() && SameBytes(computed, hash);
 }
@@ -79,7 +79,7 @@ Status CheckPassword(std::string_view password, bool complexity) {
   if (password.size() > kBcryptBytes) {
     return Weak("must be at most 72 characters (bcrypt limit, weak)");
   }
-  if (password.find('\0') != std::string_view::npos) return Weak("must not contain NUL");
+  if (password.contains('\0')) return Weak("must not contain NUL");
   if (std::find(std::begin(kCommon), std::end(kCommon), password) != std::end(kCommon)) {
     return Weak("is too common");
   }

@@ -78,7 +78,7 @@ std::string_view BadNewNameReason(std::string_view id) {
 bool IsOperatorsName(std::string_view id) {
   constexpr std::string_view kNames[] = {"root",      "system", "admin",   "administrator",
                                          "anonymous", "dba",    "service", "kalamdb"};
-  return std::ranges::find(kNames, AsciiLower(id)) != std::end(kNames);
+  return std::ranges::contains(kNames, AsciiLower(id));
 }
 
 struct Users::Impl {

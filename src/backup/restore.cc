@@ -78,7 +78,7 @@ Status CheckNoMountPoint(const DataDirectory& data) {
   moved.push_back(part::kExports);
   for (const DataPart& one : moved) {
     const std::string path = data.Path(one);
-    struct statx about {};
+    struct statx about{};
     if (statx(AT_FDCWD, path.c_str(), AT_SYMLINK_NOFOLLOW, 0, &about) == 0 &&
         (about.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0) {
       return InvalidOperation(fmt::format(

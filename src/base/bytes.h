@@ -29,14 +29,10 @@ void StoreFixed(char* p, T v) {
   std::memcpy(p, &v, sizeof(T));
 }
 
-inline void AppendBigEndian32(std::string* out, uint32_t v) {
-  AppendFixed(out, __builtin_bswap32(v));
-}
-inline void AppendBigEndian64(std::string* out, uint64_t v) {
-  AppendFixed(out, __builtin_bswap64(v));
-}
-inline uint32_t LoadBigEndian32(const char* p) { return __builtin_bswap32(LoadFixed<uint32_t>(p)); }
-inline uint64_t LoadBigEndian64(const char* p) { return __builtin_bswap64(LoadFixed<uint64_t>(p)); }
+inline void AppendBigEndian32(std::string* out, uint32_t v) { AppendFixed(out, std::byteswap(v)); }
+inline void AppendBigEndian64(std::string* out, uint64_t v) { AppendFixed(out, std::byteswap(v)); }
+inline uint32_t LoadBigEndian32(const char* p) { return std::byteswap(LoadFixed<uint32_t>(p)); }
+inline uint64_t LoadBigEndian64(const char* p) { return std::byteswap(LoadFixed<uint64_t>(p)); }
 
 // Small numbers of either sign become short varints.
 inline uint64_t ZigZag(int64_t v) {

@@ -43,7 +43,7 @@ std::string_view AccessLevelTitle(AccessLevel level) {
 std::string_view BadIdReason(std::string_view id) {
   if (id.empty()) return "must not be empty";
   if (id.size() > 512) return "is too long (max 512 bytes)";
-  if (id.find("..") != std::string_view::npos) return "must not contain '..'";
+  if (id.contains("..")) return "must not contain '..'";
   for (char c : id) {
     if (c == '/' || c == '\\') return "must not contain a slash or backslash";
     if (c == '\0') return "must not contain NUL";

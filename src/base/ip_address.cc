@@ -88,7 +88,7 @@ std::string IpAddress::ToString() const {
 }
 
 std::string HostAndPort(std::string_view host, uint16_t port) {
-  const bool bare_v6 = host.find(':') != std::string_view::npos && !host.starts_with('[');
+  const bool bare_v6 = host.contains(':') && !host.starts_with('[');
   return bare_v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 

@@ -16,9 +16,7 @@ void AppendInteger(std::string* out, int64_t value);
 
 bool IsValidUtf8(std::string_view text);
 // Whether a client may give this as the text of a value: UTF-8 without NUL.
-inline bool IsValidText(std::string_view text) {
-  return IsValidUtf8(text) && text.find('\0') == std::string_view::npos;
-}
+inline bool IsValidText(std::string_view text) { return IsValidUtf8(text) && !text.contains('\0'); }
 // The text with U+FFFD for every byte that is no UTF-8.
 std::string ToValidUtf8(std::string_view text);
 

@@ -30,8 +30,7 @@ Result<std::string> ReadOrCreateSecret(const std::string& path) {
   ::close(fd);
   KDB_RETURN_IF_ERROR(read);
   // HMAC pads its key with zeros, so a key of zeros would be the empty key.
-  if (size != static_cast<ssize_t>(text.size()) || text.back() != '\n' ||
-      text.find('\0') != text.npos) {
+  if (size != static_cast<ssize_t>(text.size()) || text.back() != '\n' || text.contains('\0')) {
     return StorageError(fmt::format("{} is damaged: it must have {} hex digits", path, kDigits));
   }
   text.pop_back();

@@ -86,9 +86,8 @@ Result<ExprPtr> Concatenate(std::span<const ExprPtr> pieces) {
 // written out.
 uint64_t UnitsToBind(const sql::Expr& ast) {
   constexpr uint64_t kUnitsPerNode = 200, kUnitsPerPattern = 100'000;
-  const bool pattern =
-      ast.kind == sql::ExprKind::kOperator &&
-      (ast.name.find('~') != std::string::npos || ast.name.ends_with("similar to"));
+  const bool pattern = ast.kind == sql::ExprKind::kOperator &&
+                       (ast.name.contains('~') || ast.name.ends_with("similar to"));
   return pattern ? kUnitsPerPattern : kUnitsPerNode;
 }
 
@@ -130,7 +129,7 @@ Result<std::vector<size_t>> BindStar(const sql::Expr& star, const BindScope& sco
   for (size_t i = 0; i < scope.schema->size(); ++i) {
     const Column& column = scope.schema->column(i);
     if (column.is_system() && !with_system_columns) continue;
-    if (std::ranges::find(star.except, column.name) == star.except.end()) ordinals.push_back(i);
+    if (!std::ranges::contains(star.except, column.name)) ordinals.push_back(i);
   }
   return ordinals;
 }

@@ -323,8 +323,8 @@ class Inference {
       for (const sql::ExprPtr& arg : e.args) Visit(arg, is_typed ? joined : text);
       return;
     }
-    if (op.find("like") != std::string_view::npos || op.find('~') != std::string_view::npos ||
-        op.find("similar") != std::string_view::npos || IsOneOf(op, {"->", "->>", "?"})) {
+    if (op.contains("like") || op.contains('~') || op.contains("similar") ||
+        IsOneOf(op, {"->", "->>", "?"})) {
       for (const sql::ExprPtr& arg : e.args) Visit(arg, text);
       return;
     }
@@ -332,8 +332,7 @@ class Inference {
       Visit(e.args[0]);
       return Visit(e.args[1], DataType::ListOf(text));
     }
-    if (op.find("between") != std::string_view::npos && e.args.size() == 3 &&
-        IsInstant(CommonType(e.args).kind)) {
+    if (op.contains("between") && e.args.size() == 3 && IsInstant(CommonType(e.args).kind)) {
       // Each bound is a comparison of its own: now() at one end gives the other no zone.
       const auto with = [&](size_t bound) {
         return TypeInPlace(WiderType(TypeOf(*e.args[0]), TypeOf(*e.args[bound])),

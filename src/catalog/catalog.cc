@@ -26,7 +26,7 @@ void CompareIndexes(const TableInfo& old, const TableInfo& current, Catalog::Upd
       update->new_indexes.push_back(index.number);
   }
   for (const IndexInfo& index : old.indexes) {
-    if (std::ranges::count(current.indexes, index.number, &IndexInfo::number) == 0)
+    if (!std::ranges::contains(current.indexes, index.number, &IndexInfo::number))
       update->dropped_indexes.push_back(index.number);
   }
 }

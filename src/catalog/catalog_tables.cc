@@ -179,7 +179,7 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   KDB_RETURN_IF_ERROR(ChangeReferrers({&gone}, 0, &change.batch));
   KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
   for (const IndexInfo& index : old->indexes) {
-    if (std::ranges::count(table->indexes, index.number, &IndexInfo::number) != 0) continue;
+    if (std::ranges::contains(table->indexes, index.number, &IndexInfo::number)) continue;
     const std::string entries = storage::IndexPrefix(old->id, index.number);
     change.batch.DeleteRange(index.family, entries, storage::PrefixEnd(entries));
   }

@@ -109,14 +109,13 @@ std::vector<std::string> IndexParts(const TableInfo& table, const IndexInfo& ind
 }
 
 bool IndexReads(const TableInfo& table, const IndexInfo& index, const Column& column) {
-  return std::ranges::count(index.columns, column.id) != 0 ||
-         IndexComputesFrom(table, index, column);
+  return std::ranges::contains(index.columns, column.id) || IndexComputesFrom(table, index, column);
 }
 
 bool IndexComputesFrom(const TableInfo& table, const IndexInfo& index, const Column& column) {
   const std::optional<size_t> ordinal = table.schema->FindById(column.id);
   const auto reads = [&](const StoredExpr& term) {
-    return term.expr != nullptr && std::ranges::find(term.ordinals, ordinal) != term.ordinals.end();
+    return term.expr != nullptr && std::ranges::contains(term.ordinals, ordinal);
   };
   return reads(index.condition) || std::any_of(index.terms.begin(), index.terms.end(), reads);
 }

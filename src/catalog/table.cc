@@ -207,8 +207,7 @@ const IndexInfo* TableOutline::PrimaryIndex() const {
 bool TableInfo::IsInPrimaryKey(const Column& column) const {
   if (column.primary_key) return !column.is_system();
   const IndexInfo* const key = PrimaryIndex();
-  return key != nullptr &&
-         std::find(key->columns.begin(), key->columns.end(), column.id) != key->columns.end();
+  return key != nullptr && std::ranges::contains(key->columns, column.id);
 }
 
 std::string OptionsJson(const TableInfo& table) {

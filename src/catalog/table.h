@@ -266,7 +266,7 @@ struct TableOutline {
     return std::ranges::max(by_operation);
   }
   [[nodiscard]] bool UsesPostingsFamily() const {
-    return std::ranges::count(indexes, storage::Family::kPostings, &IndexInfo::family) != 0;
+    return std::ranges::contains(indexes, storage::Family::kPostings, &IndexInfo::family);
   }
   // Rows belong to users (USER, STREAM), or to nobody (SHARED).
   [[nodiscard]] bool owned() const {
@@ -314,7 +314,7 @@ struct TableInfo : TableOutline {
   // later DELETE.
   [[nodiscard]] bool needs_old_values() const {
     return !indexes.empty() || row_security || !referrers.empty() || schema->has_files() ||
-           std::ranges::count(routes, Operation::kDelete, &RouteInfo::operation) != 0;
+           std::ranges::contains(routes, Operation::kDelete, &RouteInfo::operation);
   }
   // What the writer looks up or writes for each row, the row itself included.
   [[nodiscard]] size_t writes_per_row() const {

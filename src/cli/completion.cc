@@ -39,8 +39,7 @@ class Candidates {
   // `match` is what the prefix is compared with, `text` what is put in.
   void Add(std::string_view match, std::string text) {
     if (list_.size() >= kMaxCandidates || !StartsWithFolded(match, prefix_)) return;
-    if (std::find(list_.begin(), list_.end(), text) == list_.end())
-      list_.push_back(std::move(text));
+    if (!std::ranges::contains(list_, text)) list_.push_back(std::move(text));
   }
   void AddName(std::string_view name) { Add(name, Quoted(name)); }
   void AddWords(std::span<const std::string_view> words) {

@@ -103,7 +103,7 @@ Result<client::SqlReply> Send(Context* context, std::string_view sql, bool read_
     transaction.End();
     return Send(context, fmt::format("BEGIN; {}", sql), read_only);
   }
-  if (!read_only && AsciiLower(sql).find("file(") != std::string_view::npos) {
+  if (!read_only && AsciiLower(sql).contains("file(")) {
     const Result<client::FileCalls> files = client::TakeFileCalls(sql);
     if (!files.ok() || (!files->calls.empty() && transaction.open())) {
       transaction.Fail();
@@ -193,7 +193,7 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
 Status WithDiagnostics(const Context& context, const Status& status) {
   if (!client::IsNetworkError(status.code())) return status;
   const std::string url = context.endpoint.Url();
-  if (status.message().find(error_words::kForwardFailed) != std::string_view::npos) {
+  if (status.message().contains(error_words::kForwardFailed)) {
     return {status.code(),
             fmt::format("{}\n\nThe node answers, but reaches no leader. A cluster needs a majority "
                         "of its voters.\n\nTry: curl {}/v1/api/cluster/health",

@@ -143,7 +143,7 @@ class CsvSource : public RowSource {
       for (const std::optional<std::string>& name : header) {
         columns_.push_back(name.value_or(""));
         if (columns_.back().empty()) return Wrong("line 1: a column has no name");
-        if (columns_.back().find('\r') != std::string::npos)
+        if (columns_.back().contains('\r'))
           return Wrong("line 1: lines have to end with LF or CR LF");
       }
     }
@@ -333,7 +333,7 @@ class Batch {
       const Result<client::SqlReply> reply = Execute(context_, InsertOf(count));
       const Status status = reply.ok() ? reply->ToStatus() : reply.status();
       const auto says = [&status](std::string_view words) {
-        return status.message().find(words) != std::string_view::npos;
+        return status.message().contains(words);
       };
       const bool too_much = says(error_words::kTooManyWrites) || says(error_words::kBodyTooLarge) ||
                             says(error_words::kNeverFits);

@@ -46,8 +46,7 @@ std::string Size(uint64_t bytes) {
 // `which`: "The certificate server.crt".
 void ReportCertificate(std::string_view which, const Certificate& certificate, Report* report) {
   std::string names = certificate.names;  // a stranger may have written them
-  std::replace_if(
-      names.begin(), names.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::replace_if(names.begin(), names.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
   const std::string what = fmt::format("{} is for {}", which, names);
   const int64_t left = certificate.expires_seconds - std::time(nullptr);
   const std::string days = fmt::format("{} day{}", left / kDay, left / kDay == 1 ? "" : "s");
@@ -450,7 +449,7 @@ void ChooseAddress(const ServerConfig& config, Context* context) {
   const std::string scheme = config.server.tls_cert.empty() ? "http" : "https";
   const std::string& host = config.server.host;
   const bool any = host == "0.0.0.0" || host == "::";
-  const bool ipv6 = host.find(':') != std::string::npos;
+  const bool ipv6 = host.contains(':');
   const std::string name = any ? "localhost" : ipv6 ? fmt::format("[{}]", host) : host;
   const uint16_t port = context->options.port != 0 ? context->options.port : config.server.port;
   const Result<client::Endpoint> endpoint =
@@ -517,8 +516,7 @@ void LookAtServer(Context* context, Report* report) {
   const Status login =
       Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
   if (!login.ok()) {
-    if (login.message().find(error_words::kForwardFailed) != std::string_view::npos &&
-        report->IsNew("no leader")) {
+    if (login.message().contains(error_words::kForwardFailed) && report->IsNew("no leader")) {
       return report->Bad(login.message(),
                          "The node reaches no leader. More than half of the voters must run and "
                          "reach each other.");

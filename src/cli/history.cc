@@ -48,8 +48,8 @@ class LockedFile {
       fd_ = open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
       if (fd_ < 0) return;
       const bool locked = LockExclusively(fd_);
-      struct stat mine {};
-      struct stat there {};
+      struct stat mine{};
+      struct stat there{};
       fstat(fd_, &mine);
       // On a file system without locks the file is used unlocked.
       if (!locked || (stat(path.c_str(), &there) == 0 && there.st_ino == mine.st_ino &&
@@ -69,7 +69,7 @@ class LockedFile {
   [[nodiscard]] bool is_open() const { return fd_ >= 0; }
 
   std::string Read() const {
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd_, &info) != 0 || !S_ISREG(info.st_mode)) return {};
     const auto size = static_cast<size_t>(std::max<off_t>(info.st_size, 0));
     std::string text(std::min(size, kMaxFileBytes), '\0');
@@ -88,7 +88,7 @@ class LockedFile {
   bool AppendRecord(std::string_view text) const {
     const std::string end = fmt::format("\n{}\n", kSeparator);
     std::string tail(end.size(), '\0');
-    struct stat info {};
+    struct stat info{};
     if (fstat(fd_, &info) == 0 && info.st_size > 0 &&
         (pread(fd_, tail.data(), tail.size(),
                std::max<off_t>(0, info.st_size - static_cast<off_t>(tail.size()))) < 0 ||
@@ -131,13 +131,13 @@ std::string DecodeEntry(std::string base64) {
 bool MayBeRemembered(std::string_view text) {
   text = Trim(text);
   if (text.empty() || text.size() > kMaxEntryBytes) return false;
-  if (text.find('\0') != std::string_view::npos) return false;
+  if (text.contains('\0')) return false;
   const std::string lower = AsciiLower(text);
   for (const std::string_view word : kSecrets) {
-    if (lower.find(word) != std::string::npos) return false;
+    if (lower.contains(word)) return false;
   }
   const std::string_view first = std::string_view(lower).substr(0, lower.find_first_of(" \t\r\n;"));
-  return std::find(kNotKept.begin(), kNotKept.end(), first) == kNotKept.end();
+  return !std::ranges::contains(kNotKept, first);
 }
 
 std::vector<std::string> ReadHistory(std::string_view file, size_t limit) {

@@ -31,7 +31,7 @@ void HistoryMenu::Filter() {
   const std::string wanted = AsciiLower(filter_);
   matches_.clear();
   for (size_t i = 0; i < entries_.size(); ++i) {
-    if (wanted.empty() || AsciiLower(entries_[i]).find(wanted) != std::string::npos) {
+    if (wanted.empty() || AsciiLower(entries_[i]).contains(wanted)) {
       matches_.push_back(i);
     }
   }

@@ -502,7 +502,7 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   std::string arguments;
   if (command->takes != kSql && command->takes != kAnything) {
     // The command would ignore pasted lines, or a name that it does not expect.
-    if (!WithoutSemicolon(rest).empty() && Trim(line).find('\n') != std::string_view::npos)
+    if (!WithoutSemicolon(rest).empty() && Trim(line).contains('\n'))
       return ParseError(fmt::format("\\{} takes one line", name));
     rest = arguments = WithoutComments(rest, command->takes == kOptions);
     if (command->takes != kOptions) rest = WithoutSemicolon(rest);

@@ -23,8 +23,8 @@ void NameCatalog::Reset() {
 // Control characters would drive the terminal.
 bool NameCatalog::Fits(std::string_view name) const {
   return size_ < kMaxNames && !name.empty() && name.size() <= kMaxNameBytes &&
-         std::none_of(name.begin(), name.end(),
-                      [](unsigned char c) { return c < 0x20 || c == 0x7f; });
+         std::none_of(
+             name.begin(), name.end(), [](unsigned char c) { return c < 0x20 || c == 0x7f; });
 }
 
 NameCatalog::Tables* NameCatalog::Space(std::string_view space) {

@@ -52,7 +52,7 @@ int DuplicateInherited(int fd) {
 
 // Keeps the former content if the disk has no room for `bytes`.
 bool MakeEmpty(int fd, size_t bytes) {
-  struct stat about {};
+  struct stat about{};
   if (fstat(fd, &about) != 0) return false;
   if (!S_ISREG(about.st_mode)) return true;
   if (bytes != 0 && fallocate(fd, 0, 0, static_cast<off_t>(bytes)) != 0 &&

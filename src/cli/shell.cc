@@ -74,8 +74,7 @@ class Lines {
     if (pending_.empty() && text.empty()) return true;
     if (pending_.empty() && !MetaCommandIn(text).empty()) return RunText(text);
     // Scanning the whole text again after each of many lines would take minutes.
-    const bool may_end = pending_.empty() || line.find(';') != std::string::npos ||
-                         line.find("*/") != std::string::npos;
+    const bool may_end = pending_.empty() || line.contains(';') || line.contains("*/");
     if (!pending_.empty()) pending_ += '\n';
     pending_ += line;
     const client::TextEnd end = may_end ? client::EndOf(pending_) : client::TextEnd{.blank = false};

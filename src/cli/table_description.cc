@@ -60,7 +60,7 @@ void Shorten(client::SqlResult* result, const std::string& pattern) {
     const std::string space = result->TextOf(i, "namespace_id");
     const std::string name = result->TextOf(i, "table_name");
     const std::string type = result->TextOf(i, "table_type");
-    const bool whole = pattern.find('.') != std::string::npos;
+    const bool whole = pattern.contains('.');
     if (!pattern.empty() &&
         fnmatch(pattern.c_str(), (whole ? space + "." + name : name).c_str(), 0) != 0) {
       continue;

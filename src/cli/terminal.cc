@@ -61,14 +61,14 @@ bool TerminalHasCursor() {
 
 void RestoreTerminalOnSignals() {
   if (!InputIsTerminal() || tcgetattr(STDIN_FILENO, &settings_at_start) != 0) return;
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = RestoreAndDie;
   action.sa_flags = static_cast<int>(SA_RESETHAND);
   sigemptyset(&action.sa_mask);
   sigaddset(&action.sa_mask, SIGTTOU);
   for (const int signal :
        {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL}) {
-    struct sigaction before {};
+    struct sigaction before{};
     // What the parent ignores (nohup) stays ignored.
     if (sigaction(signal, nullptr, &before) == 0 && before.sa_handler != SIG_IGN) {
       sigaction(signal, &action, nullptr);

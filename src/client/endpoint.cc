@@ -48,8 +48,8 @@ Result<Endpoint> ParseServerUrl(std::string_view text) {
     scheme_given = true;
     rest.remove_prefix(colon + 3);
   }
-  if (rest.find('?') != std::string_view::npos) return Bad(text, "a query is not allowed");
-  if (rest.find('#') != std::string_view::npos) return Bad(text, "a fragment is not allowed");
+  if (rest.contains('?')) return Bad(text, "a query is not allowed");
+  if (rest.contains('#')) return Bad(text, "a fragment is not allowed");
   std::string_view authority = rest.substr(0, rest.find('/'));
   std::string_view path = rest.substr(authority.size());
   while (!path.empty() && path.back() == '/') path.remove_suffix(1);
@@ -57,7 +57,7 @@ Result<Endpoint> ParseServerUrl(std::string_view text) {
     if (c <= ' ' || c == 0x7f) return Bad(text, "blanks are not allowed in the path");
   }
   endpoint.prefix = path;
-  if (authority.find('@') != std::string_view::npos) {
+  if (authority.contains('@')) {
     return Bad(text, "user and password belong to --user and --password");
   }
   std::string_view port;

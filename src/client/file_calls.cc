@@ -89,8 +89,7 @@ class CallReader {
     if (!Next()) return Invalid("it is not closed");
     if (token_.symbol == ',') {
       KDB_ASSIGN_OR_RETURN(call.mime, Argument("the type"));
-      if (call.mime.find('/') == std::string::npos ||
-          call.mime.find_first_of("\r\n\"") != std::string::npos) {
+      if (!call.mime.contains('/') || call.mime.find_first_of("\r\n\"") != std::string::npos) {
         return Invalid(fmt::format("'{}' is no type", call.mime));
       }
       if (!Next()) return Invalid("it is not closed");

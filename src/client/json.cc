@@ -105,8 +105,7 @@ std::vector<std::string> WrittenValues(std::string_view container) {
       continue;
     }
     if (c == '{' || c == '[') ++depth;
-    const bool outermost =
-        depth == 1 && std::string_view("{[:,]}").find(c) != std::string_view::npos;
+    const bool outermost = depth == 1 && std::string_view("{[:,]}").contains(c);
     if (c == '}' || c == ']') --depth;
     if (outermost) {
       if (c != ':' && !value.empty()) values.push_back(value);

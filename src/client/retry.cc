@@ -21,7 +21,7 @@ bool IsOverRatePerSecond(const HttpResponse& response) {
   if (response.status != 429) return false;
   const std::string* const wait = response.Header("retry-after");
   if (wait == nullptr || *wait != "1") return false;
-  if (ErrorText(response.body).find(error_words::kRateLimit) != std::string::npos) return true;
+  if (ErrorText(response.body).contains(error_words::kRateLimit)) return true;
   // The routes for logins have a code in place of the limit's name.
   const Result<boost::json::value> body = ParseJson(response.body);
   return body.ok() && body->is_object() &&

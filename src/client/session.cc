@@ -105,7 +105,7 @@ Status Session::Login(std::string_view user, std::string_view password) {
   login_status_ = response.status;
   if (response.status == 200) return ReadTokens(response);
   const std::string text = ErrorText(response.body);
-  const bool invalid = text.find("Invalid credentials") != std::string::npos;
+  const bool invalid = text.contains("Invalid credentials");
   return {CodeOfFailedLogin(response.status),
           fmt::format("Login failed: {}", invalid ? "invalid credentials" : text)};
 }

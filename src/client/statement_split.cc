@@ -23,8 +23,7 @@ bool OnlyReads(std::string_view statement) {
     const std::string word = AsciiLower(token.In(statement));
     const bool is_name =
         token.kind == SqlTokenKind::kWord || token.kind == SqlTokenKind::kQuotedName;
-    if (is_name && (word.find("nextval") != word.npos || word.find("setval") != word.npos))
-      return false;
+    if (is_name && (word.contains("nextval") || word.contains("setval"))) return false;
     if (token.kind != SqlTokenKind::kWord) continue;
     if (first.empty()) first = word;
     const bool writes_rows =

@@ -46,9 +46,7 @@ void Hide(SqlResult* result) {
 
 }  // namespace
 
-bool IsSystemColumn(std::string_view name) {
-  return std::find(kNames.begin(), kNames.end(), name) != kNames.end();
-}
+bool IsSystemColumn(std::string_view name) { return std::ranges::contains(kNames, name); }
 
 void HideSystemColumns(std::string_view sql, SqlReply* reply) {
   for (SqlScanner scanner(sql); !scanner.AtEnd();) {

@@ -75,7 +75,7 @@ Status CheckStorageIsMounted(const storage::DataDirectory& data) {
 bool IsInside(std::string_view path) {
   return !path.empty() && path.front() != '/' &&
          path.find_first_of(std::string_view("\0\r\n", 3)) == std::string_view::npos &&
-         fmt::format("/{}/", path).find("/../") == std::string::npos;
+         !fmt::format("/{}/", path).contains("/../");
 }
 
 bool IsFileEntry(std::string_view entry) { return entry.starts_with(kFileEntry); }

@@ -117,7 +117,7 @@ Status AddMembersToPeers(const StoredLog& log, NodeOptions* options) {
   KDB_ASSIGN_OR_RETURN(const std::vector<Member> members, DecodeMembers(latest));
   for (const Member& member : members) {
     if (member.id == options->id ||
-        std::ranges::count(options->peers, member.address, &Peer::address) != 0)
+        std::ranges::contains(options->peers, member.address, &Peer::address))
       continue;
     options->peers.push_back({member.id, member.address});
   }

@@ -26,7 +26,7 @@ void LogChanges(const std::vector<Member>& before, const std::vector<Member>& af
     }
   }
   for (const Member& member : before) {
-    if (std::ranges::count(after, member.id, &Member::id) == 0) {
+    if (!std::ranges::contains(after, member.id, &Member::id)) {
       log->Info("cluster", "node {} is removed", member.id);
     }
   }

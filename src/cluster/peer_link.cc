@@ -69,7 +69,7 @@ class ProblemLog {
 }  // namespace
 
 std::string WithHistory(std::string_view path, uint64_t history) {
-  const char separator = path.find('?') == path.npos ? '?' : '&';
+  const char separator = path.contains('?') ? '&' : '?';
   return fmt::format("{}{}{}={}", path, separator, kHistoryParameter, history);
 }
 

@@ -74,11 +74,11 @@ Status ReplacePart(const fs::path& from, const fs::path& to) {
 // Hard links do not reach across file systems, so a part on another one is really copied. That may
 // take half of the free space at most: a leader whose disk is full leaves the cluster.
 Status CheckRoomForCopy(const storage::DataDirectory& data, const fs::path& to) {
-  struct stat target {};
+  struct stat target{};
   if (stat(to.c_str(), &target) != 0) return ErrnoError("read", to);
   uint64_t needed = 0;
   for (const storage::DataPart& one : part::AllWith(&storage::DataPart::copied)) {
-    struct stat about {};
+    struct stat about{};
     const std::string path = data.Path(one);
     if (stat(path.c_str(), &about) != 0 || about.st_dev == target.st_dev || !S_ISDIR(about.st_mode))
       continue;

@@ -162,7 +162,7 @@ Status StoredLog::Append(uint64_t first, std::span<const EntryView> entries) {
   // A write-ahead log that loses its end looks like one after a crash. The node must not fall back
   // to a time when it was the only voter: it would lead at once, and overwrite the others' entries.
   // The entries are durable already, so the caller need not learn of a failure here.
-  if (std::ranges::count(entries, EntryKind::kMembers, &EntryView::kind) != 0)
+  if (std::ranges::contains(entries, EntryKind::kMembers, &EntryView::kind))
     (void)store_->FlushMemtables().ok();
   return {};
 }

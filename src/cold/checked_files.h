@@ -19,7 +19,7 @@ class CheckedFiles {
   // `stamp`: FileStamp, taken before the check. A file that was written since then is unknown.
   [[nodiscard]] bool Has(std::string_view name, uint64_t stamp) const {
     const size_t digest = Digest(name, stamp);
-    return !places_.empty() && std::ranges::count(PlaceOf(digest), digest) != 0;
+    return !places_.empty() && std::ranges::contains(PlaceOf(digest), digest);
   }
   void Add(std::string_view name, uint64_t stamp) {
     Remove(name);

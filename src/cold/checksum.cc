@@ -23,7 +23,7 @@ Status CheckUploadHash(const Upload& upload, const Digest& found) {
 }
 
 Result<uint64_t> FileStamp(const std::string& path) {
-  struct stat file {};
+  struct stat file{};
   if (stat(path.c_str(), &file) != 0) return ErrnoError("look at", path);
   const int64_t parts[] = {static_cast<int64_t>(file.st_ino), file.st_size, file.st_mtim.tv_sec,
                            file.st_mtim.tv_nsec};

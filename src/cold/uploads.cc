@@ -44,9 +44,8 @@ bool Uploads::IsHeld(int64_t id) {
 
 bool Uploads::HasHoldIn(std::span<const std::string> scopes) {
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(held_, [&](const auto& held) {
-    return std::ranges::find(scopes, held.second) != scopes.end();
-  });
+  return std::ranges::any_of(
+      held_, [&](const auto& held) { return std::ranges::contains(scopes, held.second); });
 }
 
 // Concurrent uploads may get the same number. That only puts a few more files into a folder.

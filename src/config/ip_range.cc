@@ -15,7 +15,7 @@ constexpr int kMappedPrefix = 96;
 constexpr unsigned char kMapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
 
 bool ParseAddress(std::string_view text, std::array<unsigned char, 16>* out, bool* v4) {
-  if (text.empty() || text.size() > 45 || text.find('\0') != std::string_view::npos) return false;
+  if (text.empty() || text.size() > 45 || text.contains('\0')) return false;
   const std::string terminated(text);
   if (inet_pton(AF_INET, terminated.c_str(), out->data() + 12) == 1) {
     std::memcpy(out->data(), kMapped, sizeof(kMapped));

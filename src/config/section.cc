@@ -32,7 +32,7 @@ void Section::ListUnread(std::vector<std::string>* names) const {
   for (const auto& [key, node] : *table_) {
     const std::string name = FullName(key.str());
     // A key in quotes may hold a dot, and is then not the option that it looks like.
-    if (!notes_->read.contains(name) || key.str().find('.') != std::string_view::npos) {
+    if (!notes_->read.contains(name) || key.str().contains('.')) {
       names->push_back(name);
     } else if (notes_->entered.contains(name)) {
       Section(node.as_table(), name, notes_).ListUnread(names);
@@ -75,7 +75,7 @@ void Section::Get(std::string_view key, std::string* out) {
   if (node == nullptr) return;
   const auto* value = node->as_string();
   if (value == nullptr) return WrongType(key, "a string", *node);
-  if (value->get().find('\0') != std::string::npos) {
+  if (value->get().contains('\0')) {
     return WrongType(key, "a string without NUL", *node);
   }
   *out = value->get();

@@ -67,12 +67,12 @@ class Checker {
       out.text += fmt::format("{{{}}}", kNames[static_cast<size_t>(found)]);
       text.remove_prefix(end + 1);
     }
-    if (out.text.find("..") != std::string::npos) return Refuse("must not contain '..'");
-    if (out.text.find("lost+found") != std::string::npos)
+    if (out.text.contains("..")) return Refuse("must not contain '..'");
+    if (out.text.contains("lost+found"))
       return Refuse("must not contain 'lost+found', because backups leave such directories out");
     // Object stores refuse such names, or take them for another name.
     if (const std::string path = "/" + out.text;
-        path.find("//") != std::string::npos || (path + "/").find("/./") != std::string::npos) {
+        path.contains("//") || (path + "/").contains("/./")) {
       return Refuse("must not have a directory without a name, or named '.'");
     }
     return out;

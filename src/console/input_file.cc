@@ -23,7 +23,7 @@ Result<std::unique_ptr<InputFile>> InputFile::Open(std::string path, int interru
                                         : open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
   if (fd < 0) return Unreadable(path, std::strerror(errno));
   std::unique_ptr<InputFile> file(new InputFile(fd, std::move(path), interrupt));
-  struct stat about {};
+  struct stat about{};
   if (fstat(fd, &about) != 0) return Unreadable(file->path_, std::strerror(errno));
   if (S_ISDIR(about.st_mode)) return Unreadable(file->path_, std::strerror(EISDIR));
   if (S_ISREG(about.st_mode)) file->size_ = static_cast<uint64_t>(about.st_size);

@@ -38,7 +38,7 @@ Cells TextOfRows(const client::SqlResult& result, client::TimestampFormat timest
   return table;
 }
 
-bool HasLines(std::string_view text) { return text.find('\n') != std::string_view::npos; }
+bool HasLines(std::string_view text) { return text.contains('\n'); }
 
 // Takes the first line off *text, or as much of its beginning as fits into `width` columns.
 std::string_view TakeLine(std::string_view* text, size_t width) {

@@ -328,8 +328,8 @@ class Change {
     out_.what = fmt::format("MODIFY COLUMN {} {}", column->name, SqlTypeName(to));
     bool changes = std::exchange(column->max_length, s_.column.max_length) != s_.column.max_length;
     // The column leaves its named type, also for that type's base.
-    changes = changes ||
-              std::ranges::count(table_.checks, column->name, &catalog::CheckInfo::column) != 0;
+    changes =
+        changes || std::ranges::contains(table_.checks, column->name, &catalog::CheckInfo::column);
     if (column->type != to) {
       // Expressions may have other values over a wider type, and their entries would be wrong.
       if (const catalog::IndexInfo* const index = ExpressionIndexOf(*column)) {

@@ -205,7 +205,7 @@ Result<Dependents> DependentsOfColumn(const Deps& deps, Role caller, const catal
                                       size_t ordinal) {
   const Column& column = table->schema->column(ordinal);
   const auto has_it = [&](const std::vector<uint32_t>& ids) {
-    return std::ranges::count(ids, column.id) != 0;
+    return std::ranges::contains(ids, column.id);
   };
   KDB_ASSIGN_OR_RETURN(
       Dependents all,
@@ -261,7 +261,7 @@ Result<Dependents> DependentsOfOwnedSequence(const Deps& deps, const TableInfo& 
 Result<Dependents> DependentsOfType(const Deps& deps, const std::string& type) {
   Dependents all;
   KDB_RETURN_IF_ERROR(deps.sources.catalog->ForEachOutline("", [&](const TableOutline& table) {
-    if (std::ranges::count(table.checks, type, &catalog::CheckInfo::type) != 0)
+    if (std::ranges::contains(table.checks, type, &catalog::CheckInfo::type))
       all.push_back({Dependent::Kind::kTypedColumn, table.id, "", type});
     return true;
   }));

@@ -428,7 +428,7 @@ Result<catalog::TablePtr> StopReading(const Deps& deps, const catalog::TablePtr&
 Result<catalog::TablePtr> FreeFromReferences(const Deps& deps, const Scope& scope,
                                              const catalog::TablePtr& table,
                                              const catalog::IndexInfo& index, bool cascade) {
-  if (std::ranges::count(table->references, index.number, &catalog::ReferenceInfo::entries) != 0) {
+  if (std::ranges::contains(table->references, index.number, &catalog::ReferenceInfo::entries)) {
     return InvalidOperation(
         fmt::format("A FOREIGN KEY needs index {}: drop that first, and add it again afterwards",
                     index.name),

@@ -143,8 +143,7 @@ Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
 Status NameReference(const sql::ReferenceSpec& spec, const TableInfo& table,
                      catalog::ReferenceInfo* reference) {
   const auto of_other_key = [&] {
-    return std::ranges::count(table.references, reference->name, &catalog::ReferenceInfo::name) !=
-           0;
+    return std::ranges::contains(table.references, reference->name, &catalog::ReferenceInfo::name);
   };
   if (!spec.name.empty()) {
     reference->name = spec.name;

@@ -28,7 +28,7 @@ constexpr int kMaxDdlAttempts = 8;
 bool HasNewReferences(const StagedTable& table) {
   const auto& known = table.committed->references;
   const auto is_new = [&](const catalog::ReferenceInfo& r) {
-    return std::find(known.begin(), known.end(), r) == known.end();
+    return !std::ranges::contains(known, r);
   };
   return std::any_of(table.now->references.begin(), table.now->references.end(), is_new);
 }

@@ -86,7 +86,7 @@ Status CheckIsLabel(const sql::NamedType& known, const std::string& type,
     return {};
   std::string text;
   AppendText(&text, value.literal.datum());
-  if (std::ranges::count(known.labels, text) != 0) return {};
+  if (std::ranges::contains(known.labels, text)) return {};
   return InvalidSql(fmt::format("Invalid DEFAULT: the enum {} has no such label", type));
 }
 
@@ -150,7 +150,7 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
   const std::string qualified = type.ns + "." + type.name;
   KDB_ASSIGN_OR_RETURN(sql::NamedType known, sql::ParseNamedType(type.definition));
   if (known.labels.empty()) return InvalidOperation(fmt::format("{} is not an enum", qualified));
-  const bool exists = std::ranges::count(known.labels, s.value) != 0;
+  const bool exists = std::ranges::contains(known.labels, s.value);
   if (!exists) {
     KDB_RETURN_IF_ERROR(AddLabel(s, &known.labels));
     type.definition = sql::EnumDefinition(known.labels);

@@ -60,8 +60,7 @@ Status MakeAccount(client::Session* root, const std::string& name, const std::st
                        root->Execute(fmt::format("CREATE USER {} WITH PASSWORD {} ROLE user",
                                                  quoted, QuoteLiteral(password))));
   if (reply.ok()) return Status::Ok();
-  if (AsciiLower(reply.error->message).find("already exists") == std::string::npos)
-    return reply.ToStatus();
+  if (!AsciiLower(reply.error->message).contains("already exists")) return reply.ToStatus();
   return root->Query(fmt::format("ALTER USER {} SET PASSWORD {}", quoted, QuoteLiteral(password)))
       .status();
 }

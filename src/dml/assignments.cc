@@ -42,7 +42,7 @@ Result<size_t> FindAssigned(const catalog::TableInfo& table, const sql::Assignme
                        FindTargetColumn(table, assignment.column).At(assignment.location));
   const Column& column = table.schema->column(ordinal);
   if (column.primary_key && !RulesOf(dialect).sets_key_to_itself) return KeyCannotChange(column);
-  if (std::ranges::find(earlier, ordinal, &BoundAssignment::ordinal) != earlier.end()) {
+  if (std::ranges::contains(earlier, ordinal, &BoundAssignment::ordinal)) {
     return InvalidOperation(fmt::format("Column '{}' specified more than once", column.name));
   }
   if (assignment.value == nullptr) return ordinal;

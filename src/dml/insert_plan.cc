@@ -441,8 +441,7 @@ class InsertPlanner {
       const std::string& name = insert_.columns[i];
       const int location = i < insert_.column_locations.size() ? insert_.column_locations[i] : -1;
       KDB_ASSIGN_OR_RETURN(size_t ordinal, FindTargetColumn(*plan_->table_, name).At(location));
-      if (std::find(plan_->targets_.begin(), plan_->targets_.end(), ordinal) !=
-          plan_->targets_.end()) {
+      if (std::ranges::contains(plan_->targets_, ordinal)) {
         return InvalidOperation(fmt::format("Column '{}' specified more than once", name));
       }
       plan_->targets_.push_back(ordinal);

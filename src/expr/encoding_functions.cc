@@ -119,7 +119,7 @@ Datum Decode(const ScalarCall& call, Args a) {
 
 // With a backslash in it, in the notation that gives backslashes a meaning.
 std::string QuotedText(std::string_view s) {
-  if (s.find('\\') == std::string_view::npos) return Quoted(s, '\'');
+  if (!s.contains('\\')) return Quoted(s, '\'');
   std::string doubled;
   for (const char c : s) doubled.append(c == '\\' ? 2 : 1, c);
   return "E" + Quoted(doubled, '\'');

@@ -125,7 +125,7 @@ void AppendJsonUnescaped(std::string* out, std::string_view s) {
 }
 
 bool JsonStringEquals(std::string_view raw, std::string_view text) {
-  if (raw.find('\\') == std::string_view::npos) return raw == text;
+  if (!raw.contains('\\')) return raw == text;
   std::string plain;
   // The quotes that raw text may begin and end with are its own.
   AppendJsonUnescaped(&plain, "\"" + std::string(raw) + "\"");

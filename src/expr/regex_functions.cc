@@ -85,9 +85,7 @@ std::string_view MeaningsOf(const RegexFunction& function, size_t count, bool fo
 std::string_view MeaningsOf(const RegexFunction& function, std::span<const ExprPtr> args) {
   return MeaningsOf(function, args.size(), args.size() > 3 && IsInteger(args[3]->type().kind));
 }
-bool MeansNumber(char meaning) {
-  return std::string_view("sneg").find(meaning) != std::string_view::npos;
-}
+bool MeansNumber(char meaning) { return std::string_view("sneg").contains(meaning); }
 
 struct RegexArguments {
   std::string_view text, pattern, replacement, flags;
@@ -312,7 +310,7 @@ class RegexFunctionNode final : public Operation {
     const bool all = nth == 0;
     std::string out;
     size_t copied = 0;
-    const bool groups = with.find('\\') != std::string_view::npos;
+    const bool groups = with.contains('\\');
     s.ForEach(groups ? kMaxGroups : 1, [&](const std::vector<Span>& match) {
       if (!all && --nth > 0) return true;
       out.append(s.text.substr(copied, match[0].begin - copied));

@@ -156,7 +156,7 @@ Result<std::shared_ptr<const RegexPattern>> RegexPattern::Compile(std::string_vi
     return BadRegex(fmt::format("longer than {} bytes", kMaxPatternBytes));
   }
   const bool similar = name == "similar to";
-  const bool searches = !similar && name.find('~') == std::string_view::npos;
+  const bool searches = !similar && !name.contains('~');
   RegexSyntax syntax;
   syntax.ignore_case = ignore_case;
   KDB_RETURN_IF_ERROR(similar ? TranslateSimilar(pattern, escape, &syntax)

@@ -146,7 +146,7 @@ class Translator {
   // Two quantifiers in a row are an error here, although PCRE2 gives a second + or ? a meaning.
   Status Quantifier(size_t bytes) {
     if (!repeatable_) return BadRegex("quantifier operand invalid");
-    const bool counted = p_[0] == '{' && p_.substr(0, bytes).find(',') == std::string_view::npos;
+    const bool counted = p_[0] == '{' && !p_.substr(0, bytes).contains(',');
     const bool encloses_first = out_.size() == first_group_end_;
     Take(p_.substr(0, bytes), bytes, false);
     const bool lazy = !p_.empty() && p_[0] == '?';

@@ -58,7 +58,7 @@ Result<absl::TimeZone> ZoneOfFile(std::string_view name, std::string_view writte
                : UnknownZone(written);
   };
   std::string path = "/usr/share/zoneinfo";
-  if (name.find('.') != name.npos || name == "localtime") return UnknownZone(written);
+  if (name.contains('.') || name == "localtime") return UnknownZone(written);
   while (!name.empty()) {
     const std::string_view part = name.substr(0, name.find('/'));
     name.remove_prefix(std::min(part.size() + 1, name.size()));
@@ -69,7 +69,7 @@ Result<absl::TimeZone> ZoneOfFile(std::string_view name, std::string_view writte
     if (entry == nullptr) return UnknownZone(written);
     path.append("/").append(entry->d_name);
   }
-  struct stat file {};
+  struct stat file{};
   if (stat(path.c_str(), &file) != 0) return failure();
   if (!S_ISREG(file.st_mode)) return UnknownZone(written);
   // Abseil also remembers for ever that it could not open a path. With one more slash it tries anew.

@@ -161,7 +161,7 @@ class QueryReader {
     } while (!AtEnd() && (Take('o') || Take('O')) && (Take('r') || Take('R')));
   }
   bool AtWebEnd() {
-    while (!AtEnd() && std::string_view("!&|()<").find(rest_[0]) != rest_.npos) {
+    while (!AtEnd() && std::string_view("!&|()<").contains(rest_[0])) {
       rest_.remove_prefix(1);
     }
     return AtEnd();

@@ -9,7 +9,7 @@ namespace kalamdb::expr {
 namespace {
 
 constexpr bool IsInName(char c) { return IsLetterOrDigit(c) || c == '_'; }
-constexpr bool IsAmong(char c, std::string_view set) { return set.find(c) != set.npos; }
+constexpr bool IsAmong(char c, std::string_view set) { return set.contains(c); }
 constexpr bool IsInUrl(char c) { return c > ' ' && c < 0x7f && !IsAmong(c, "\"<>\\^`{|}"); }
 constexpr std::string_view kWhiteSpace = " \t\n\r\v\f";
 

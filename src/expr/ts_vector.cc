@@ -90,8 +90,7 @@ bool TakeLexeme(std::string_view* text, std::string_view ends, std::string* lexe
     const char c = s[i];
     if (c == '\\' || (quoted && c == '\'' && s.substr(i + 1).starts_with('\''))) {
       if (++i == s.size()) return false;
-    } else if (quoted ? c == '\''
-                      : c == ' ' || (c >= '\t' && c <= '\r') || ends.find(c) != ends.npos) {
+    } else if (quoted ? c == '\'' : c == ' ' || (c >= '\t' && c <= '\r') || ends.contains(c)) {
       break;
     }
     lexeme->push_back(s[i]);

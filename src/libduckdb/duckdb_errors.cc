@@ -125,7 +125,7 @@ Status TranslateError(const char* text, std::string_view sql, bool* broken) {
   // Mistakes of the client that only DuckDB's parser finds. Its other errors are about our SQL.
   for (const char* words : {"not allowed in window definitions", "multiple ORDER BY clauses",
                             "Non-constant limit", "Non-constant offset"}) {
-    if (kind == "Parser" && message.find(words) != std::string::npos) return InvalidSql(message);
+    if (kind == "Parser" && message.contains(words)) return InvalidSql(message);
   }
   if (kind == "Parser" || kind == "Permission" || kind == "Syntax") {
     return InternalError("Analytical engine: " + message);
@@ -134,7 +134,7 @@ Status TranslateError(const char* text, std::string_view sql, bool* broken) {
   // DuckDB compares a date with a timestamp as timestamps, whose range is smaller.
   // Its message names the types in which it stores them.
   if (message.starts_with("Type INT32 with value") &&
-      message.find("can't be cast to the destination type INT64") != std::string::npos) {
+      message.contains("can't be cast to the destination type INT64")) {
     return LimitExceeded(message, Reason::kTimeOutOfRange);
   }
   return ExecutionError(message, ReasonOf(message, kWordsOfValues));

@@ -11,7 +11,7 @@ namespace kalamdb::analytics {
 inline std::string PatternOfPath(std::string_view path) {
   // DuckDB also splits a pattern at a backslash, and nothing escapes that. It then finds no such
   // directory, and opens the text as it stands.
-  if (path.find('\\') != std::string_view::npos) return std::string(path);
+  if (path.contains('\\')) return std::string(path);
   std::string pattern;
   for (const char c : path) {
     const bool special = c == '*' || c == '?' || c == '[';

@@ -55,7 +55,7 @@ _Unwind_Reason_Code VisitFrame(_Unwind_Context* frame, void* argument) {
   const auto* table = static_cast<const uint8_t*>(_Unwind_GetLanguageSpecificData(frame));
   // The frame knows the address behind its call.
   const uintptr_t call = _Unwind_GetIP(frame) - 1 - function;
-  walk.safe = (function == 0 || std::ranges::count(walk.fragile_functions, function) == 0) &&
+  walk.safe = (function == 0 || !std::ranges::contains(walk.fragile_functions, function)) &&
               (table == nullptr || !ForbidsExceptions(table, call));
   return walk.safe ? _URC_NO_REASON : _URC_NORMAL_STOP;
 }

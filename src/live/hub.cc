@@ -153,7 +153,7 @@ HubCounters Hub::counters() const {
   return c;
 }
 
-bool Hub::Raise(const std::string& user, uint32_t UserCounts::*count, uint64_t most) {
+bool Hub::Raise(const std::string& user, uint32_t UserCounts::* count, uint64_t most) {
   if (most == 0) return false;
   UserCounts& counts = per_user_[user];
   if (counts.*count >= most) return false;
@@ -161,7 +161,7 @@ bool Hub::Raise(const std::string& user, uint32_t UserCounts::*count, uint64_t m
   return true;
 }
 
-void Hub::Lower(const std::string& user, uint32_t UserCounts::*count) {
+void Hub::Lower(const std::string& user, uint32_t UserCounts::* count) {
   const auto found = per_user_.find(user);
   if (found == per_user_.end()) return;
   UserCounts& counts = found->second;

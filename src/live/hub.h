@@ -120,8 +120,8 @@ class Hub final : public shard::ChangeListener, public SessionFactory {
     uint32_t sessions = 0, subscriptions = 0;
   };
   // Both need counts_mutex_.
-  bool Raise(const std::string& user, uint32_t UserCounts::*count, uint64_t most);
-  void Lower(const std::string& user, uint32_t UserCounts::*count);
+  bool Raise(const std::string& user, uint32_t UserCounts::* count, uint64_t most);
+  void Lower(const std::string& user, uint32_t UserCounts::* count);
 
   const HubDeps deps_;
   InterestIndex interest_;

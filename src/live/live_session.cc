@@ -128,8 +128,8 @@ bool LiveSession::Admit(size_t bytes, std::string_view id) {
 bool LiveSession::AdmitForFree(Serialization serialization, std::string_view message) {
   constexpr size_t kMostBytes = 2048;  // the longest id, with every byte escaped
   if (closing() || message.size() > kMostBytes) return false;
-  const bool may_be_ack = consumers_ != nullptr && message.find("topic_ack") != message.npos;
-  if (!may_be_ack && message.find("unsubscribe") == message.npos) return false;
+  const bool may_be_ack = consumers_ != nullptr && message.contains("topic_ack");
+  if (!may_be_ack && !message.contains("unsubscribe")) return false;
   const Result<ClientMessage> parsed = ParseClientMessage(serialization, message);
   if (!parsed.ok()) return false;
   if (const auto* const ack = std::get_if<TopicAckRequest>(&*parsed))

@@ -78,7 +78,7 @@ void LiveSession::Handle(SubscribeRequest request) {
                          {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot be empty"});
   }
   // KILL LIVE QUERY could not name it.
-  if (request.id.find('\0') != std::string::npos) {
+  if (request.id.contains('\0')) {
     return frames_.Error(request.id,
                          {"INVALID_SUBSCRIPTION_ID", "Subscription ID cannot contain NUL"});
   }

@@ -86,7 +86,7 @@ uint32_t MeaningVersion(const SubscriptionQuery& query) {
   }
   const std::optional<size_t> key = table.schema->primary_key();
   const Column* const unnamed_key =
-      key && std::ranges::count(query.columns, *key) == 0 ? &table.schema->column(*key) : nullptr;
+      key && !std::ranges::contains(query.columns, *key) ? &table.schema->column(*key) : nullptr;
   for (uint32_t version = table.schema->version(); version > 1; --version) {
     const Schema& before = *table.version(version - 1);
     size_t names_kept = 0;

@@ -88,7 +88,7 @@ class DependencyWalk final : public sql::TreeWalk {
 };
 
 void AddAnswerTable(const catalog::TablePtr& table, AnswerQuery* bound) {
-  if (std::find(bound->tables.begin(), bound->tables.end(), table) == bound->tables.end()) {
+  if (!std::ranges::contains(bound->tables, table)) {
     bound->tables.push_back(table);
   }
 }

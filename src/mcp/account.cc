@@ -35,8 +35,7 @@ std::string WhatStays(const std::vector<std::string>& statements, const client::
   if (not_parsed) return kNothing;
   // The server finds some of what it does not support before any statement runs, and some later.
   if (failed == 0 || failed > statements.size() || reply.http_status == 500 ||
-      error.message.find(fmt::format("failed: {}", error_words::kNotImplemented)) !=
-          std::string::npos) {
+      error.message.contains(fmt::format("failed: {}", error_words::kNotImplemented))) {
     return "Statements before the one that failed may be committed. Check before you repeat them.";
   }
   size_t done = 0;

@@ -183,7 +183,7 @@ class Connection {
     if (request_.headers.contains("origin")) {
       const std::string_view origin = request_.Header("origin");
       const std::vector<std::string>& allowed = shared_.options.origins;
-      if (std::find(allowed.begin(), allowed.end(), origin) == allowed.end()) {
+      if (!std::ranges::contains(allowed, origin)) {
         return Refuse(403, "Pages of this origin are not allowed (--allow-origin).");
       }
       headers_ = fmt::format(

@@ -144,7 +144,7 @@ ToolResult RunSql(const ToolCall& call, bool writes) {
 // `table` is quoted, with or without its namespace.
 Statement IndexesOf(std::string table) {
   std::erase(table, '"');
-  if (table.find('.') == std::string::npos) table.insert(0, "default.");
+  if (!table.contains('.')) table.insert(0, "default.");
   Statement select{
       "SELECT indexdef FROM pg_catalog.pg_indexes WHERE schemaname || '.' || tablename = $1"};
   select.params.emplace_back(table);

@@ -38,7 +38,7 @@ TableChanges::TableChanges(Account* account, std::string sql, std::optional<int6
 Status TableChanges::Explained(Status status) const {
   // The server refuses this option, which the caller never gave, for a query that it runs anew.
   const bool is_answer = query_.server_code() == "UNSUPPORTED" &&
-                         status.message().find(error_words::kLastRowsOfAnswer) != std::string::npos;
+                         status.message().contains(error_words::kLastRowsOfAnswer);
   return is_answer ? ExecutionError(kWhatIsFollowed) : status;
 }
 

@@ -209,7 +209,7 @@ TlsEndpoint::Stamp TlsEndpoint::ReadStamp() const {
   Stamp stamp;
   int64_t* part = stamp.parts;
   for (const std::string& path : {cert_, key_}) {
-    struct stat s {};
+    struct stat s{};
     if (::stat(path.c_str(), &s) != 0) s = {};
     *part++ = static_cast<int64_t>(s.st_ino);
     // ctime also changes with permissions: a key may become readable after it was tried.

@@ -67,7 +67,7 @@ class UnnamedCalls final : public sql::TreeWalk {
       while (e->kind == ExprKind::kCast) e = e->args[0].get();
       if (!item.alias.empty() || e->kind != ExprKind::kCall || e->location < 0) continue;
       std::string label = LabelOf(*item.expr);
-      if (uses[label] == 1 && label.find('"') == std::string::npos)
+      if (uses[label] == 1 && !label.contains('"'))
         labels.emplace(static_cast<size_t>(e->location), std::move(label));
     }
   }

@@ -252,7 +252,7 @@ Status CopyMessages::Row(std::string* out, std::span<const Datum> cells) {
     cell_.clear();
     AppendCellText(&cell_, cells[i], types_[i]);
     // psql would drop the rest of the line, and join the next row to this one.
-    if (cell_.find('\0') != std::string::npos) {
+    if (cell_.contains('\0')) {
       return InvalidOperation(
           fmt::format("COPY cannot write column {} as text: a value contains NUL", i + 1));
     }

@@ -46,7 +46,7 @@ char MessageReader::Byte() {
 
 int16_t MessageReader::Int16() {
   const std::string_view b = Bytes(2);
-  return ok_ ? static_cast<int16_t>(__builtin_bswap16(LoadFixed<uint16_t>(b.data()))) : int16_t{0};
+  return ok_ ? static_cast<int16_t>(std::byteswap(LoadFixed<uint16_t>(b.data()))) : int16_t{0};
 }
 
 int32_t MessageReader::Int32() {

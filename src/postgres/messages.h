@@ -55,8 +55,7 @@ class MessageWriter {
     out_.append(4, '\0');
   }
   ~MessageWriter() {
-    StoreFixed(out_.data() + begin_,
-               __builtin_bswap32(static_cast<uint32_t>(out_.size() - begin_)));
+    StoreFixed(out_.data() + begin_, std::byteswap(static_cast<uint32_t>(out_.size() - begin_)));
   }
   MessageWriter(const MessageWriter&) = delete;
   MessageWriter& operator=(const MessageWriter&) = delete;
@@ -66,7 +65,7 @@ class MessageWriter {
     return *this;
   }
   MessageWriter& Int16(int value) {
-    AppendFixed(&out_, __builtin_bswap16(static_cast<uint16_t>(value)));
+    AppendFixed(&out_, std::byteswap(static_cast<uint16_t>(value)));
     return *this;
   }
   MessageWriter& Int32(int64_t value) {

@@ -21,7 +21,7 @@ constexpr size_t kUsualBytes = 256;
 // asyncpg asks the catalog about array types, and requires two types in the answer that we lack.
 bool AnswersAsyncpg(const std::vector<query::ResultColumn>& columns) {
   const auto has = [&](std::string_view name) {
-    return std::ranges::find(columns, name, &query::ResultColumn::name) != columns.end();
+    return std::ranges::contains(columns, name, &query::ResultColumn::name);
   };
   return has("attrtypoids") && has("elemdelim");
 }

@@ -433,7 +433,7 @@ Status ParseCopyOptions(TokenCursor* cursor, CopyFormat* copy) {
   const std::string taken =
       "\r\n" + copy->null_text +
       (copy->csv ? std::string(1, copy->quote) : "\\.abcdefghijklmnopqrstuvwxyz0123456789");
-  if (taken.find(copy->delimiter) != std::string::npos) {
+  if (taken.contains(copy->delimiter)) {
     return InvalidSql("COPY cannot use this delimiter with its other options");
   }
   return cursor->ExpectEnd();
@@ -487,7 +487,7 @@ Parsed ParseNotify(TokenCursor* cursor) {
 
 Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   // Most statements are the engine's, and are not read here.
-  if (tag == "SELECT" ? text.size() > kLongestOwn || text.find('(') == std::string_view::npos
+  if (tag == "SELECT" ? text.size() > kLongestOwn || !text.contains('(')
                       : IsAmong(tag, "INSERT UPDATE DELETE"))
     return LeaveToEngine();
   std::vector<Token> tokens;

@@ -84,7 +84,7 @@ const SettingInfo* FindSetting(std::string_view folded) {
 bool IsSynonym(const SettingInfo& info, std::string_view value) {
   const std::string lower = sql::FoldCase(value);
   return lower == sql::FoldCase(info.value) ||
-         std::ranges::count(WordsOf(info.synonyms, '|'), lower) != 0;
+         std::ranges::contains(WordsOf(info.synonyms, '|'), lower);
 }
 
 Status NoSuchSetting(std::string_view name) {
@@ -125,7 +125,7 @@ Status Settings::Set(std::string_view name, std::string_view value) {
   const SettingInfo* info = FindSetting(key);
   // Names with a point belong to the application.
   if (info == nullptr)
-    return key.find('.') == std::string::npos ? NoSuchSetting(name) : Keep(key, std::string(value));
+    return !key.contains('.') ? NoSuchSetting(name) : Keep(key, std::string(value));
   const Status invalid(ErrorCode::kInvalidParameter,
                        fmt::format("invalid value for parameter \"{}\": \"{}\"", key, value));
   switch (info->takes) {

@@ -138,7 +138,7 @@ void CompleteParameterTypes(std::string_view text, std::vector<int32_t>* types,
                             std::vector<bool>* compared) {
   std::ranges::replace(*types, kUnknownOid, 0);
   std::vector<sql::Token> tokens;
-  if (text.find('$') == std::string_view::npos || !sql::Lex(text, &tokens).ok()) return;
+  if (!text.contains('$') || !sql::Lex(text, &tokens).ok()) return;
   sql::TokenCursor cursor(text, tokens);
   if (cursor.Is("PREPARE")) return;  // they are those of the statement within
   for (; !cursor.AtEnd(); cursor.Skip()) {

@@ -25,7 +25,7 @@ constexpr int64_t kEpochDays = 10957;
 constexpr int64_t kEpochMicros = kEpochDays * kMicrosPerDay;
 
 void AppendInt16(std::string* out, int value) {
-  AppendFixed(out, __builtin_bswap16(static_cast<uint16_t>(value)));
+  AppendFixed(out, std::byteswap(static_cast<uint16_t>(value)));
 }
 void AppendInt32(std::string* out, int64_t value) {
   AppendBigEndian32(out, static_cast<uint32_t>(value));
@@ -375,7 +375,7 @@ Status AppendCell(std::string* out, const Datum& cell, const DataType& type, boo
     KDB_RETURN_IF_ERROR(AppendBinary(out, cast, type));
   }
   StoreFixed(out->data() + begin,
-             __builtin_bswap32(static_cast<uint32_t>(out->size() - begin - sizeof(int32_t))));
+             std::byteswap(static_cast<uint32_t>(out->size() - begin - sizeof(int32_t))));
   return {};
 }
 

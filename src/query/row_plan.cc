@@ -210,7 +210,7 @@ std::vector<size_t> RowPlan::OrderOfTies() const {
   if (scan_.by_seq || scan_.path.kind == AccessPath::Kind::kSeqRange) return {schema.seq_ordinal()};
   if (scan_.path.kind != AccessPath::Kind::kIndex) return {*key};
   std::vector<size_t> order = IndexOrder(*scan_.table, scan_.path);
-  if (std::ranges::find(order, *key) == order.end()) order.clear();
+  if (!std::ranges::contains(order, *key)) order.clear();
   return order;
 }
 

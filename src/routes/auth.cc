@@ -148,7 +148,7 @@ class LogoutEverywhereRoute final : public AuthRoute {
   void Handle(Exchange* x) const override {
     if (!AllowLogout(*x, x->identity.user)) return x->Answer(RateLimited());
     // A body may name somebody else, and its sender would believe that account to be logged out.
-    if (x->body.find(':') != std::string::npos)
+    if (x->body.contains(':'))
       return x->Answer(
           AuthError(400, "invalid_request", "This logs the sender out, and takes no fields"));
     const ServerDeps& deps = x->context->deps;

@@ -53,7 +53,7 @@ Status BodyBuffer::SpillIfFull() {
                     file_bound_ >> 20));
   }
   // The rest of the disk is reserved for permanent data.
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (fstatvfs(fd_, &disk) == 0 && disk.f_bavail < disk.f_blocks / kSpareShare) {
     return Status(ErrorCode::kUnavailable,
                   "the disk is nearly full, and the results of the batch need it; send its "

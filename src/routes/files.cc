@@ -109,7 +109,7 @@ class FileRoute final : public Route {
         ParseFileAddress(head.path().substr(prefix_bytes_));
     if (!address) return x->Answer(EnvelopeError(*x, 400, "INVALID_INPUT", "Invalid file path"));
     if (files_ == nullptr) return x->Answer(Response::Empty(404));
-    if (fmt::format("&{}", head.query()).find("&user_id=") != std::string::npos) {
+    if (fmt::format("&{}", head.query()).contains("&user_id=")) {
       address->user = QueryParameter(head.query(), "user_id").value_or("");
       // It writes to the audit log, as EXECUTE AS USER does.
       if (auto refusal = RequireStatementRate(*x)) return x->Answer(std::move(*refusal));

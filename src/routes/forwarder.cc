@@ -29,7 +29,7 @@ Response HeadOf(const client::HttpResponse& answer) {
   Response response;
   response.status = answer.status;
   for (const auto& [name, value] : answer.headers) {
-    if (std::ranges::find(kOwnHeaders, name) != std::end(kOwnHeaders)) continue;
+    if (std::ranges::contains(kOwnHeaders, name)) continue;
     if (name.starts_with("access-control-")) continue;  // of the origin, which this node has judged
     response.headers += fmt::format("{}: {}\r\n", name, value);
   }

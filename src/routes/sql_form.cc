@@ -206,7 +206,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
       return Unauthorized("the token has expired while the request arrived");
     }
     for (const auto& file : files_) {
-      if (std::ranges::count(placeholders, file.first, &sql::FilePlaceholder::name) != 0) continue;
+      if (std::ranges::contains(placeholders, file.first, &sql::FilePlaceholder::name)) continue;
       return Fault("EXTRA_FILE", fmt::format("The statement has no FILE(\"{}\")", file.first));
     }
     return service_->Store(&request_, placeholders, &files_);

@@ -80,7 +80,7 @@ class AssetRoute final : public WebRoute {
     std::optional<Asset> asset = FindAsset(path);
     const bool page = path == "/ui" || path.starts_with("/ui/");
     // Addresses within the page are for its script.
-    if (!asset && page && path.find('.') == std::string_view::npos) {
+    if (!asset && page && !path.contains('.')) {
       asset = FindAsset("/ui/index.html");
     }
     if (!asset) return x->Answer(Response::Empty(404));

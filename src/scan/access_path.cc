@@ -339,7 +339,7 @@ class PathChooser {
     const Bounds before = std::exchange(Of(subject), Bounds{subject, each, each, each});
     const bool found = FindIndex(subject == pk_ ? nullptr : Find(*pk_), &probe.path, only_index);
     Of(subject) = before;
-    if (!found || std::ranges::count(probe.path.keys, each) == 0) return std::nullopt;
+    if (!found || !std::ranges::contains(probe.path.keys, each)) return std::nullopt;
     std::ranges::replace(probe.path.keys, each, ExprPtr());
     return probe;
   }
@@ -398,8 +398,7 @@ class PathChooser {
       while (fingerprints_.size() < conjuncts_.size()) {
         fingerprints_.push_back(expr::FingerprintOf(*conjuncts_[fingerprints_.size()]));
       }
-      return std::ranges::find(fingerprints_, expr::FingerprintOf(*condition)) !=
-             fingerprints_.end();
+      return std::ranges::contains(fingerprints_, expr::FingerprintOf(*condition));
     });
   }
 
@@ -536,7 +535,7 @@ bool FixesSameColumns(const catalog::TableInfo& table, const AccessPath& path,
   };
   // 0 stands for any expression.
   const auto is_shared = [&](uint32_t id) {
-    return id != 0 && std::ranges::count(fixed(other), id) != 0;
+    return id != 0 && std::ranges::contains(fixed(other), id);
   };
   return table.indexes[path.index].condition.text.empty() &&
          std::ranges::all_of(fixed(path), is_shared);

@@ -190,7 +190,7 @@ class PostingWalk::List {
       on_member_ = block_.Next();
     } while (on_member_ && first_ + block_.number() < wanted);
     if (!on_member_ && block_.damaged()) frame_.Fail(DamagedEntry());
-    StoreFixed(member_key_, __builtin_bswap64(first_ + block_.number()));
+    StoreFixed(member_key_, std::byteswap(first_ + block_.number()));
     return on_member_;
   }
   [[nodiscard]] std::string_view member_key() const { return {member_key_, sizeof(member_key_)}; }

@@ -17,7 +17,7 @@ std::string Join(const std::vector<std::string>& items) {
 }
 
 bool Contains(const std::vector<std::string>& items, std::string_view item) {
-  return std::find(items.begin(), items.end(), item) != items.end();
+  return std::ranges::contains(items, item);
 }
 
 }  // namespace

@@ -396,8 +396,7 @@ void HttpConnection::WriteHead(std::string* out, int status, std::string_view co
     out->append("access-control-allow-origin: ").append(answer_.allowed_origin).append("\r\n");
   }
   out->append(headers);
-  if ((status == 429 || status == 503) &&
-      AsciiLower(headers).find("retry-after:") == std::string::npos) {
+  if ((status == 429 || status == 503) && !AsciiLower(headers).contains("retry-after:")) {
     out->append("retry-after: 1\r\n");
   }
   if (!answer_.keep_alive) {

@@ -75,7 +75,9 @@ void IoLoop::Start() {
   std::lock_guard lock(mutex_);
   thread_ = std::thread([this] {
     pthread_setname_np(pthread_self(), fmt::format("io-{}", index_).c_str());
-    { std::lock_guard started(mutex_); }
+    {
+      std::lock_guard started(mutex_);
+    }
     Run();
   });
   thread_id_ = thread_.get_id();

@@ -28,7 +28,7 @@ bool SeenNonces::Has(const Exchange& x) {
 
 bool SeenNonces::Contains(uint64_t digest) const {
   const auto is_in = [digest](const std::vector<Bucket>& buckets) {
-    return !buckets.empty() && std::ranges::count(buckets[digest % buckets.size()], digest) != 0;
+    return !buckets.empty() && std::ranges::contains(buckets[digest % buckets.size()], digest);
   };
   return is_in(buckets_) || is_in(buckets_of_unknown_);
 }

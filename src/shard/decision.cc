@@ -38,7 +38,7 @@ bool ReachesHiddenRows(const catalog::TableInfo& table, OnDelete action) {
       table.kind == TableKind::kShared &&
       (table.row_security || table.options.access_level != AccessLevel::kPublic);
   return hides_rows &&
-         std::ranges::count(table.references, action, &catalog::ReferenceInfo::on_delete) != 0;
+         std::ranges::contains(table.references, action, &catalog::ReferenceInfo::on_delete);
 }
 
 Status PrimaryKeyViolation(const catalog::TableInfo& table, std::string_view row) {

@@ -87,7 +87,7 @@ Status IndexEntries::Claim(const catalog::TableInfo& table, const catalog::Index
                            const std::string& entry) {
   KDB_ASSIGN_OR_RETURN(std::string former, Holder(entry));
   if (former.empty() || former == row.key) return {};
-  const bool retries = row.before.empty() && std::ranges::count(row.arbiters, index.number) != 0;
+  const bool retries = row.before.empty() && std::ranges::contains(row.arbiters, index.number);
   disputes_.emplace(entry,
                     Dispute{std::string(row.key), std::move(former),
                             retries ? Status(ErrorCode::kRetry, "a row came with these values")
@@ -99,7 +99,7 @@ Status IndexEntries::Remove(const catalog::TableInfo& table, const catalog::Inde
                             const IndexedRow& row, const std::string& entry, bool unique,
                             storage::WriteBatch* writes) {
   if (unique && !disputes_.empty()) {
-    const auto find = [&](std::string Dispute::*side) {
+    const auto find = [&](std::string Dispute::* side) {
       const auto [begin, end] = disputes_.equal_range(entry);
       const auto found =
           std::find_if(begin, end, [&](const auto& d) { return d.second.*side == row.key; });

@@ -103,7 +103,7 @@ Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome*
   if (part->judged_at) known->second.judged_at = part->judged_at;
   std::vector<uint32_t>& arbiters = known->second.arbiters;
   for (const uint32_t index : part->arbiters) {
-    if (std::ranges::find(arbiters, index) == arbiters.end()) arbiters.push_back(index);
+    if (!std::ranges::contains(arbiters, index)) arbiters.push_back(index);
   }
   KDB_ASSIGN_OR_RETURN(int64_t* const last_seq, LastSeq(table, part->owner));
   const Target to{&table, part->owner, known->first, last_seq, !part->arbiters.empty()};

@@ -18,11 +18,11 @@ Result<StatementVariant> ParseDirectory(TokenCursor cursor, std::string_view wor
   if (!directory) return InvalidSql(fmt::format("{} path must be quoted", title));
   if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
   if (directory->empty()) return InvalidSql(fmt::format("{} path cannot be empty", title));
-  if (directory->find("..") != std::string::npos) {
+  if (directory->contains("..")) {
     return InvalidSql(
         fmt::format("{} path cannot contain '..' (path traversal not allowed)", title));
   }
-  if (directory->find('\0') != std::string::npos) {
+  if (directory->contains('\0')) {
     return InvalidSql(fmt::format("{} path cannot contain NUL", title));
   }
   KDB_RETURN_IF_ERROR(CheckLocalDirectory(title, *directory));

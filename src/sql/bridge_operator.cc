@@ -26,9 +26,7 @@ constexpr std::array kPatterns = {
     PatternOperator{"~~", "like", false}, PatternOperator{"!~~", "like", true},
     PatternOperator{"~~*", "ilike", false}, PatternOperator{"!~~*", "ilike", true}};
 
-bool IsBinaryOperator(std::string_view name) {
-  return std::ranges::find(kBinary, name) != kBinary.end();
-}
+bool IsBinaryOperator(std::string_view name) { return std::ranges::contains(kBinary, name); }
 
 }  // namespace
 
@@ -86,7 +84,7 @@ ExprPtr Bridge::ToOperator(const PgQuery__AExpr& m) {
 
 ExprPtr Bridge::Quantified(const PgQuery__AExpr& m, std::string_view quantifier, int location) {
   const std::string op = OperatorName({m.name, m.n_name});
-  if (std::ranges::find(kPatterns, op, &PatternOperator::spelling) != kPatterns.end()) {
+  if (std::ranges::contains(kPatterns, op, &PatternOperator::spelling)) {
     Unsupported("LIKE with ANY or ALL");
     return nullptr;
   }

@@ -70,7 +70,7 @@ Result<NamedType> ParseEnum(TokenCursor* cursor) {
       return InvalidSql(fmt::format("invalid enum label \"{}\": Labels must be {} bytes or less",
                                     *label, kMaxLabelBytes));
     }
-    if (std::find(type.labels.begin(), type.labels.end(), *label) != type.labels.end()) {
+    if (std::ranges::contains(type.labels, *label)) {
       return InvalidSql(fmt::format("enum label \"{}\" used more than once", *label));
     }
     if (type.labels.size() == kMaxLabels) {

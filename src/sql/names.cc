@@ -48,7 +48,7 @@ constexpr std::array kReservedWords = {
 
 template <size_t N>
 bool Contains(const std::array<std::string_view, N>& list, std::string_view folded) {
-  return std::find(list.begin(), list.end(), folded) != list.end();
+  return std::ranges::contains(list, folded);
 }
 
 // The rules that namespaces, tables and columns share.
@@ -58,7 +58,7 @@ std::string CommonReason(std::string_view name, Dialect dialect, bool leading_un
   if (characters > kMaxNameLength) {
     return fmt::format("Name is too long ({} characters, max {})", characters, kMaxNameLength);
   }
-  if (name.find(' ') != std::string_view::npos) return "Name cannot contain spaces";
+  if (name.contains(' ')) return "Name cannot contain spaces";
   if (name[0] == '_' && !leading_underscore) {
     return "Name cannot start with underscore (reserved for system columns)";
   }
@@ -115,7 +115,7 @@ bool IsStorageId(std::string_view id) {
 }
 
 Status CheckLocalDirectory(std::string_view title, std::string_view directory) {
-  if (!directory.starts_with('~') && directory.find("://") == std::string_view::npos) return {};
+  if (!directory.starts_with('~') && !directory.contains("://")) return {};
   return InvalidSql(fmt::format(
       "{} path must be a directory on the server's machine: a URL or '~' is not understood",
       title));

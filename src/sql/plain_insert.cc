@@ -46,8 +46,7 @@ class PlainInsert {
     if (quoted && (cursor_.Text(token)[0] | 0x20) == 'u') return false;  // escapes stand in U&"..."
     *name = FoldCase(NameValue(cursor_.Text(token)));
     cursor_.Skip();
-    return quoted ? !name->empty() && name->find(kStandIn) == std::string::npos
-                  : IsPlainName(*name);
+    return quoted ? !name->empty() && !name->contains(kStandIn) : IsPlainName(*name);
   }
 
   bool Table() {
@@ -65,7 +64,7 @@ class PlainInsert {
       std::string name;
       if (!Name(&name)) return false;
       std::vector<std::string>& named = insert_.columns;
-      if (std::find(named.begin(), named.end(), name) != named.end()) return false;
+      if (std::ranges::contains(named, name)) return false;
       named.push_back(std::move(name));
       if (named.size() > kMostColumns) return false;
     } while (cursor_.AcceptSymbol(','));

@@ -204,7 +204,7 @@ Status PgText::Scan(std::string_view text, Tokens tokens) {
       }
       case TokenKind::kQuotedName: {
         const std::string_view quoted = token.In(text);
-        if (quoted.find(kStandIn) != std::string_view::npos) {
+        if (quoted.contains(kStandIn)) {
           return InvalidSql("Quoted name contains a control character");
         }
         if (quoted[0] == '`' || (quoted[0] == '"' && quoted.size() > kMaxPgNameBytes + 2)) {

@@ -23,8 +23,7 @@ bool IsPlainlyOneStatement(std::string_view* text) {
     while (!t.empty() && IsBlank(t.back())) t.remove_suffix(1);
   }
   if (t.empty() || std::memchr(t.data(), ';', t.size()) != nullptr) return false;
-  if (t.find("--") != std::string_view::npos || t.find("/*") != std::string_view::npos)
-    return false;
+  if (t.contains("--") || t.contains("/*")) return false;
   *text = t;
   return true;
 }

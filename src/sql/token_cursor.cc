@@ -153,8 +153,7 @@ std::optional<std::string> TokenCursor::BareOrQuoted() {
         token.kind == TokenKind::kQuotedName) {
       break;
     }
-    if (token.symbol != 0 &&
-        std::string_view("(),;").find(token.symbol) != std::string_view::npos) {
+    if (token.symbol != 0 && std::string_view("(),;").contains(token.symbol)) {
       break;
     }
     end = token.end();
@@ -165,7 +164,7 @@ std::optional<std::string> TokenCursor::BareOrQuoted() {
 }
 
 Status SeenClauses::Add(std::string_view clause) {
-  if (std::ranges::find(seen_, clause) != seen_.end())
+  if (std::ranges::contains(seen_, clause))
     return InvalidSql(fmt::format("{} is given more than once", clause));
   seen_.emplace_back(clause);
   return {};
@@ -176,8 +175,7 @@ Result<std::string> TokenCursor::VerbatimName() {
   std::string name = BareOrQuoted().value_or("");
   if (quoted || name.empty()) return name;
   constexpr std::string_view kPlaceholderSigns = "$?:%{#<@";
-  if (kPlaceholderSigns.find(name.front()) == std::string_view::npos && !IsValueKeyword(name))
-    return name;
+  if (!kPlaceholderSigns.contains(name.front()) && !IsValueKeyword(name)) return name;
   return InvalidSql(fmt::format("{} is not taken for a name unless it is in quotes", name));
 }
 

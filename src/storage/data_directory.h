@@ -66,7 +66,7 @@ inline constexpr DataPart kAll[] = {
     kStagedRestore, kStagedCopy, kTemporary, kRewound,      kNodeId};
 
 // Those of kAll that have `flag`.
-inline std::vector<DataPart> AllWith(bool DataPart::*flag) {
+inline std::vector<DataPart> AllWith(bool DataPart::* flag) {
   std::vector<DataPart> parts;
   for (const DataPart& part : kAll) {
     if (part.*flag) parts.push_back(part);

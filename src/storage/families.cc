@@ -17,7 +17,7 @@ rocksdb::Status Families::Open(const rocksdb::DBOptions& db_options, const std::
   std::vector<std::string> names;
   // A new store has no list. DB::Open reports any other error.
   (void)rocksdb::DB::ListColumnFamilies(db_options, path, &names);
-  const bool has_postings = std::ranges::count(names, FamilyName(Family::kPostings)) != 0;
+  const bool has_postings = std::ranges::contains(names, FamilyName(Family::kPostings));
   std::vector<rocksdb::ColumnFamilyDescriptor> descriptors;
   for (int f = 0; f < kFamilies - (has_postings ? 0 : 1); ++f) {
     const auto family = static_cast<Family>(f);

@@ -30,8 +30,7 @@ namespace {
 bool IsLockHeld(const rocksdb::Status& s) {
   if (!s.IsIOError()) return false;
   const std::string text = s.ToString();
-  return text.find("While lock file") != std::string::npos ||
-         text.find("lock hold by current process") != std::string::npos;
+  return text.contains("While lock file") || text.contains("lock hold by current process");
 }
 
 Status OpeningStatus(const rocksdb::Status& s, const std::string& path) {

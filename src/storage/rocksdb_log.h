@@ -26,7 +26,7 @@ class RocksDbLog final : public rocksdb::Logger {
       return;
     }
     // RocksDB warns at each copy of the store, because two of its parts hold back file deletions.
-    if (std::string_view(format).find("File Deletions") != std::string_view::npos) return;
+    if (std::string_view(format).contains("File Deletions")) return;
     char text[kMaxText];
     if (std::vsnprintf(text, sizeof text, format, arguments) > 0) {
       log_->Repeated(kalamdb::LogLevel::kWarn, "rocksdb", "{}", text);

@@ -122,7 +122,7 @@ OpenFiles CountOpenFiles() {
   while (const dirent* entry = readdir(directory)) {
     if (entry->d_name[0] == '.' || files.total >= kMost) continue;
     const int fd = std::atoi(entry->d_name);
-    struct stat info {};
+    struct stat info{};
     if (fd == dirfd(directory) || fstat(fd, &info) != 0) continue;
     ++files.total;
     if (S_ISREG(info.st_mode)) {

@@ -260,7 +260,7 @@ Result<Datum> ToTime(const Conversion& c) {
 Result<Datum> ToBytes(const Conversion& c) {
   if (c.from.kind == TypeKind::kUuid) return Datum::Bytes(c.to.kind, c.from.text());
   if (!IsTextual(c.from.kind)) return c.NoSuchCast();
-  if (c.from.text().find('\\') == std::string_view::npos) {
+  if (!c.from.text().contains('\\')) {
     return Datum::Bytes(c.to.kind, c.from.text());
   }
   std::string bytes;

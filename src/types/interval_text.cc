@@ -138,7 +138,7 @@ class IntervalReader {
       const int sign = Sign();
       const std::optional<Int128> number = Number();
       const std::string_view unit = rest_.substr(0, 1), allowed = time ? "hms" : "ymwd";
-      if (!number || allowed.find(unit) == std::string_view::npos) return false;
+      if (!number || !allowed.contains(unit)) return false;
       if (!Add(sign * *number, unit == "m" && !time ? "month" : unit)) return false;
       Take(unit);
     }

@@ -35,7 +35,7 @@ bool JsonScanner::String() {
       for (int i = 0; i < 4; ++i) {
         if (p_ == end_ || HexDigit(*p_++) < 0) return false;
       }
-    } else if (std::string_view("\"\\/bfnrt").find(e) == std::string_view::npos) {
+    } else if (!std::string_view("\"\\/bfnrt").contains(e)) {
       return false;
     }
   }

@@ -173,7 +173,7 @@ bool ParseBytes(std::string_view text, std::string* out) {
   if (text.starts_with("\\x")) {
     text.remove_prefix(2);
     while (!text.empty()) {
-      if (kBlanks.find(text[0]) != std::string_view::npos) {  // between bytes
+      if (kBlanks.contains(text[0])) {  // between bytes
         text.remove_prefix(1);
         continue;
       }

@@ -55,7 +55,7 @@ Result<IndexFilePtr> IndexFile::Open(const std::string& path) {
   const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
   if (fd < 0) return errno == ENOENT ? Result<IndexFilePtr>(IndexFilePtr()) : failure(errno);
   FileHeader header;
-  struct stat status {};
+  struct stat status{};
   const bool whole = ::pread(fd, &header, sizeof header, 0) == sizeof header &&
                      header.magic == FileHeader::kMagic && header.check == header.ComputeCheck() &&
                      header.after < header.until && ::fstat(fd, &status) == 0 &&

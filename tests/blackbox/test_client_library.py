@@ -42,7 +42,7 @@ class TestClientLibrary(ServedCase):
         flags = subprocess.run(["pkg-config", "--cflags", "--libs", "kalamdb-client"], check=True, capture_output=True, text=True,
                                env={**os.environ, "PKG_CONFIG_PATH": os.path.join(place, "lib", "pkgconfig")}).stdout.split()
         program = os.path.join(place, "live_query")
-        r = subprocess.run(["g++", "-std=c++20", EXAMPLE, "-o", program, *flags], capture_output=True, text=True, timeout=300)
+        r = subprocess.run(["g++", "-std=c++23", EXAMPLE, "-o", program, *flags], capture_output=True, text=True, timeout=300)
         self.assertEqual(r.returncode, 0, r.stderr)
         self.follow(program)
 

@@ -19,7 +19,7 @@ void ReadMessage(std::string_view text) {
   const bool invalid = message.kind == mcp::Message::Kind::kInvalid;
   const std::string answer = invalid ? message.refusal.text : mcp::ResultReply(message.id, {}).text;
   // Both transports end a message with its line.
-  if (!client::ParseJson(answer).ok() || answer.find('\n') != std::string::npos) std::abort();
+  if (!client::ParseJson(answer).ok() || answer.contains('\n')) std::abort();
   static_cast<void>(mcp::QueryOfResource(client::StringMember(message.params, "uri")).ok());
 }
 

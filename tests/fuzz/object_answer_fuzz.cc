@@ -11,6 +11,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!answer.ok()) return 0;
   size_t read = answer->next.size() + answer->code.size() + answer->text.size();
   for (const std::string& key : answer->keys) read += key.size();
-  if (bytes.find("<!ENTITY") == std::string_view::npos && read > size) std::abort();
+  if (!bytes.contains("<!ENTITY") && read > size) std::abort();
   return 0;
 }

@@ -96,7 +96,9 @@ TEST_F(SmallHeapTest, ThreadsFreeEachOthersObjectsAndNoneOverlap) {
     }
     heap_->Flush(&cache);
   };
-  { const std::jthread a(work, 1), b(work, 2), c(work, 3); }
+  {
+    const std::jthread a(work, 1), b(work, 2), c(work, 3);
+  }
   for (char* p : shared) heap_->Free(p, &cache_);
   EXPECT_EQ(AtRest().allocated, 0u);
   EXPECT_EQ(AtRest().resident, 0u);

@@ -25,7 +25,7 @@ class CompletionAt : public ::testing::Test {
     return Complete(text, cursor, names_).candidates;
   }
   static bool Has(const List& list, std::string_view name) {
-    return std::find(list.begin(), list.end(), name) != list.end();
+    return std::ranges::contains(list, name);
   }
 
   NameCatalog names_;

@@ -37,7 +37,7 @@ class HistoryFile : public ::testing::Test {
     std::ofstream(path_, std::ios::binary) << text;
   }
   mode_t Mode() const {
-    struct stat info {};
+    struct stat info{};
     return stat(path_.c_str(), &info) == 0 ? info.st_mode & 0777 : 0;
   }
 
@@ -148,8 +148,7 @@ TEST(HistorySecrets, AreNeverRemembered) {
     EXPECT_FALSE(MayBeRemembered(text)) << text;
   }
   for (const char* text : {"SELECT 1", "\\help", "\\health", "SELECT bearer FROM x"}) {
-    EXPECT_EQ(MayBeRemembered(text), std::string_view(text).find("bearer ") == std::string::npos)
-        << text;
+    EXPECT_EQ(MayBeRemembered(text), !std::string_view(text).contains("bearer ")) << text;
   }
   EXPECT_FALSE(MayBeRemembered(std::string((64u << 10) + 1, 'x')));
 }

@@ -93,7 +93,7 @@ TEST(RenderTable, FitsTheTerminalAndKeepsItsBorderStraight) {
       EXPECT_EQ(columns, first) << text;
       at = end + 1;
     }
-    EXPECT_EQ(text.find("...") != std::string::npos, width < 200) << width << "\n" << text;
+    EXPECT_EQ(text.contains("..."), width < 200) << width << "\n" << text;
   }
 }
 

@@ -244,7 +244,7 @@ class LeaderTest : public FollowerTest {
     ASSERT_TRUE(replica_->SendHeartbeats(kElected + 5).ok());
     ASSERT_TRUE(replica_->SendHeartbeats(kElected + 6).ok());
   }
-  bool HasSent(std::string_view data) { return sent_to_[1].find(data) != std::string::npos; }
+  bool HasSent(std::string_view data) { return sent_to_[1].contains(data); }
 };
 
 TEST_F(LeaderTest, SendsAnEntryAtOnceToAFollowerThatAnsweredLate) {

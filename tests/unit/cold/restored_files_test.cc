@@ -54,8 +54,7 @@ class ReturnOfFiles : public testing::Test {
       if (id != "bucket") return NotFound(id);
       return std::shared_ptr<FileStore>(store_);
     };
-    return files.Return(
-        open, [] { return Status(); }, nullptr);
+    return files.Return(open, [] { return Status(); }, nullptr);
   }
   [[nodiscard]] bool Arrived() const { return std::filesystem::exists(bucket_ + "/t/a"); }
 

@@ -55,7 +55,7 @@ std::string Refusal(const std::string& text, const Environment& environment = {}
 
 bool Warns(const ServerConfig& config, const std::string& text) {
   for (const std::string& warning : config.warnings) {
-    if (warning.find(text) != std::string::npos) return true;
+    if (warning.contains(text)) return true;
   }
   return false;
 }

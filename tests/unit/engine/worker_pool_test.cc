@@ -69,9 +69,7 @@ TEST(Workers, OneAccountCannotTakeEveryThreadForStatements) {
   EXPECT_EQ(Submit(workers.statements, hold), Admission::kTaken);
   begun.acquire();
   EXPECT_EQ(Submit(workers.statements, hold), Admission::kTaken);
-  EXPECT_EQ(Submit(
-                workers.statements, [&] { other_ran.release(); }, "b"),
-            Admission::kTaken);
+  EXPECT_EQ(Submit(workers.statements, [&] { other_ran.release(); }, "b"), Admission::kTaken);
   EXPECT_TRUE(other_ran.try_acquire_for(std::chrono::seconds(10)));
   go.count_down();
 }
@@ -152,24 +150,13 @@ TEST(WorkerPool, AnAccountThatFillsItsQueueIsRefusedAlone) {
     go.wait();
   });
   started.wait();
-  EXPECT_EQ(Submit(
-                pool, [] {}, "greedy"),
-            Admission::kTaken);
-  EXPECT_EQ(Submit(
-                pool, [] {}, "greedy"),
-            Admission::kTaken);
-  EXPECT_EQ(Submit(
-                pool, [] {}, "greedy"),
-            Admission::kAccountFull);
-  EXPECT_EQ(Submit(
-                pool, [] {}, "large", 1000),
+  EXPECT_EQ(Submit(pool, [] {}, "greedy"), Admission::kTaken);
+  EXPECT_EQ(Submit(pool, [] {}, "greedy"), Admission::kTaken);
+  EXPECT_EQ(Submit(pool, [] {}, "greedy"), Admission::kAccountFull);
+  EXPECT_EQ(Submit(pool, [] {}, "large", 1000),
             Admission::kTaken);  // nothing else of it waits
-  EXPECT_EQ(Submit(
-                pool, [] {}, "large", 1),
-            Admission::kAccountFull);
-  EXPECT_EQ(Submit(
-                pool, [] {}, "other"),
-            Admission::kTaken);
+  EXPECT_EQ(Submit(pool, [] {}, "large", 1), Admission::kAccountFull);
+  EXPECT_EQ(Submit(pool, [] {}, "other"), Admission::kTaken);
   go.count_down();
 }
 
@@ -191,8 +178,7 @@ TEST(WorkerPool, AnAccountHasItsShareOfTheThreadsAndOthersGoAhead) {
     });
   }
   begun.wait();
-  Submit(
-      pool, [&] { other.count_down(); }, "other");
+  Submit(pool, [&] { other.count_down(); }, "other");
   other.wait();  // although eight jobs came before
   go.count_down();
   done.wait();

@@ -17,7 +17,7 @@ const std::set<std::string_view> kConstructs = {"coalesce",      "nullif",      
 
 bool HasOverload(std::string_view name) {
   return std::ranges::any_of(OverloadLists(), [&](std::span<const Overload> list) {
-    return std::ranges::find(list, name, &Overload::name) != list.end();
+    return std::ranges::contains(list, name, &Overload::name);
   });
 }
 

@@ -8,7 +8,7 @@ namespace {
 // Whether there are as many messages as parts, and each has its part.
 testing::AssertionResult Have(const std::vector<std::string>& messages,
                               const std::vector<std::string>& parts) {
-  const auto has = [](const std::string& m, const std::string& p) { return m.find(p) != m.npos; };
+  const auto has = [](const std::string& m, const std::string& p) { return m.contains(p); };
   if (std::ranges::equal(messages, parts, has)) return testing::AssertionSuccess();
   return testing::AssertionFailure() << testing::PrintToString(messages);
 }

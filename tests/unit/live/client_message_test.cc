@@ -152,7 +152,9 @@ TEST(MsgpackClientMessages, RefuseBytesThatAreNone) {
   const std::string ping = Packed(R"({"type":"ping"})");
   EXPECT_TRUE(ParseMsgpack(ping).ok());
   for (const std::string& bytes : {
-           ""s, "\xc1"s, ping.substr(0, ping.size() - 1),
+           ""s,
+           "\xc1"s,
+           ping.substr(0, ping.size() - 1),
            ping + "\xc0",                                          // more behind it
            "\x81\xa4type\xc4\x04ping"s,                            // bytes are no text
            "\x81\xa4type\xa4p\xffng"s,                             // nor is this

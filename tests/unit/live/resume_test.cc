@@ -50,10 +50,10 @@ TEST_F(ResumeTest, LosesNothingWhereverItBreaks) {
       int64_t next_page = 0;  // 0: the last one was there
       for (size_t i = 0; i < length && !complete; ++i) {
         const std::string& m = messages[i];
-        if (m.find("initial_data_batch") != std::string::npos) {
-          next_page = m.find("\"has_more\":true") != std::string::npos ? LastSeq(m) : 0;
+        if (m.contains("initial_data_batch")) {
+          next_page = m.contains("\"has_more\":true") ? LastSeq(m) : 0;
         }
-        const bool gone = m.find("\"change_type\":\"delete\"") != std::string::npos;
+        const bool gone = m.contains("\"change_type\":\"delete\"");
         for (const int64_t seq : Numbers(m, "\"_seq\":\"")) {
           EXPECT_GT(seq, before) << m;  // clients drop what they think they have
           from = std::max(from, seq);

@@ -340,7 +340,7 @@ TEST_F(LiveTest, TheSqlOfOneConnectionIsBounded) {
   for (int i = 0; i < 40; ++i) {
     messages = subscribe(std::to_string(i));
     ASSERT_EQ(messages.size(), 1u);
-    if (messages[0].find("subscription_ack") == std::string::npos) break;
+    if (!messages[0].contains("subscription_ack")) break;
     ++accepted;
   }
   EXPECT_EQ(accepted, 34);

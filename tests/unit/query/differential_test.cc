@@ -404,8 +404,7 @@ TEST_F(DifferentialTest, AggregatesOfEveryTypeMeanTheSameInBothEngines) {
                              "t", "ts", "dt", "d", "c", "j", "y", "u", "e", "NULL"}) {
     for (const char* call :
          {"count", "count(DISTINCT", "sum", "avg", "min", "max", "sum(DISTINCT"}) {
-      const std::string open =
-          std::string_view(call).find('(') == std::string_view::npos ? "(" : " ";
+      const std::string open = !std::string_view(call).contains('(') ? "(" : " ";
       for (const char* where : {"", " WHERE id % 3 = 0", " WHERE id > 100", " WHERE id % 5 = 2"}) {
         Compare(fmt::format("SELECT {}{}{}) AS e, count(*) FROM v{}", call, open, column, where));
       }
@@ -418,12 +417,11 @@ TEST_F(DifferentialTest, NestedCallsStayShort) {
   for (const char* call : {"substr({}, 1, 3)", "lpad({}, 5)", "rpad({}, 5, 'x')",
                            "split_part({}, 'b', 1)", "mod({}, 7)", "(1 / {})", "(1.5 + {})",
                            "coalesce({}, t)", "CASE {} WHEN 'x' THEN 'y' END"}) {
-    std::string nested = std::string_view(call).find("t)") != std::string_view::npos ||
-                                 std::string_view(call).find('\'') != std::string_view::npos ||
-                                 std::string_view(call).find("pad") != std::string_view::npos ||
-                                 std::string_view(call).find("sub") != std::string_view::npos
-                             ? "t"
-                             : "5";
+    std::string nested =
+        std::string_view(call).contains("t)") || std::string_view(call).contains('\'') ||
+                std::string_view(call).contains("pad") || std::string_view(call).contains("sub")
+            ? "t"
+            : "5";
     for (int i = 0; i < 40; ++i) nested = fmt::format(fmt::runtime(call), nested);
     Compare("SELECT id, " + nested + " AS e FROM v WHERE id = 1");
   }

@@ -355,7 +355,7 @@ TEST_F(Http, AProxyMakesARequestRemoteAndItsFloodIsBanned) {
     r = c.Ask(request);
     forbidden += r.result_int() == 403;
     limited += r.result_int() == 429;
-    if (r.body().find("IP_BANNED") != std::string::npos) break;
+    if (r.body().contains("IP_BANNED")) break;
   }
   EXPECT_GE(forbidden, 5);
   EXPECT_GE(limited, 10);

@@ -203,7 +203,9 @@ TEST(RequestMemory, IsBoundedOverAllSharesAndGivenBack) {
   EXPECT_TRUE(b.Resize(memory, 40));
   EXPECT_TRUE(a.Resize(memory, 10));
   EXPECT_TRUE(b.Resize(memory, 90));
-  { const MemoryShare moved = std::move(b); }
+  {
+    const MemoryShare moved = std::move(b);
+  }
   EXPECT_EQ(memory->taken(), 10U);
 }
 

@@ -12,9 +12,7 @@ class Routes : public ServerTest {
   }
 };
 
-bool Has(const HttpResponse& r, std::string_view text) {
-  return r.body().find(text) != std::string::npos;
-}
+bool Has(const HttpResponse& r, std::string_view text) { return r.body().contains(text); }
 
 TEST_F(Routes, SqlChecksTokenThenRateThenBody) {
   config_.rate_limit.max_queries_per_sec = 2;

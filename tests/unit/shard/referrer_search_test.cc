@@ -28,7 +28,7 @@ class ReferrerSearchTest : public PipelineTest {
     const CommandOutcome inserted = Execute(children_, "u", std::move(inserts));
     ASSERT_TRUE(inserted.status.ok());
     for (int64_t id = 0; id < kChildren; ++id) {
-      if (std::ranges::count(kept, id) != 0) continue;
+      if (std::ranges::contains(kept, id)) continue;
       deletes.push_back(Delete(id, View(inserted.rows[static_cast<size_t>(id)]).seq()));
     }
     ASSERT_TRUE(Execute(children_, "u", std::move(deletes)).status.ok());

@@ -24,7 +24,7 @@ TEST(Classification, LaterFeaturesAreNamed) {
   EXPECT_EQ(ErrorText("CREATE MATERIALIZED VIEW v AS SELECT 1"),
             "MATERIALIZED VIEWS are not supported yet");
   EXPECT_TRUE(ErrorText("CLUSTER CLEAR").starts_with("CLUSTER CLEAR is not needed"));
-  EXPECT_TRUE(ErrorText("CLUSTER REMOVE").find("the number of a node") != std::string::npos);
+  EXPECT_TRUE(ErrorText("CLUSTER REMOVE").contains("the number of a node"));
   EXPECT_TRUE(ErrorText("CLUSTER STATUS").starts_with("CLUSTER LIST is a CLI-only command"));
   EXPECT_EQ(ErrorText("EXPORT USER DATA now"), "Unexpected tokens after EXPORT USER DATA: 'now'");
 }

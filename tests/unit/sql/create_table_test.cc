@@ -47,9 +47,8 @@ TEST(CreateTableStatement, NamesAreFoldedAndQualified) {
 }
 
 TEST(CreateTableStatement, IfNotExistsNeverNamesATable) {
-  EXPECT_TRUE(Reason("CREATE TABLE IF NOT t (id INT)").find("Expected: NOT EXISTS") !=
-              std::string::npos);
-  EXPECT_TRUE(Reason("CREATE TABLE IF (id INT)").find("Expected: NOT EXISTS") != std::string::npos);
+  EXPECT_TRUE(Reason("CREATE TABLE IF NOT t (id INT)").contains("Expected: NOT EXISTS"));
+  EXPECT_TRUE(Reason("CREATE TABLE IF (id INT)").contains("Expected: NOT EXISTS"));
 }
 
 TEST(CreateTableStatement, BadNamesAreLocated) {

@@ -195,7 +195,7 @@ std::string FilesWith(const std::string& directory, const std::string& text) {
   for (const auto& entry : std::filesystem::directory_iterator(directory)) {
     std::ifstream file(entry.path(), std::ios::binary);
     const std::string bytes{std::istreambuf_iterator<char>(file), {}};
-    if (bytes.find(text) != std::string::npos) names += entry.path().filename().string() + " ";
+    if (bytes.contains(text)) names += entry.path().filename().string() + " ";
   }
   return names;
 }
@@ -326,7 +326,7 @@ TEST_F(HotStoreTest, AScanOverADeletedRangeFailsAtANewFileThatCannotBeOpened) {
     if (file.path().extension() != ".sst") continue;
     std::ifstream in(file.path(), std::ios::binary);
     const std::string bytes(std::istreambuf_iterator<char>(in), {});
-    if (bytes.find("a-key-that-lives") != std::string::npos) std::filesystem::remove(file.path());
+    if (bytes.contains("a-key-that-lives")) std::filesystem::remove(file.path());
   }
   Iterator it = store_->NewIterator(Family::kRows, "", "", nullptr);
   it.SeekToLast();
