@@ -2,6 +2,7 @@
 # docker run -p 127.0.0.1:8080:8080 -v kalamdb:/var/lib/kalamdb -e KALAMDB_ROOT_PASSWORD=... kalamdb
 FROM debian:12 AS build
 COPY . /kalamdb
+COPY --from=node:26-bookworm-slim /usr/local /usr/local
 RUN apt-get update && /kalamdb/scripts/package.sh /packages
 
 FROM debian:12-slim

@@ -4,15 +4,26 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 want=${1:-build}
+# needs NAME VERSION COMMAND...: a tool of which Debian 12 has too old a release. The command prints its version.
+needs() {
+  local found
+  found=$("${@:3}" 2>/dev/null | grep -Eo '[0-9]+(\.[0-9]+)*' | sed -n 1p) || true
+  printf '%s\n' "$2" "$found" | sort -C -V && return
+  echo "$1 $2 or later has to be on the PATH (found: ${found:-none}). Debian 12's is too old: see docs/dependencies.md." >&2
+  exit 1
+}
+needs Node.js 26 node --version
+if [ "$want" = test ]; then
+  needs Go 1.27 go version
+  needs "The JDK" 25 javac --version
+fi
 missing=()
 while read -r kind package; do
   case "$kind" in '#'*|'') continue ;; esac
   [ "$kind" = build ] || [ "$kind" = "$want" ] || [ "$kind $want" = "test bench" ] || continue
   # A tool that is there under another package's name will do.
   case "$package" in
-    npm|cmake|curl) command -v "$package" >/dev/null && continue ;;
-    golang-go) command -v go >/dev/null && continue ;;
-    default-jdk-headless) command -v javac >/dev/null && continue ;;
+    cmake|curl) command -v "$package" >/dev/null && continue ;;
   esac
   dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
 done < scripts/packages.txt

@@ -111,7 +111,7 @@ class TestDrivers(PgTest):
         self.run_program(program, self.url)
 
     def test_jdbc(self):
-        self.run_program("java", "-Duser.timezone=UTC", "-Dfile.encoding=UTF-8", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/postgresql.jar",
+        self.run_program("java", "-Duser.timezone=UTC", "-XX:TieredStopAtLevel=1", "-cp", "/usr/share/java/postgresql.jar",
                          os.path.join(DRIVERS, "Jdbc.java"),
                          "jdbc:postgresql://127.0.0.1:%d/%s?user=root&password=%s" % (self.server.pg_port, self.ns, PASSWORD))
 

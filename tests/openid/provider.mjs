@@ -14,9 +14,10 @@ const provider = new Provider(`http://127.0.0.1:${port}`, {
   clients: [client('kalamdb', 'RS256'), client('another', 'RS256'), client('curves', 'ES256'), client('salted', 'PS384')],
   jwks: { keys: [jwk('rsa', { modulusLength: 2048 }), jwk('ec', { namedCurve: 'P-256' })] },
   enabledJWA: { idTokenSigningAlgValues: ['RS256', 'ES256', 'PS384'] },
-  claims: { openid: ['sub'], email: ['email', 'email_verified'] },
+  claims: { openid: ['sub', 'jti'], email: ['email', 'email_verified'] },
   conformIdTokenClaims: false,
   cookies: { keys: [randomUUID()] },
-  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, email: `${id}@example.org`, email_verified: true }) }),
+  // Without a jti, two tokens for one person within a second would be the same token.
+  findAccount: (_, id) => ({ accountId: id, claims: () => ({ sub: id, jti: randomUUID(), email: `${id}@example.org`, email_verified: true }) }),
 });
 provider.listen(Number(port), '127.0.0.1', () => console.log('ready'));

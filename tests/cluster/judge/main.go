@@ -9,8 +9,10 @@ import (
 	"bufio"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/anishathalye/porcupine"
@@ -33,14 +35,10 @@ var register = porcupine.Model{
 			key := op.Input.(operation).Key
 			byKey[key] = append(byKey[key], op)
 		}
-		var parts [][]porcupine.Operation
-		for _, part := range byKey {
-			parts = append(parts, part)
-		}
-		return parts
+		return slices.Collect(maps.Values(byKey))
 	},
-	Init: func() interface{} { return int64(0) },
-	Step: func(state, input, _ interface{}) (bool, interface{}) {
+	Init: func() any { return int64(0) },
+	Step: func(state, input, _ any) (bool, any) {
 		op, value := input.(operation), state.(int64)
 		switch op.Kind {
 		case "read":
@@ -58,7 +56,7 @@ var register = porcupine.Model{
 		}
 		return op.End == nil || op.Changed == fits, value
 	},
-	DescribeOperation: func(input, _ interface{}) string { return fmt.Sprintf("%+v", input) },
+	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%+v", input) },
 }
 
 func main() {
