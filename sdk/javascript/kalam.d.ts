@@ -1,4 +1,4 @@
-/** KalamDB from browsers and Node 18+: SQL, and queries that stay up to date. */
+/** KalamDB from browsers and Node 26+: SQL, and queries that stay up to date. */
 
 export interface ConnectOptions {
   /** The server's address; in a browser the one that the page came from. */

@@ -335,14 +335,12 @@ class Connection {
     if (this.stopped) return;
     let socket;
     try {
-      socket = this.#socket = globalThis.WebSocket
-        ? new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`) : new EventSocket(this.#base, token);
+      socket = this.#socket = new WebSocket(`${this.#base.replace(/^http/, 'ws')}/v1/ws`);
     } catch (error) {
       return this.#fail(error);  // the address is wrong, or forbidden to this page
     }
     socket.onopen = () => socket.send(JSON.stringify({type: 'authenticate', method: 'jwt', token, protocol: {compression: 'none'}}));
     socket.onclose = ({code}) => this.#lose(socket, code === 1008);
-    socket.onerror = () => socket.readyState || this.#lose(socket, false);  // Node 20 closes none that never opened
     socket.onmessage = ({data}) => {
       if (this.#socket !== socket || this.stopped) return;
       this.#listen(socket);
@@ -411,54 +409,6 @@ class Connection {
     if (message.type !== 'auth_success') return this.#queries.get(id?.split('.')[0])?.take(message);
     this.ready = true;
     this.#queries.forEach(query => query.begin());
-  }
-}
-
-/** For Node before 22, which has no WebSocket: one stream of server-sent events for each query. */
-class EventSocket {
-  #base;
-  #token;
-  #streams = new Map();  // by the subscription's id, which is never used twice
-
-  constructor(base, token) {
-    this.#base = base;
-    this.#token = token;
-    setTimeout(() => this.onopen());
-  }
-
-  send(text) {
-    const {type, subscription_id: id, subscription} = JSON.parse(text);
-    if (type === 'authenticate') setTimeout(() => this.onmessage({data: JSON.stringify({type: 'auth_success'})}));
-    if (type === 'unsubscribe') this.#streams.get(id)?.abort();
-    if (type === 'subscribe') this.#follow(subscription);
-  }
-
-  close(code) {
-    this.#streams.forEach(stream => stream.abort());
-    this.onclose({code});
-  }
-
-  async #follow({id, options = {snapshot: false}, namespace = '', ...more}) {
-    const stream = new AbortController();
-    this.#streams.set(id, stream);
-    let code;
-    try {
-      const response = await fetch(`${this.#base}/v1/api/live?${new URLSearchParams({id, namespace, ...more, ...options})}`,
-                                   {signal: stream.signal, headers: {authorization: `Bearer ${this.#token}`}});
-      if (response.status === 401) code = 1008;
-      // A URL that is too long is refused before the server reads the query.
-      else if (response.status === 431) this.onmessage({data: JSON.stringify({type: 'error', subscription_id: id, message: `HTTP ${response.status}`})});
-      else if (!response.ok) this.onmessage({data: await response.text()});
-      let rest = '';
-      for await (const piece of response.ok ? response.body.pipeThrough(new TextDecoderStream()) : []) {
-        this.onmessage({data: '{}'});  // the server's heartbeat is a comment, and stands for the answer to a ping
-        const lines = (rest + piece).split('\n');
-        rest = lines.pop();
-        for (const line of lines) if (line.startsWith('data: ')) this.onmessage({data: line.slice(6)});
-      }
-    } catch {}  // it broke off, as the end does
-    this.#streams.delete(id);
-    if (!stream.signal.aborted) this.close(code);
   }
 }
 

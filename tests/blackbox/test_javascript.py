@@ -26,9 +26,9 @@ class Javascript(unittest.TestCase):
         self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME="+%dd" % (self.restarts // 3 * 2), FAKETIME_DONT_FAKE_MONOTONIC="1")
         self.server.start()
 
-    def run_script(self, name, *args, flags=(), timeout=60, **env):
+    def run_script(self, name, *args, timeout=60, **env):
         """What it prints as JSON."""
-        with subprocess.Popen(["timeout", str(timeout), "node", "--no-warnings", *flags, os.path.join(HERE, "..", "javascript", name),
+        with subprocess.Popen(["timeout", str(timeout), "node", os.path.join(HERE, "..", "javascript", name),
                                "http://127.0.0.1:%d" % self.server.port, PASSWORD, *args],
                               env={**os.environ, **env}, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as script:
             while (line := script.stdout.readline()) == "restart\n":
@@ -40,12 +40,8 @@ class Javascript(unittest.TestCase):
     def test_rows_are_those_of_the_table_whatever_breaks(self):
         self.root.sql("CREATE TABLE js.items (id INT PRIMARY KEY, n INT, body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")
         self.root.sql("CREATE TABLE js.big (id BIGINT PRIMARY KEY DEFAULT SNOWFLAKE_ID(), body TEXT) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'public')")
-        # Node before 22 has a WebSocket only when asked, and none before 20.10: server-sent events take its place.
-        ways = [([], []), (["--experimental-websocket"], []), ([], ["chromium"])]
-        for flags, place in ways:
-            if flags and subprocess.run(["node", *flags, "-e", ""], stderr=subprocess.DEVNULL).returncode != 0:
-                continue
-            found = self.run_script("follow.mjs", os.environ.get("BREAKS", sized("20", "200")), *place, flags=flags, timeout=1800, PACKAGES=npm.install("page"))
+        for place in ([], ["chromium"]):
+            found = self.run_script("follow.mjs", os.environ.get("BREAKS", sized("20", "200")), *place, timeout=1800, PACKAGES=npm.install("page"))
             self.assertEqual(found["problems"], [])
 
     def test_a_window_whose_reading_broke_off(self):
@@ -56,7 +52,7 @@ class Javascript(unittest.TestCase):
     def test_answers_that_come_late_bring_nothing_back(self):
         self.root.sql("CREATE TABLE js.late (id INT PRIMARY KEY, last_seq_id INT) WITH (TYPE = 'SHARED');"
                       "INSERT INTO js.late (id) VALUES (1), (2), (3), (4), (5)")
-        self.assertEqual(self.run_script("late.mjs", flags=["--experimental-websocket"]),
+        self.assertEqual(self.run_script("late.mjs"),
                          {"afterRefresh": "reader", "user": "reader", "afterLogout": None, "givenAfterLogout": "Not logged in",
                           "sameNames": {"a": 1, "a_2": 2, "a_2_2": 3}, "window": [3, 4], "cell": 7,
                           "afterLentToken": "reader", "pairs": [{"v": "new"}], "afterInsert": [4, 6],
@@ -64,14 +60,13 @@ class Javascript(unittest.TestCase):
 
     def test_tokens_that_change_or_fail_and_answers_that_never_come(self):
         self.root.sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
-        for flags in ([], ["--experimental-websocket"]):
-            self.assertEqual(self.run_script("faults.mjs", flags=flags),
-                             {"otherAccount": [2, 3], "subscribesOnError": [[1], [1]], "unansweredRefresh": [1], "silentConnection": [1],
-                              "revokedForGood": "UNAUTHORIZED", "tooLong": "refused", "nestedBigInt": '["4611686018427387905"]'})
+        self.assertEqual(self.run_script("faults.mjs"),
+                         {"otherAccount": [2, 3], "subscribesOnError": [[1], [1]], "unansweredRefresh": [1], "silentConnection": [1],
+                          "revokedForGood": "UNAUTHORIZED", "tooLong": "refused", "nestedBigInt": '["4611686018427387905"]'})
 
-    def test_ended_streams_are_forgotten_and_a_socket_that_cannot_be_made_is_reported(self):
+    def test_a_socket_that_cannot_be_made_is_reported(self):
         self.root.sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
-        self.assertEqual(self.run_script("sockets.mjs", flags=["--expose-gc"]), {"streams": [11, 1], "error": "forbidden"})
+        self.assertEqual(self.run_script("sockets.mjs"), "forbidden")
 
     def test_an_ordered_answer_is_shown_whole_and_in_order(self):
         self.root.sql("CREATE TABLE js.teams (id INT PRIMARY KEY, name TEXT) WITH (TYPE = 'SHARED');"
@@ -105,14 +100,14 @@ class Javascript(unittest.TestCase):
         self.server.stop()
         self.server.extra = GENEROUS.replace("max_messages_per_sec = 1000000", "max_messages_per_sec = 50")
         self.server.start().login().sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY, body TEXT, room TEXT)")
-        self.assertEqual(self.run_script("edges.mjs", flags=["--experimental-websocket"]),
+        self.assertEqual(self.run_script("edges.mjs"),
                          {"shown": [["three", "edited"], ["edited", "three"]], "afterLogout": "Not logged in", "status": ["online"]})
 
     def test_a_query_resumes_although_the_server_still_counts_its_broken_connection(self):
         self.server.stop()
         self.server.extra = "[rate_limit]\nmax_subscriptions_per_user = 1\n"
         self.server.start().login().sql("CREATE USER TABLE js.notes (id INT PRIMARY KEY)")
-        self.assertEqual(self.run_script("half_open.mjs", flags=["--experimental-websocket"]), [{"id": 1}])
+        self.assertEqual(self.run_script("half_open.mjs"), [{"id": 1}])
 
     def test_the_hook_renders_no_rows_of_another_user_or_query(self):
         self.root.sql("CREATE USER TABLE js.diary (id INT PRIMARY KEY, room TEXT, body TEXT); INSERT INTO js.diary VALUES (1, 'den', 'of root');"
@@ -123,21 +118,19 @@ class Javascript(unittest.TestCase):
     def test_windows_of_every_source(self):
         self.root.sql("CREATE USER TABLE js.tasks (id INT PRIMARY KEY, title TEXT, weight DOUBLE); CREATE VIEW js.titles AS SELECT id, title FROM js.tasks;"
                       "CREATE VIEW js.bare AS SELECT title FROM js.tasks; CREATE TABLE js.ticks (k TEXT PRIMARY KEY, title TEXT) WITH (TYPE = 'STREAM', TTL_SECONDS = 600)")
-        self.assertEqual(self.run_script("windows.mjs", flags=["--experimental-websocket"]),
+        self.assertEqual(self.run_script("windows.mjs"),
                          {"elsewhere": ["a"], "view": ["b"], "keyless": "INVALID_OPTION", "events": ["new"], "weight": "-Infinity", "settles": True})
 
     def test_rows_are_ordered_as_by_sql_and_a_cut_answer_says_so(self):
         self.server.stop()
         self.server.limits = "default_query_limit = 3"
         self.server.start().login().sql("CREATE USER TABLE js.odd (id INT PRIMARY KEY, d DOUBLE, t TEXT)")
-        self.assertEqual(self.run_script("orders.mjs", flags=["--experimental-websocket"]), {"problems": [], "cut": [True, None]})
+        self.assertEqual(self.run_script("orders.mjs"), {"problems": [], "cut": [True, None]})
 
     def test_options(self):
         self.root.sql("CREATE USER TABLE js.docs (id INT PRIMARY KEY, doc JSON)")
-        for flags in ([], ["--experimental-websocket"]):
-            self.root.sql("TRUNCATE js.docs")
-            self.assertEqual(self.run_script("options.mjs", flags=flags),
-                             {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"], "after": "Not logged in"})
+        self.assertEqual(self.run_script("options.mjs"),
+                         {"user": "reader", "newest": ['{"id":3}', '{"id":2}'], "status": ["online", "offline"], "after": "Not logged in"})
 
 
 if __name__ == "__main__":

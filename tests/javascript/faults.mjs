@@ -83,7 +83,7 @@ const cases = {
 
 const found = {};
 await Promise.all(Object.entries(cases).map(async ([name, run]) => {
-  const user = name.toLowerCase() + (globalThis.WebSocket ? '1' : '2');
+  const user = name.toLowerCase();
   await create(user);
   found[name] = await Promise.race([run(user).catch(String), new Promise(done => later(done, 20000, 'nothing came'))]);
 }));

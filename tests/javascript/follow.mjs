@@ -104,6 +104,5 @@ for (const [i, query] of queries.entries()) {
 }
 const {calls, problems: told} = await look(() => globalThis.seen);
 const problems = [...told, ...wrong];
-const socket = place ?? (globalThis.WebSocket ? 'WebSocket' : 'events');
-console.log(JSON.stringify({seed: start, socket, calls, written: id, problems}));
+console.log(JSON.stringify({seed: start, place: place ?? 'node', calls, written: id, problems}));
 process.exit(problems.length ? 1 : 0);
