@@ -2,27 +2,21 @@
 // table for src/routes/assets.cc.
 //   node embed.mjs SITE OUT     SITE: the page as Vite built it; OUT: a directory
 import {createHash} from 'node:crypto';
-import {mkdirSync, readdirSync, readFileSync, statSync, writeFileSync} from 'node:fs';
-import {extname, join, relative} from 'node:path';
-import {fileURLToPath} from 'node:url';
+import {globSync, mkdirSync, readFileSync, writeFileSync} from 'node:fs';
+import {extname, join} from 'node:path';
 import {gzipSync} from 'node:zlib';
-import {transformSync} from 'esbuild';
-import {minify_sync as minify} from 'terser';
+import {minifySync} from 'vite';
 
 const [site, out] = process.argv.slice(2);
-const sdk = fileURLToPath(new URL('../sdk/javascript', import.meta.url));
+const sdk = join(import.meta.dirname, '../sdk/javascript');
 const types = {
   '.html': 'text/html; charset=utf-8', '.js': 'text/javascript; charset=utf-8', '.css': 'text/css; charset=utf-8',
   '.svg': 'image/svg+xml', '.ts': 'text/plain; charset=utf-8'
 };
 
-const filesOf = directory => readdirSync(directory).sort().flatMap(name => {
-  const path = join(directory, name);
-  return statSync(path).isDirectory() ? filesOf(path) : [path];
-});
 const files = [
   ...['kalam.js', 'kalam.d.ts', 'react.js'].map(name => [`/${name}`, join(sdk, name)]),
-  ...filesOf(site).map(path => [`/ui/${relative(site, path)}`, path])
+  ...globSync('**/*.*', {cwd: site}).sort().map(name => [`/ui/${name}`, join(site, name)])
 ];
 
 // The style sheet stands in the page itself, which is seen a round trip earlier. The policy of the page names its digest.
@@ -33,11 +27,11 @@ const withStyle = page => page.toString().replace(/<link rel="stylesheet"[^>]*hr
   return `<style>${style}</style>`;
 });
 
-// Members that only the library's own classes use. No message of the server and no object of the browser may have one of these names.
-const INTERNAL = /^(begin|forget|retry|take|stopped|fail|reader|rank|seq|cells|access|refresh|until|ready|end|read|stop)$/;
-// Each of the two finds savings that the other misses.
-const minified = source => minify(transformSync(source, {minify: true, mangleProps: INTERNAL, format: 'esm', target: 'es2022'}).code,
-                                  {module: true, ecma: 2020, compress: {sequences: false, passes: 2}}).code;
+function minified(path) {
+  const {code, errors} = minifySync(path, readFileSync(path, 'utf8'), {module: true, compress: {target: 'es2022'}});
+  if (errors.length) throw new Error(`${path}: ${errors[0].message}`);
+  return code;
+}
 
 const bytes = ['  .section .rodata', '  .balign 16'], table = [];
 mkdirSync(out, {recursive: true});
@@ -46,7 +40,7 @@ files.forEach(([url, path], i) => {
   if (!type) throw new Error(`no type for ${path}`);
   let content = readFileSync(path);
   // Vite has made its own files small; comments of the library are for who reads its source.
-  if (path.startsWith(sdk) && extname(path) === '.js') content = minified(content.toString());
+  if (path.startsWith(sdk) && extname(path) === '.js') content = minified(path);
   if (url === '/ui/index.html') content = withStyle(content);
   const packed = gzipSync(content, {level: 9});
   packed[9] = 255;  // the same on every system

@@ -1,7 +1,7 @@
 // The frame of the page: who is here, where one can go, and the view that is open.
 import type {ComponentType} from 'preact';
-import {useEffect, useState} from 'preact/hooks';
-import {Link, Redirect, Route, Router, Switch, useLocation} from 'wouter-preact';
+import {useEffect, useLayoutEffect, useState} from 'preact/hooks';
+import {LocationProvider, useLocation} from 'preact-iso/router';
 import {Account} from './account';
 import {Activity} from './activity';
 import {Cluster} from './cluster';
@@ -26,15 +26,15 @@ interface View {
 }
 
 const views: View[] = [
-  {path: '/tables', title: 'Tables', view: Tables},
-  {path: '/sql', title: 'SQL', view: Sql},
-  {path: '/overview', title: 'Overview', view: Overview, admins: true},
-  {path: '/activity', title: 'Activity', view: Activity, admins: true},
-  {path: '/users', title: 'Users', view: Users, admins: true},
-  {path: '/topics', title: 'Topics', view: Topics, admins: true},
-  {path: '/storage', title: 'Storage', view: Storage, admins: true},
-  {path: '/cluster', title: 'Cluster', view: Cluster, admins: true},
-  {path: '/logs', title: 'Logs', view: Logs, admins: true}
+  {path: '/ui/tables', title: 'Tables', view: Tables},
+  {path: '/ui/sql', title: 'SQL', view: Sql},
+  {path: '/ui/overview', title: 'Overview', view: Overview, admins: true},
+  {path: '/ui/activity', title: 'Activity', view: Activity, admins: true},
+  {path: '/ui/users', title: 'Users', view: Users, admins: true},
+  {path: '/ui/topics', title: 'Topics', view: Topics, admins: true},
+  {path: '/ui/storage', title: 'Storage', view: Storage, admins: true},
+  {path: '/ui/cluster', title: 'Cluster', view: Cluster, admins: true},
+  {path: '/ui/logs', title: 'Logs', view: Logs, admins: true}
 ];
 
 export function App() {
@@ -68,15 +68,16 @@ export function App() {
     db.logout().catch(error => setRefusal(messageOf(error)));
   };
   // Another tab may log in as somebody else. An open dialog would then write to that user's row of the same key.
-  return <Router base="/ui"><Frame key={user} leave={leave} /></Router>;
+  return <LocationProvider scope="/ui/"><Frame key={user} leave={leave} /></LocationProvider>;
 }
 
 function Frame({leave}: {leave: () => void}) {
-  const [path] = useLocation();
+  const {path, route} = useLocation();
   const open = views.filter(({admins}) => !admins || isAdmin());
-  const title = open.find(view => path.startsWith(view.path))?.title;
+  const current = open.find(view => `${path}/`.startsWith(`${view.path}/`));
   const [account, setAccount] = useState(false);
-  useEffect(() => { document.title = title ? `${title} · KalamDB` : 'KalamDB'; }, [title]);
+  useEffect(() => { document.title = current ? `${current.title} · KalamDB` : 'KalamDB'; }, [current]);
+  useLayoutEffect(() => { if (!current) route('/ui/tables', true); }, [path, current]);
   return (
     <>
       <a class="skip" href="#content">Skip to the content</a>
@@ -84,7 +85,7 @@ function Frame({leave}: {leave: () => void}) {
         <strong>KalamDB</strong>
         <nav aria-label="Views">
           {open.map(view => (
-            <Link key={view.path} href={view.path} aria-current={view.title === title ? 'page' : undefined}>{view.title}</Link>
+            <a key={view.path} href={view.path} aria-current={view === current ? 'page' : undefined}>{view.title}</a>
           ))}
         </nav>
         <span class="who">{db.user?.id} <small>{db.user?.role}</small></span>
@@ -92,12 +93,7 @@ function Frame({leave}: {leave: () => void}) {
         <button type="button" onClick={leave}>Log out</button>
       </header>
       {account && <Account close={() => setAccount(false)} />}
-      <main id="content" tabIndex={-1}>
-        <Switch>
-          {open.map(view => <Route key={view.path} path={`${view.path}/*?`} ><view.view /></Route>)}
-          <Route><Redirect to="/tables" replace /></Route>
-        </Switch>
-      </main>
+      <main id="content" tabIndex={-1}>{current && <current.view />}</main>
     </>
   );
 }

@@ -1,9 +1,9 @@
 // Parts that several views are made of.
-import type {ComponentChildren, JSX} from 'preact';
+import type {ComponentChildren, InputHTMLAttributes} from 'preact';
 import {useCallback, useEffect, useId, useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {db, isNumeric, link, messageOf, shown, visible, type Column, type Row, type Rows} from './server';
 
-type InputProps = Omit<JSX.IntrinsicElements['input'], 'label' | 'onChange'>;
+type InputProps = InputHTMLAttributes<HTMLInputElement>;
 
 /** `lines`: the text has line breaks, which an input would remove. */
 export function Field({label, value, change, lines, ...more}: InputProps & {label: string; value: string; change: (value: string) => void; lines?: boolean}) {

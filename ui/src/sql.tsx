@@ -1,5 +1,5 @@
 // SQL: write it, run it, look at its plan, follow it.
-import {useEffect, useRef, useState} from 'preact/hooks';
+import {useLayoutEffect, useRef, useState} from 'preact/hooks';
 import {bare, createEditor, type Editor} from './editor';
 import {Grid, Problem, useOffline} from './parts';
 import {db, isAdmin, messageOf, visible, type Column, type Row, type Rows} from './server';
@@ -33,7 +33,7 @@ const asked = (columns: Column[]) => ['_seq', '_deleted'].every(each => columns.
 export function Sql() {
   const place = useRef<HTMLDivElement>(null);
   const editor = useRef<Editor | null>(null);
-  const stop = useRef<() => void>();
+  const stop = useRef<(() => void) | undefined>(undefined);
   const [outcome, setOutcome] = useState<Outcome | null>(null);
   const [followed, setFollowed] = useState<Row[] | null>(null);
   const [columns, setColumns] = useState<Column[]>([]);
@@ -87,7 +87,8 @@ export function Sql() {
     if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current ?? 'default', onError: error => setProblem(messageOf(error))});
   };
 
-  useEffect(() => {
+  // A layout effect, because it ends together with the view: the next one reads the draft while it renders.
+  useLayoutEffect(() => {
     const user = db.user?.id;
     editor.current = createEditor(place.current!, (draft?.user === user ? draft?.text : null) ?? past.read()[0] ?? 'SELECT * FROM information_schema.tables;', () => run());
     editor.current.write('');  // has the keyboard from now on

@@ -1,6 +1,6 @@
 // Tables with their rows, which stay up to date while one looks at them.
 import {useCallback, useEffect, useMemo, useRef, useState} from 'preact/hooks';
-import {Link, useLocation} from 'wouter-preact';
+import {useLocation} from 'preact-iso/router';
 import type {Change} from '../../sdk/javascript/kalam.js';
 import {FileCell, FileDialog, fileRefOf, type FileRef} from './files';
 import {Dialog, Field, Grid, Problem, useAction, useOffline, useRows} from './parts';
@@ -14,8 +14,7 @@ const isBuiltIn = (schema: string) => isSystem(schema) || schema === 'dba';
 export function Tables() {
   const [tables, problem] = useRows('SELECT table_schema, table_name FROM information_schema.tables ORDER BY table_schema, table_name', 10);
   const [find, setFind] = useState('');
-  useLocation();  // renders again with each new path, but has decoded a part of it
-  const [schema, table] = location.pathname.split('/').slice(3).map(decodeURIComponent);
+  const [schema, table] = useLocation().path.split('/').slice(3).map(decodeURIComponent);
   const groups = useMemo(() => {
     const found = new Map<string, string[]>();
     for (const row of tables ?? []) {
@@ -36,8 +35,8 @@ export function Tables() {
             <ul>
               {names.map(each => (
                 <li key={each}>
-                  <Link href={`/tables/${encodeURIComponent(group)}/${encodeURIComponent(each)}`}
-                        aria-current={group === schema && each === table ? 'page' : undefined}>{each}</Link>
+                  <a href={`/ui/tables/${encodeURIComponent(group)}/${encodeURIComponent(each)}`}
+                     aria-current={group === schema && each === table ? 'page' : undefined}>{each}</a>
                 </li>
               ))}
             </ul>
