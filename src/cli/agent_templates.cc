@@ -9,29 +9,31 @@ constexpr std::string_view kPackageJson = R"({
   "version": "0.1.0",
   "private": true,
   "type": "module",
-  "engines": { "node": ">=18" },
+  "engines": { "node": ">=26" },
   "scripts": {
     "setup": "sh setup.sh",
-    "start": "tsc && set -a && . ./.env && exec node dist/agent.js",
-    "check": "tsc --noEmit"
+    "start": "set -a && . ./.env && exec node src/agent.ts",
+    "check": "tsc"
   },
   "devDependencies": {
-    "@types/node": "18.19.130",
-    "typescript": "5.9.3"
+    "@types/node": "26.6.13",
+    "typescript": "7.1.2"
   }
 }
 )";
 
 constexpr std::string_view kTsConfig = R"({
   "compilerOptions": {
-    "target": "ES2022",
-    "lib": ["ES2022"],
+    "target": "ESNext",
+    "lib": ["ESNext"],
     "module": "NodeNext",
-    "moduleResolution": "NodeNext",
+    "types": ["node"],
     "strict": true,
     "skipLibCheck": true,
-    "rootDir": "src",
-    "outDir": "dist"
+    "noEmit": true,
+    "allowImportingTsExtensions": true,
+    "erasableSyntaxOnly": true,
+    "verbatimModuleSyntax": true
   },
   "include": ["src"]
 }
@@ -53,7 +55,6 @@ OPENAI_MODEL='gpt-4o-mini'
 )";
 
 constexpr std::string_view kGitIgnore = R"(node_modules/
-dist/
 .env
 )";
 
@@ -120,12 +121,17 @@ export interface Message {
 }
 
 export class Database {
+  private url: string;
+  private account: {user: string; password: string};
   private token = '';
 
-  constructor(private url: string, private user: string, private password: string) {}
+  constructor(url: string, user: string, password: string) {
+    this.url = url;
+    this.account = {user, password};
+  }
 
   async login(): Promise<void> {
-    this.token = (await this.call('auth/login', {user: this.user, password: this.password})).access_token;
+    this.token = (await this.call('auth/login', this.account)).access_token;
   }
 
   /** The rows as arrays of cells. With an `owner` the statement works on that user's rows. */
@@ -168,7 +174,7 @@ constexpr std::string_view kAgent =
     R"ts(// Makes {{OUTPUT}} from {{INPUT}} for every new or changed row of {{TABLE}}.
 import {createHash} from 'node:crypto';
 import {setTimeout as pause} from 'node:timers/promises';
-import {Database, Unavailable, type Message} from './database.js';
+import {Database, Unavailable, type Message} from './database.ts';
 
 const env = (name: string, fallback = ''): string => process.env[name] || fallback;
 
@@ -253,15 +259,16 @@ constexpr std::string_view kReadme = R"(# {{NAME}}
 
 Reads every inserted or changed row of `{{TABLE}}` from the topic `{{TOPIC}}`, makes `{{OUTPUT}}` from `{{INPUT}}`, and writes it back.
 
+It needs Node 26 or later, which runs the TypeScript as it is.
+
 ```sh
-npm install
 cp .env.example .env   # then put in the server's address, a password and, if you like, OPENAI_API_KEY
 npm run setup          # makes the tables and the topic (setup.sql); needs the program kalam
 npm run start          # runs until Ctrl+C
 ```
 
 Rows that are written while the agent is stopped are handled at its next start. Rows that fail three times are
-listed in `{{TABLE}}_agent_failures`. What the model is told is in `src/agent.ts`.
+listed in `{{TABLE}}_agent_failures`. What the model is told is in `src/agent.ts`. `npm install` and `npm run check` check the types.
 )";
 
 constexpr AgentTemplate kTemplates[] = {

@@ -83,6 +83,11 @@ class TestKalamAgentRuns(ServedCase):
                 return
         self.fail("no %r in %r" % (words, seen))
 
+    def test_its_types_are_right(self):
+        self.ok("--init-agent", "--agent-output", self.home)
+        self.finishes(0, "install", "--prefer-offline", "--no-audit", "--no-fund")
+        self.finishes(0, "run", "check")
+
     def test_it_answers_rows_across_failures_and_restarts(self):
         asked = []
 
@@ -92,7 +97,6 @@ class TestKalamAgentRuns(ServedCase):
 
         models = self.enterContext(Models(chat))
         self.ok("--init-agent", "--agent-output", self.home, "--agent-system-prompt", "Shout.")
-        self.finishes(0, "install", "--prefer-offline", "--no-audit", "--no-fund")
         self.assertIn("into .env", self.finishes(1, "run", "setup"))
         with open(os.path.join(self.home, "blogs-agent", ".env"), "a") as f:
             f.write("KALAMDB_URL=%s\nKALAMDB_PASSWORD=%s\nOPENAI_BASE_URL=%s\nOPENAI_API_KEY=%s\n" % (self.url, PASSWORD, models.url, KEY))
