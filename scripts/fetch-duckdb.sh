@@ -5,12 +5,12 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 dest=build/deps/duckdb
 case "$(uname -m)" in
-  x86_64) arch=x64; digest=59d0f150d84bbc413aa80b9b7ae45916e710c27d18d66722d4875a7b840415a5 ;;
-  aarch64) arch=arm64; digest=7a3b62c524849af848b2d4e278bad56324e20f5e8b1d3fe3acd324ead28e1e0c ;;
+  x86_64) arch=x64; digest=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
+  aarch64) arch=arm64; digest=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
   *) echo "no DuckDB library is known for $(uname -m)" >&2; exit 1 ;;
 esac
-bindings="@duckdb/node-bindings-linux-$arch@1.4.4-r.3"
-header=duckdb@1.4.4
+bindings="@duckdb/node-bindings-linux-$arch@1.5.6-r.1"
+header=duckdb@1.4.4  # the last package with the header; see docs/dependencies.md
 header_digest=5bb967dcbcd517670ba5f169f238fb9d6787e53752c60ebe24386169d76941ed
 stamp="$bindings $header"
 [ "$(cat "$dest/version" 2>/dev/null)" = "$stamp" ] && [ -f "$dest/LICENSE" ] && exit 0

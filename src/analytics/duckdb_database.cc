@@ -111,9 +111,11 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
   // Below so many rows on one side DuckDB would join by BETWEEN with a merge, which takes two or
   // three times as long as comparing all pairs.
   KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL nested_loop_join_threshold = 1000"));
-  // DuckDB 1.4.4 loses conditions of correlated subqueries in it: NOT EXISTS with inequalities
-  // finds every row.
-  KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL disabled_optimizers = 'deliminator'"));
+  // The first loses conditions of correlated subqueries: NOT EXISTS with inequalities finds every
+  // row. For the others see docs/decisions/059-forms-that-duckdb-survives.md.
+  KDB_RETURN_IF_ERROR(Execute(connection.get(),
+                              "SET GLOBAL disabled_optimizers = 'deliminator, window_self_join, "
+                              "top_n_window_elimination, common_subplan, join_elimination'"));
   if (!directories.empty()) {
     std::string list;
     for (const std::string& directory : directories) {

@@ -99,7 +99,8 @@ Result<expr::ExprPtr> BuildExpr(const Evaluated& evaluated, const std::string& n
 bool ReadConstant(const DuckDbApi& api, duckdb_bind_info info, idx_t position, Value* constant) {
   DuckDbHandle<duckdb_expression> argument(api.destroy_expression,
                                            api.scalar_function_bind_get_argument(info, position));
-  if (!api.expression_is_foldable(argument.get())) return false;
+  // Null: DuckDB could not copy it, and has set the error of the statement.
+  if (argument.get() == nullptr || !api.expression_is_foldable(argument.get())) return false;
   DuckDbType type(api.destroy_logical_type, api.expression_return_type(argument.get()));
   const duckdb_type id = api.get_type_id(type.get());
   const bool whole = id == DUCKDB_TYPE_INTEGER || id == DUCKDB_TYPE_BIGINT;
@@ -418,7 +419,7 @@ void WriteTexts(duckdb_function_info info, duckdb_data_chunk input, duckdb_vecto
     const DuckDbApi& api = CallbackApi();
     for (idx_t i = 0, n = api.data_chunk_get_size(input); i < n; ++i) {
       const std::string text = next(ids);
-      api.vector_assign_string_element_len(output, i, text.data(), text.size());
+      api.unsafe_vector_assign_string_element_len(output, i, text.data(), text.size());
     }
     return Status::Ok();
   });

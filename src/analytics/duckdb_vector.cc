@@ -541,7 +541,7 @@ void VectorWriter::Write(uint64_t row, const Datum& value) {
       std::string text;  // a number or date where text is due
       if (!value.has_bytes()) AppendText(&text, value);
       const std::string_view bytes = value.has_bytes() ? value.text() : std::string_view(text);
-      api_->vector_assign_string_element_len(vector_, row, bytes.data(), bytes.size());
+      api_->unsafe_vector_assign_string_element_len(vector_, row, bytes.data(), bytes.size());
       return;
     }
   }

@@ -77,6 +77,15 @@ bool ComparesOtherwise(std::string_view op, const std::vector<const sql::Expr*>&
   return (orders && std::ranges::any_of(args, is_embedding)) || TooManyDigits(asts, args);
 }
 
+// DuckDB loses the NULLs of Parquet files when it pushes `x IS DISTINCT FROM 5 OR …` down to them.
+// Its parser makes that form of IS NOT TRUE, and of NOT before the opposite tests. A cast hides
+// these from it, and is gone once the types are known.
+Fragment Negated(const std::string& condition) {
+  return Fragment::Of(condition.contains(" IS ") ? "(NOT CAST(" + condition + " AS BOOLEAN))"
+                                                 : "(NOT " + condition + ")",
+                      Bool());
+}
+
 // DuckDB 1.4.4 loses pairs in a join by ranges if one of its conditions compares arrays with NULLs.
 // It does not join by a comparison that stands in a list.
 std::string NoRangeJoin(const std::string& comparison, const std::vector<Fragment>& args) {
@@ -390,7 +399,9 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     return Fragment::Of(operands.Wrap(sql + "))"), Bool());
   }
   if (n == 1) {
-    if (op == "not") return Fragment::Of("(NOT " + args[0].sql + ")", Bool());
+    if (op == "not") return Negated(args[0].sql);
+    if (op == "is not true") return Negated("(" + args[0].sql + " IS TRUE)");
+    if (op == "is not false") return Negated("(" + args[0].sql + " IS FALSE)");
     if (op == "-" || op == "+") {
       std::string sql = fmt::format("({} {})", op, args[0].sql);
       if (args[0].interval) return Fragment::Interval(std::move(sql));
@@ -399,9 +410,10 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     if (op == "!!") return WriteEvaluated(op, asts, args);
     if (op == "~") return Fragment::Of("(~ " + args[0].sql + ")", args[0].type);
     static constexpr std::pair<std::string_view, std::string_view> kTests[] = {
-        {"is null", "IS NULL"},   {"is not null", "IS NOT NULL"},
-        {"is true", "IS TRUE"},   {"is not true", "IS NOT TRUE"},
-        {"is false", "IS FALSE"}, {"is not false", "IS NOT FALSE"}};
+        {"is null", "IS NULL"},
+        {"is not null", "IS NOT NULL"},
+        {"is true", "IS TRUE"},
+        {"is false", "IS FALSE"}};
     for (const auto& [name, word] : kTests) {
       if (op == name) return Fragment::Of(fmt::format("({} {})", args[0].sql, word), Bool());
     }
@@ -429,10 +441,7 @@ Result<Fragment> SqlWriter::WriteOperator(const sql::Expr& e, const Scope& scope
     KDB_RETURN_IF_ERROR(Align(op, asts, &args));
     if (ComparesOtherwise(op, asts, args)) return WriteEvaluated(op, asts, args);
     if (op == "is distinct from") {
-      // DuckDB 1.4.4 loses rows of Parquet files when it pushes such a condition down beside
-      // others: a column that is null everywhere.
-      return Fragment::Of(
-          fmt::format("(NOT ({} IS NOT DISTINCT FROM {}))", args[0].sql, args[1].sql), Bool());
+      return Negated(fmt::format("({} IS NOT DISTINCT FROM {})", args[0].sql, args[1].sql));
     }
     const std::string sql = fmt::format("({} {} {})", args[0].sql, AsciiUpper(op), args[1].sql);
     return Fragment::Of(op == "=" || op.starts_with("is") ? sql : NoRangeJoin(sql, args), Bool());

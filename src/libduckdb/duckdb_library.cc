@@ -18,7 +18,7 @@ namespace {
 
 constexpr const char* kFileName = "libduckdb.so";
 // Exactly this one: replaced_functions.cc and function_stability.cc rely on its private layout.
-constexpr std::string_view kVersion = "v1.4.4";
+constexpr std::string_view kVersion = "v1.5.6";
 
 std::vector<std::string> Candidates(const std::string& path) {
   if (!path.empty()) return {path};

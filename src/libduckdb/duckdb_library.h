@@ -17,6 +17,11 @@
 #include "libduckdb/duckdb_errors.h"
 #include "libduckdb/duckdb_memory.h"
 
+// The header is older than the library (docs/dependencies.md). This function writes a text without
+// checking again that it is UTF-8; the one that checks would silently write NULL.
+extern "C" void duckdb_unsafe_vector_assign_string_element_len(duckdb_vector vector, idx_t row,
+                                                               const char* text, idx_t bytes);
+
 namespace kalamdb::analytics {
 
 // clang-format off
@@ -53,13 +58,13 @@ namespace kalamdb::analytics {
   X(struct_vector_get_child) X(table_function_add_parameter) X(table_function_get_client_context) \
   X(table_function_set_bind) X(table_function_set_extra_info) X(table_function_set_function) \
   X(table_function_set_init) X(table_function_set_name) X(table_function_supports_projection_pushdown) \
-  X(vector_assign_string_element_len) X(vector_ensure_validity_writable) \
+  X(unsafe_vector_assign_string_element_len) X(vector_ensure_validity_writable) \
   X(vector_get_column_type) X(vector_get_data) X(vector_get_validity) X(vector_reference_value) \
   X(vector_reference_vector) X(vector_size) X(create_vector) X(destroy_vector)
 // clang-format on
 
 // Wraps an exception that a DuckDB function threw. The C API promises not to throw, but it does
-// when memory runs out and when an expression cannot be copied.
+// when memory runs out and when a vector would be too large.
 class DuckDbFailure : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
@@ -76,8 +81,7 @@ void CountCaught();
 template <typename R>
 inline constexpr bool kIsNeverNull =
     std::disjunction_v<std::is_same<R, duckdb_vector>, std::is_same<R, duckdb_logical_type>,
-                       std::is_same<R, duckdb_value>, std::is_same<R, duckdb_expression>,
-                       std::is_same<R, duckdb_scalar_function>,
+                       std::is_same<R, duckdb_value>, std::is_same<R, duckdb_scalar_function>,
                        std::is_same<R, duckdb_scalar_function_set>,
                        std::is_same<R, duckdb_table_function>, std::is_same<R, char*>>;
 
@@ -128,7 +132,7 @@ const DuckDbApi& CallbackApi();
 class DuckDbLibrary {
  public:
   // `path` empty: libduckdb.so beside the executable, then wherever the system finds it.
-  // kNotImplemented if the library is missing or is not version 1.4.4. The SQL that we write
+  // kNotImplemented if the library is missing or is not version 1.5.6. The SQL that we write
   // depends on the behaviour of that version.
   static Result<std::unique_ptr<DuckDbLibrary>> Load(const std::string& path);
 

@@ -26,12 +26,11 @@
 #define KDB_EVICT                                                                         \
   "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
   "St14default_deleteIS3_ELb1EEE"
-#define KDB_PREPARE_MERGE "_ZN6duckdb15GlobalSortState17PrepareMergePhaseEv"
-#define KDB_QUERY_MEMORY "_ZNK6duckdb21StandardBufferManager17GetQueryMaxMemoryEv"
 #define KDB_PROBE                                                                       \
   "_ZNK6duckdb23CachingPhysicalOperator7ExecuteERNS_16ExecutionContextERNS_9DataChunkE" \
   "S4_RNS_19GlobalOperatorStateERNS_13OperatorStateE"
-#define KDB_GET_DATA "7GetDataERNS_16ExecutionContextERNS_9DataChunkERNS_19OperatorSourceInputE"
+#define KDB_GET_DATA \
+  "15GetDataInternalERNS_16ExecutionContextERNS_9DataChunkERNS_19OperatorSourceInputE"
 #define KDB_HASH_JOIN_ROWS "_ZNK6duckdb16PhysicalHashJoin" KDB_GET_DATA
 #define KDB_IE_JOIN_ROWS "_ZNK6duckdb14PhysicalIEJoin" KDB_GET_DATA
 #define KDB_MATCH_CHAIN                                                         \
@@ -53,7 +52,7 @@ namespace kalamdb::analytics::replaced {
 struct Eviction {
   ~Eviction() {}  // NOLINT(modernize-use-equals-default)
   bool success;
-  uint64_t reservation[3];
+  uint64_t reservation[4];  // table of virtual functions, tag, size, pool
 };
 
 // A unique_ptr to a plan, which this file only passes on. It travels in memory too.
@@ -70,16 +69,12 @@ struct OfClient {
 PlanPointer PushFilters(void* pushdown, void* plan) KDB_REPLACES(KDB_PUSH_FILTERS);
 uint64_t WindowThreads(void* state)
     KDB_REPLACES("_ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv");
-uint64_t IeJoinThreads(void* state)
-    KDB_REPLACES("_ZN6duckdb23IEJoinGlobalSourceState10MaxThreadsEv");
 void NewOperator(void* state, void* manager, uint64_t minimum) KDB_REPLACES(KDB_NEW_OPERATOR);
 void EndOperator(void* manager, void* state) KDB_REPLACES(KDB_END_OPERATOR);
 uint64_t Reservation(const void* manager, const void* state) KDB_REPLACES(KDB_RESERVATION);
 void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) KDB_REPLACES(KDB_NEW_VECTOR);
 Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
     KDB_REPLACES(KDB_EVICT);
-void PrepareMerge(void* sort) KDB_REPLACES(KDB_PREPARE_MERGE);
-uint64_t QueryMemory(const void* buffers) KDB_REPLACES(KDB_QUERY_MEMORY);
 uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) KDB_REPLACES(KDB_PROBE);
 uint8_t HashJoinRows(const void* join, OfClient* context, void* output, void* states)
@@ -96,7 +91,7 @@ void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, vo
 
 namespace {
 
-// A double holds the product of this many sizes.
+// With more, each gets hardly more than its minimum anyway.
 constexpr int kMostOperatorsToWeigh = 15;
 // LogicalTypeId::POINTER. A LogicalType begins with its id.
 constexpr uint8_t kPointerType = 51;
@@ -110,8 +105,6 @@ struct Originals {
   decltype(&PushFilters) push_filters = nullptr;
   decltype(&Evict) evict = nullptr;
   decltype(&NewVector) new_vector = nullptr;
-  decltype(&PrepareMerge) prepare_merge = nullptr;
-  decltype(&QueryMemory) query_memory = nullptr;
   decltype(&Probe) probe = nullptr;
   decltype(&HashJoinRows) hash_join_rows = nullptr, ie_join_rows = nullptr;
   decltype(&MatchChain) match_chain = nullptr;
@@ -128,7 +121,6 @@ constinit Originals originals;
 constinit std::atomic<int> operators{0};
 // An aggregate's state of all zeros owns nothing, so it can be destroyed any number of times.
 alignas(16) constinit char empty_state[256] = {};
-constinit thread_local bool prepares_merge = false;
 // Of the query whose join this thread computes; null: none.
 constinit thread_local const std::atomic<bool>* join_interrupted = nullptr;
 
@@ -167,10 +159,9 @@ PlanPointer PushFilters(void* pushdown, void* plan) {
   return originals.push_filters(pushdown, plan);
 }
 
-// The threads of these two operators wait for each other in loops that never end if one of them
-// fails or is interrupted.
+// The threads of a window wait for each other in loops that never end if one of them fails or is
+// interrupted.
 uint64_t WindowThreads(void*) { return 1; }
-uint64_t IeJoinThreads(void*) { return 1; }
 
 void NewOperator(void* state, void* manager, uint64_t minimum) {
   originals.new_operator(state, manager, minimum);
@@ -182,7 +173,7 @@ void EndOperator(void* manager, void* state) {
   --operators;
 }
 
-// The original multiplies the sizes of all operators, and never returns if the product overflows.
+// The original takes time by the square of the number of operators, under a lock that all need.
 // An operator's minimum is up to a sixteenth of the memory, so it is a fair share among so many.
 uint64_t Reservation(const void* manager, const void* state) {
   if (operators <= kMostOperatorsToWeigh) return originals.reservation(manager, state);
@@ -211,21 +202,6 @@ void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) {
   originals.new_vector(vector, type, rows);
   if (holds_pointers)
     std::fill_n(static_cast<void**>(originals.vector_data(vector)), rows, &empty_state[0]);
-}
-
-// A join by an inequality sorts each side. A side whose texts and lists take a quarter of the
-// memory changes their addresses to offsets, so that it can spill. The join then reads both sides
-// in the form of one. So no side may spill: the original is told that the memory has no end.
-void PrepareMerge(void* sort) {
-  struct Mark {
-    Mark() { prepares_merge = true; }
-    ~Mark() { prepares_merge = false; }
-  } const mark;
-  originals.prepare_merge(sort);
-}
-
-uint64_t QueryMemory(const void* buffers) {
-  return prepares_merge ? UINT64_MAX : originals.query_memory(buffers);
 }
 
 // DuckDB looks for an interrupt only between two calls of an operator, and a join returns only when
@@ -291,7 +267,6 @@ bool FindReplacedFunctions(void* library) {
          find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
          find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
-         find(&o.prepare_merge, KDB_PREPARE_MERGE) && find(&o.query_memory, KDB_QUERY_MEMORY) &&
          find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&

@@ -1,4 +1,4 @@
-// Functions of DuckDB 1.4.4 that we replace, because a client can make them hang or crash
+// Functions of DuckDB 1.5.6 that we replace, because a client can make them hang or crash
 // (docs/decisions/070-duckdb-functions-are-replaced.md).
 //
 // The program exports functions of the same names (cmake/library-hooks.cmake), and the dynamic linker

@@ -236,3 +236,20 @@ SELECT id, bool_or(d > 1000000000), bool_or(d < n), bool_or(d IN (2, 1000000000)
 ----
 1|false|true|false|true
 2|false|false|true|false
+
+# Tests that NULL passes, beside OR, over a file whose columns hold only NULLs or one value.
+statement ok
+CREATE TABLE unknowns (id INT PRIMARY KEY, n INT, b BOOLEAN, five INT) WITH (TYPE = 'SHARED')
+
+statement ok
+INSERT INTO unknowns VALUES (1, NULL, NULL, 5), (2, NULL, NULL, NULL)
+
+query
+SELECT (SELECT count(*) FROM unknowns WHERE n IS DISTINCT FROM 5 OR n <> 5),
+       (SELECT count(*) FROM unknowns WHERE NOT (n IS NOT DISTINCT FROM 5) OR n <> 5),
+       (SELECT count(*) FROM unknowns WHERE b IS NOT TRUE OR b IS NOT FALSE),
+       (SELECT count(*) FROM unknowns WHERE NOT (b IS TRUE) OR NOT (b IS FALSE)),
+       (SELECT count(*) FROM unknowns WHERE five IS DISTINCT FROM 5 OR five > 7)
+FROM generate_series(1, 1) x, generate_series(1, 1) y
+----
+2|2|2|2|1

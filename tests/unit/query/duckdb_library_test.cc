@@ -11,12 +11,6 @@
 
 #include "analytics/duckdb_registration.h"
 
-// DuckDB loses the frame of the expression that it could not copy.
-extern "C" const char* __lsan_default_suppressions();
-extern "C" const char* __lsan_default_suppressions() {
-  return "leak:duckdb_scalar_function_bind_get_argument";
-}
-
 namespace kalamdb::query {
 namespace {
 
@@ -30,6 +24,20 @@ void BindCopying(duckdb_bind_info info) {
         return Status::Ok();
       },
       [&](const char* text) { api.scalar_function_bind_set_error(info, text); });
+}
+
+// Asks for a longer list than DuckDB allows, which its C API answers with an exception.
+void ReserveTooMuch(duckdb_function_info info, duckdb_data_chunk, duckdb_vector) {
+  const analytics::DuckDbApi& api = analytics::CallbackApi();
+  analytics::AnswerFunction(info, [&] {
+    const analytics::DuckDbType element(api.destroy_logical_type,
+                                        api.create_logical_type(DUCKDB_TYPE_BIGINT));
+    const analytics::DuckDbType list(api.destroy_logical_type, api.create_list_type(element.get()));
+    const analytics::DuckDbHandle<duckdb_vector> vector(api.destroy_vector,
+                                                        api.create_vector(list.get(), 1));
+    api.list_vector_reserve(vector.get(), idx_t{1} << 50);
+    return Status::Ok();
+  });
 }
 
 void ThrowMemory(duckdb_function_info info, duckdb_data_chunk, duckdb_vector) {
@@ -67,7 +75,11 @@ TEST_F(DuckDbLibraryTest, WhatItsFunctionsThrowIsAnErrorOfTheStatement) {
   function.Anything();
   api_.scalar_function_set_bind(function.get(), BindCopying);
   ASSERT_TRUE(function.Register(connection_.get()).ok());
+  analytics::Registration reserving(api_, "reserving", DUCKDB_TYPE_INTEGER, ReserveTooMuch);
+  reserving.Anything();
+  ASSERT_TRUE(reserving.Register(connection_.get()).ok());
   for (int i = 0; i < 3; ++i) {
+    EXPECT_NE(Run("SELECT reserving(1)").find("Cannot resize"), std::string::npos);
     EXPECT_NE(Run("SELECT copying((SELECT 1))").find("copy"), std::string::npos);
     EXPECT_EQ(std::uncaught_exceptions(), 0);
   }
