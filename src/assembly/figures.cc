@@ -92,8 +92,11 @@ system::SystemSources SqlLayer::MakeSystemSources() {
 #endif
     if (analytics != nullptr) add("analytics", "duckdb", analytics->memory_bytes());
   };
-  s.plan_view = [this](const catalog::ViewInfo& view, const query::PlanOptions& how) {
-    return query::PlanView(view, sources, analytics.get(), how);
+  s.plan_view = [this](catalog::Catalog* catalog, const catalog::ViewInfo& view,
+                       const query::PlanOptions& how) {
+    query::Sources seen = sources;
+    seen.catalog = catalog;
+    return query::PlanView(view, seen, analytics.get(), how);
   };
   s.cached_plans = [this] { return engine == nullptr ? size_t{0} : engine->cache().entries(); };
   return s;

@@ -170,7 +170,7 @@ Status FillPgAttributes(const ScanContext& context, RowWriter& rows) {
   return ForEachPgRelation(context, [&](const PgRelation& r) {
     if (r.view != nullptr && context.sources.plan_view) {
       const auto plan = context.sources.plan_view(
-          *r.view, {.dialect = sql::Dialect::kPostgres, .declared_columns = true});
+          context.catalog, *r.view, {.dialect = sql::Dialect::kPostgres, .declared_columns = true});
       if (!plan.ok()) return true;  // one of its tables is gone
       size_t number = 0;
       for (const query::ResultColumn& c : (*plan)->ExpectedColumns()) {

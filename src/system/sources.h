@@ -126,8 +126,9 @@ struct SystemSources {
   const CostBook* costs = nullptr;
   const RunningStatements* running = nullptr;
   std::function<size_t()> cached_plans;
-  // query::PlanView; may be empty.
-  std::function<Result<query::SelectPlanPtr>(const catalog::ViewInfo&, const query::PlanOptions&)>
+  // query::PlanView, with the catalog as a statement sees it; may be empty.
+  std::function<Result<query::SelectPlanPtr>(catalog::Catalog*, const catalog::ViewInfo&,
+                                             const query::PlanOptions&)>
       plan_view;
   // Calls `add` for the memory held by rooms that this room does not know.
   using AddMemory =

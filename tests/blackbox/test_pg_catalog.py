@@ -164,6 +164,13 @@ class TestCatalog(PgTest):
         self.assertEqual(self.rows("SELECT tablename, hasindexes FROM pg_tables WHERE schemaname = 'indexed' ORDER BY 1"),
                          [("bare", False), ("keyed", True), ("sorted", True)])
 
+    def test_a_view_has_columns_in_the_transaction_that_makes_it(self):
+        with self.db.transaction(force_rollback=True):
+            self.db.execute("CREATE TABLE viewed (id INT PRIMARY KEY, v TEXT)")
+            self.db.execute("CREATE VIEW fresh AS SELECT v, id FROM viewed")
+            self.assertEqual(self.rows("SELECT attname FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid WHERE relname = 'fresh' ORDER BY attnum"),
+                             [("v",), ("id",)])
+
     def test_keys_in_the_standard_views(self):
         self.assertEqual(self.rows("SELECT k.column_name, u.table_name, u.column_name FROM information_schema.table_constraints c "
                                    "JOIN information_schema.key_column_usage k USING (constraint_name) JOIN "
