@@ -1,4 +1,4 @@
-# Debian's cross compiler, and the libraries that scripts/build-arm64.sh has unpacked.
+# A cross compiler from the PATH, and the libraries that scripts/build-arm64.sh has unpacked.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
 set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)

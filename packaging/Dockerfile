@@ -1,9 +1,15 @@
 # docker build -f packaging/Dockerfile -t kalamdb .
 # docker run -p 127.0.0.1:8080:8080 -v kalamdb:/var/lib/kalamdb -e KALAMDB_ROOT_PASSWORD=... kalamdb
 FROM debian:12 AS build
-COPY . /kalamdb
+# Debian 12's compiler, CMake and Node are too old. The compiler has to use Debian's libraries.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 COPY --from=node:26-bookworm-slim /usr/local /usr/local
-RUN apt-get update && /kalamdb/scripts/package.sh /packages
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates \
+    && micromamba create -y -p /opt/tools -c conda-forge gxx=16 cmake=4.4 \
+    && for tool in gcc g++; do printf '#!/bin/sh\nexec /opt/tools/bin/%s --sysroot=/ "$@"\n' $tool >/usr/local/bin/$tool; done \
+    && chmod +x /usr/local/bin/gcc /usr/local/bin/g++ && ln -s /opt/tools/bin/cmake /usr/local/bin/
+COPY . /kalamdb
+RUN CC=gcc CXX=g++ /kalamdb/scripts/package.sh /packages
 
 FROM debian:12-slim
 COPY --from=build /packages/*.deb /tmp/

@@ -12,19 +12,20 @@ needs() {
   echo "$1 $2 or later has to be on the PATH (found: ${found:-none}). Debian 12's is too old: see docs/dependencies.md." >&2
   exit 1
 }
+needs GCC 16 "${CXX:-g++}" -dumpfullversion
+needs CMake 4.4 cmake --version
 needs Node.js 26 node --version
 if [ "$want" = test ]; then
   needs Go 1.27 go version
   needs "The JDK" 25 javac --version
 fi
+if [ "$want" = arm64 ]; then needs "GCC for arm64 (aarch64-linux-gnu-g++)" 16 aarch64-linux-gnu-g++ -dumpfullversion; fi
 missing=()
 while read -r kind package; do
   case "$kind" in '#'*|'') continue ;; esac
   [ "$kind" = build ] || [ "$kind" = "$want" ] || [ "$kind $want" = "test bench" ] || continue
   # A tool that is there under another package's name will do.
-  case "$package" in
-    cmake|curl) command -v "$package" >/dev/null && continue ;;
-  esac
+  [ "$package" = curl ] && command -v curl >/dev/null && continue
   dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q 'ok installed' || missing+=("$package")
 done < scripts/packages.txt
 [ ${#missing[@]} -eq 0 ] && exit 0

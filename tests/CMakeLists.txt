@@ -4,6 +4,8 @@ foreach(room base config types expr storage catalog sql shard cluster jobs topic
 endforeach()
 # Its fixture is a whole HTTP server, so it also tests the two rooms above.
 target_link_libraries(test_server PRIVATE kdb_assembly)
+# The WebSocket client of Debian's Beast uses std::aligned_storage.
+target_compile_options(test_server PRIVATE -Wno-deprecated-declarations)
 # The rooms from binder to dml share a fixture, and the tests of live queries write their rows with it.
 target_link_libraries(test_query PRIVATE kdb_dml)
 if(TARGET test_live)
