@@ -4,6 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 scripts/install.sh bench
+python3 tests/blackbox/pypi.py
 scripts/build.sh release kalamdb-server kload bare
 for script in run peers growth chat mixed analytics; do
   printf '\n== bench/%s.py\n' "$script"

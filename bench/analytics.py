@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Aggregates over rows in RocksDB (hot), in Parquet (cold) and in both, beside DuckDB alone on the same files.
 
   bench/analytics.py [--rounds N] [--quick] [--print]     writes docs/benchmarks-analytics.md

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a grouped live query costs: ROWS rows (100000) in a SHARED table, WRITES a second (100), SUBSCRIBERS of one query (100), each with an
 account of its own, for SECONDS (20). These are variables of the environment; QUERY takes the place of the query, and has to keep its column `mark`.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Whether a memory budget of 32 MiB holds under the loads of the other benchmarks. Each load gets a server of its own.
 
   bench/budget.py [--seconds 600] [--together N] [--print] [LOAD ...]     writes docs/benchmarks-budget.md

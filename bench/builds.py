@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What each option of the build costs: the size of the program without symbols, and its memory at rest. It builds what is missing.
 
   bench/builds.py     prints the table for docs/operations.md

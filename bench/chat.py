@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The protocol by which servers of this kind are compared in public: chat messages, one HTTP request a row, 16 in flight.
 
   bench/chat.py [--rounds N] [--quick] [--print]     writes docs/benchmarks-chat.md

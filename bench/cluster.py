@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a cluster costs on one machine, and how long writes wait when its leader ends: docs/benchmarks-cluster.md.
 
   bench/cluster.py [--rounds N] [--quick] [--print]

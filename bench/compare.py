@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compares this release build with another one: requests per second, taken alternately, and memory at rest.
 
 Each round starts servers of its own: where a process lies in memory alone makes it up to a fifth faster or slower.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a full-text index gives and costs, on the text of a dictionary (Debian's dict-gcide).
 
   bench/full_text.py [--documents N] [--words N] [--searches N] [--keys sequence|uuid]

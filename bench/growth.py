@@ -1,10 +1,10 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What things cost as there is more of everything: an insert with many users, a point read with many rows, a start with many tables.
 
   bench/growth.py [--rounds N] [--quick] [--print]
 
 Few and many are measured in turn, on one server that holds both: what is quoted is the median of the ratios, above 1 is dearer.
-Writes docs/benchmarks-growth.md and the plot in it, unless --print is given. Needs Debian's python3-matplotlib.
+Writes docs/benchmarks-growth.md and the plot in it, unless --print is given.
 """
 import base64
 import datetime

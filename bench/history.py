@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What history costs: flushing, the memory of a large aggregate, single cold rows. bench/analytics.py has the speed of aggregates.
 
   history.py [--rows 1000000] [--users 10000] [--parts scan,point,users]

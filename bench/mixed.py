@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Reads and writes at the same time, on the private rows of many users: 16 requests in flight.
 
   bench/mixed.py [--rounds N] [--quick] [--print]     writes docs/benchmarks-mixed.md

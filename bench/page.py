@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The page's first view: milliseconds from the start of the navigation to the frame with the login form, each time from a server that
 has answered nothing yet, in a running Chromium that has nothing of it in its cache."""
 import json

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures the same work on this server and on its neighbours, each with its own protocol and its own load generator.
 
   bench/peers.py [--rounds N] [--quick] [--print]
@@ -6,8 +6,7 @@
 Synced inserts of one row and point reads by random keys, 16 and 64 in flight: over HTTP here, Redis (its log synced with each
 write), PostgreSQL (prepared statements over its wire), and SQLite in the process that asks, one after the other, as the upper
 bound. All run on this machine, in alternating rounds. Another server needs a class with start, insert, read, memory and stop.
-Writes docs/benchmarks-peers.md and the plot in it, unless --print is given. Needs Debian's redis-server, postgresql and
-python3-matplotlib.
+Writes docs/benchmarks-peers.md and the plot in it, unless --print is given. Needs Debian's redis-server and postgresql.
 """
 import csv
 import datetime

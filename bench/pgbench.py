@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """PostgreSQL's wire beside PostgreSQL itself: pgbench with prepared statements, both syncing each commit, and the memory of idle sessions.
 
   bench/pgbench.py [--rounds N] [--quick] [--print]     writes docs/benchmarks-postgres.md; fails below 1.3 times PostgreSQL's rate

@@ -1,7 +1,17 @@
 """Plots for the documents, as text of SVG that is the same for the same figures."""
 import io
+import os
+import sys
 
-import matplotlib
+from harness import ROOT
+
+sys.path.append(os.path.join(ROOT, "tests", "blackbox"))
+
+import pypi  # noqa: E402
+
+pypi.use("bench")
+
+import matplotlib  # noqa: E402
 
 
 def svg(name, size, draw):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What indexes and policies cost: a chat of many rooms whose members alone read it.
 
   bench/rules.py [--messages N] [--rooms N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures a release build and writes the figures into docs/benchmarks.md.
 
   bench/run.py [--rounds N] [--quick] [--print]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What topics cost: messages a second from INSERTs of 100 rows to a consumer that acknowledges them, a single-row insert with a route
 beside one without, and the memory of idle topics. Writes docs/benchmarks-topics.md."""
 import datetime

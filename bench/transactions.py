@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """What a transaction of two writes costs, sent as one request, against one statement that writes the same two rows.
 
   bench/transactions.py [--rounds N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """The 10 nearest of 1 000 000 vectors of 384 dimensions: a vector index beside pgvector's and beside looking at every row.
 
   bench/vectors.py --postgres DIRECTORY [--quick] [--print]     writes docs/benchmarks-vectors.md
@@ -27,9 +27,7 @@ import pypi  # noqa: E402
 from kalamdb import GENEROUS, Server  # noqa: E402
 from postgres import Postgres  # noqa: E402
 
-pypi.use("safetensors==0.5.3", "tokenizers==0.22.1", "numpy==1.26.4")
-pypi.use("huggingface_hub==0.27.1", "filelock==3.16.1", "fsspec==2024.12.0", "packaging==24.2", "pyyaml==6.0.2", "tqdm==4.67.1", "typing_extensions==4.12.2",
-         "requests==2.32.3", "certifi==2024.12.14", "charset_normalizer==3.4.1", "idna==3.10", "urllib3==2.3.0")
+pypi.use("bench")
 
 import numpy  # noqa: E402
 import safetensors  # noqa: E402
@@ -54,13 +52,13 @@ def make_vectors(count):
     assert len(lines) >= count, "only %d lines" % len(lines)
     lines = [lines[i] for i in numpy.random.default_rng(1).permutation(len(lines))[:count]]
     tokenizer = tokenizers.Tokenizer.from_file(hf_hub_download(MODEL, "tokenizer.json"))
-    tokenizer.enable_truncation(16)
-    tokenizer.enable_padding(length=16)
+    tokenizer.truncation, tokenizer.padding = tokenizers.Truncation(16), tokenizers.Padding(length=16)
+    tokenizer = tokenizer.compile()
     words = safetensors.safe_open(hf_hub_download(MODEL, "model.safetensors"), "np").get_tensor("embeddings.word_embeddings.weight")
     words[0] = 0  # the padding
     vectors = numpy.empty((count, DIMENSION), "f4")
     for first in range(0, count, 2000):
-        ids = numpy.array([e.ids for e in tokenizer.encode_batch_fast(lines[first:first + 2000], add_special_tokens=False)])
+        ids = numpy.array([e.ids for e in tokenizer.encode_batch(lines[first:first + 2000], add_special_tokens=False)])
         sums = sum(words[column] for column in ids.T)
         vectors[first:first + 2000] = (sums / numpy.linalg.norm(sums, axis=1, keepdims=True)).round(5)
     return vectors

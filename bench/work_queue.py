@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A queue of jobs that is written, then read in order and deleted, 1 000 at a time: what the next job costs to find.
 
   bench/work_queue.py [--jobs N]

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks that each room includes only headers of the rooms that src/CMakeLists.txt lets it call.
 
 The linker alone does not: it sees no call of an inline function, and the server links all rooms at once.

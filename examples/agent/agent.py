@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent that answers messages with a language model, word by word, in a conversation that is the user's own.
 
   agent.py --password PASSWORD_OF_ROOT

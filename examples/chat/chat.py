@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A chat with rooms: members of a room read what is written in it, and write there. Nobody else does.
 
 The server needs  [auth] signup = "open"  in server.toml. Then  chat.py --password PASSWORD_OF_ROOT  and the page that it names, in two

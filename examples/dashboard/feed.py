@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A dashboard of this machine: a program writes figures, and everybody who may see them sees them change.
 
   feed.py --password PASSWORD_OF_ROOT

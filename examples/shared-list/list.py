@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """A to-do list that several people have in common.
 
 The server needs  [auth] signup = "open"  in server.toml. Then  list.py --password PASSWORD_OF_ROOT  and the page that it names, in two

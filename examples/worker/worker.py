@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """An agent that answers every question exactly once, however often it or the server is killed, and however many copies of it run.
 
   worker.py --password PASSWORD_OF_ROOT

@@ -1,10 +1,8 @@
 """ADBC, which pandas and polars use, chooses its decoders by pg_type and lists constraints by pg_constraint."""
 import datetime
-import sys
 
-sys.modules["numpy"] = None  # Debian's is too old for pyarrow
-import pyarrow  # noqa: E402
-from adbc_driver_postgresql import dbapi  # noqa: E402
+import pyarrow
+from adbc_driver_postgresql import dbapi
 
 rows = pyarrow.table({"id": [1, 2], "name": ["a", None], "weight": [1.5, None], "ok": [True, False], "day": [datetime.date(2024, 2, 29)] * 2})
 with dbapi.connect("postgresql://", autocommit=True) as connection, connection.cursor() as cursor:

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the attacks, or those that are named: run.py test_statements. ATTACK_SECONDS: how long each lasts (1; in the long form 2)."""
 import os
 import sys

@@ -10,11 +10,8 @@ import threading
 import time
 import unittest
 
-import msgpack
-import websocket
-
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS, PASSWORD, Server, sized
+from kalamdb import GENEROUS, PASSWORD, Server, msgpack, sized, websocket
 
 CONNECTIONS = 64
 SECONDS = sized(1.5, 3)

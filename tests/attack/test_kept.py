@@ -9,9 +9,8 @@ import threading
 import time
 import unittest
 
-import websocket
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS, PASSWORD, ROOT, Live, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, ROOT, Live, Server, SqlError, websocket
 from test_memory import anonymous
 
 DEFAULT_BYTES = 16000

@@ -9,10 +9,8 @@ import socket
 import struct
 import unittest
 
-import websocket
-
 from bystanders import AttackTest, Bystanders
-from kalamdb import GENEROUS, sized
+from kalamdb import GENEROUS, sized, websocket
 from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse
 from test_floods import post
 from test_statements import fill, prepare

@@ -21,6 +21,7 @@ import threading
 import time
 import unittest
 
+import pypi  # noqa: F401 (installs what follows)
 import msgpack
 import websocket
 

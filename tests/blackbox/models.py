@@ -15,9 +15,10 @@ class WordLlama:
     """The model in WordLlama's package: the vector of a text is the mean of the vectors of its tokens."""
 
     def __init__(self):
-        package = os.path.join(pypi.use("wordllama==0.4.0.post1", "tokenizers==0.22.1"), "wordllama")
+        # Only its two files of data are read, so the wheel for any Python will do. There is none for a later one than 3.13.
+        package = os.path.join(pypi.install("wordllama", "--python-version=3.13", "--no-compile", "wordllama==0.4.0.post1"), "wordllama")
         import tokenizers
-        self.tokenizer = tokenizers.Tokenizer.from_file(os.path.join(package, "tokenizers", "l2_supercat_tokenizer_config.json"))
+        self.tokenizer = tokenizers.Tokenizer.from_file(os.path.join(package, "tokenizers", "l2_supercat_tokenizer_config.json")).compile()
         with open(os.path.join(package, "weights", "l2_supercat_256.safetensors"), "rb") as f:
             weights = json.loads(f.read(struct.unpack("<Q", f.read(8))[0]))["embedding.weight"]
             assert (weights["dtype"], weights["shape"][1], weights["data_offsets"][0]) == ("F16", 256, 0), weights

@@ -8,12 +8,9 @@ import struct
 import subprocess
 import unittest
 
-import pypi
+import pypi  # noqa: F401 (installs what follows)
+import psycopg
 from kalamdb import GENEROUS, PASSWORD, Server, free_port
-
-pypi.use("psycopg==3.2.3")
-pypi.use("typing_extensions==4.16.0")  # one process loads all tests, and the SDK of test_mcp_sdk.py needs this version
-import psycopg  # noqa: E402
 
 
 class PgServer(Server):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the black-box tests, or those that are named: run.py test_live."""
 import os
 import sys

@@ -50,7 +50,7 @@ def run_module(name):
 def run_together(*groups):
     """Each group is a list of modules and its number of lanes. The groups run at the same time."""
     with contextlib.ExitStack() as stack:
-        pools = [stack.enter_context(multiprocessing.get_context("fork").Pool(lanes, maxtasksperchild=1)) for _, lanes in groups]
+        pools = [stack.enter_context(multiprocessing.Pool(lanes, maxtasksperchild=1)) for _, lanes in groups]
         results = [pool.map_async(run_module, names, chunksize=1) for pool, (names, _) in zip(pools, groups)]
         return [counts for result in results for counts in result.get()]
 

@@ -9,6 +9,7 @@ import subprocess
 import termios
 import time
 
+import pypi  # noqa: F401 (installs what follows)
 import pyte
 
 UP, DOWN, RIGHT, LEFT = "\x1b[A", "\x1b[B", "\x1b[C", "\x1b[D"

@@ -7,9 +7,7 @@ import socket
 import time
 import unittest
 
-import websocket
-
-from kalamdb import GENEROUS, Live, PASSWORD, Server, settable_clock
+from kalamdb import GENEROUS, Live, PASSWORD, Server, settable_clock, websocket
 from test_jobs import wait_for
 
 

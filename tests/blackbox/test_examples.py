@@ -3,6 +3,7 @@ import http.server
 import json
 import os
 import subprocess
+import sys
 import threading
 import unittest
 
@@ -34,7 +35,7 @@ class Examples(unittest.TestCase):
         with Server(extra=GENEROUS, env={"KALAMDB_AUTH_SIGNUP": "open"}) as server:
             port = free_port()
             back_end = subprocess.Popen(
-                ["/usr/bin/python3", os.path.join(EXAMPLES, folder, program), "--server", "http://127.0.0.1:%d" % server.port,
+                [sys.executable, os.path.join(EXAMPLES, folder, program), "--server", "http://127.0.0.1:%d" % server.port,
                  "--password", PASSWORD, "--port", str(port)], env={**os.environ, **(env or {})}, stdout=subprocess.PIPE, text=True)
             try:
                 line = back_end.stdout.readline()

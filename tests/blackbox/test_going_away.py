@@ -5,10 +5,8 @@ import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-import websocket
-
 from clusters import Cluster, until
-from kalamdb import PASSWORD, Live, Server, free_port
+from kalamdb import PASSWORD, Live, Server, free_port, websocket
 from pgwire import psycopg
 
 MEASURES = True  # a busy machine causes elections that nobody has planned

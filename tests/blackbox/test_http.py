@@ -5,9 +5,7 @@ import socket
 import time
 import unittest
 
-import websocket
-
-from kalamdb import Server
+from kalamdb import Server, websocket
 
 MEASURES = True
 
@@ -32,7 +30,7 @@ class TestHttp(unittest.TestCase):
             while True:
                 try:
                     chunk = s.recv(65536)
-                except socket.timeout:
+                except TimeoutError:
                     break
                 if not chunk:
                     break
@@ -191,7 +189,7 @@ class TestHttp(unittest.TestCase):
                 if s.recv(100) is not None:
                     ended = True
                     break
-            except socket.timeout:
+            except TimeoutError:
                 pass  # this is the second between two bytes
             except OSError:
                 ended = True

@@ -3,9 +3,7 @@ import json
 import threading
 import unittest
 
-import websocket
-
-from kalamdb import Live, Server, SqlError
+from kalamdb import Live, Server, SqlError, websocket
 from test_jobs import wait_for
 
 

@@ -3,10 +3,8 @@ import contextlib
 import json
 import unittest
 
-import websocket
-
 from clusters import until
-from kalamdb import PASSWORD, Live, Server, settable_clock
+from kalamdb import PASSWORD, Live, Server, settable_clock, websocket
 
 
 class Replaced(unittest.TestCase):

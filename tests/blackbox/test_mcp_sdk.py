@@ -5,14 +5,9 @@ import json
 import urllib.parse
 import warnings
 
-import pypi
 from assistants import McpCase
 from models import KEY, Models
 
-SDK = ("mcp==2.4.1 mcp-types==2.4.1 PyJWT==2.15.1 annotated-types==0.8.0 anyio==4.16.0 attrs==26.1.0 cffi==2.1.1 click==8.5.1 cryptography==51.0.1 "
-       "h11==0.16.0 httpcore2==2.18.2 httpx2==2.18.2 idna==3.22 jsonschema==4.26.0 jsonschema-specifications==2025.9.1 opentelemetry-api==1.46.2 "
-       "pycparser==3.12 pydantic==2.14.4 pydantic_core==2.50.5 python-multipart==0.0.37 referencing==0.37.0 rpds-py==2026.9.1 sse-starlette==4.0.1 "
-       "starlette==1.11.2 truststore==0.10.5 typing-inspection==0.4.5 typing_extensions==4.16.0 uvicorn==0.58.0").split()
 
 FACTS = ["My daughter's birthday is on the 3rd of May.", "The deployment uses PostgreSQL and runs on Kubernetes.",
          "I am allergic to peanuts and shellfish.", "Our dog is called Bruno.", "The flight to Lisbon leaves at seven."]
@@ -21,11 +16,6 @@ QUESTIONS = {"which food makes me sick": FACTS[2], "name of the puppy": FACTS[3]
 
 
 class TestMcpSdk(McpCase):
-    @classmethod
-    def setUpClass(cls):
-        pypi.use(*SDK)
-        super().setUpClass()
-
     @contextlib.asynccontextmanager
     async def connect(self, transport, mode, user, *options):
         """The SDK's client; `self.notifications` gets what the server sends unasked."""

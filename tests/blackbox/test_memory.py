@@ -6,8 +6,8 @@ import json
 import time
 import unittest
 
+import pypi  # noqa: F401 (installs what follows)
 import psycopg2
-
 from clusters import Cluster
 from kalamdb import GENEROUS, PASSWORD, Server, free_port, sized
 from wsloop import Loop, Socket, raise_file_limit

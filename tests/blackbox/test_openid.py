@@ -9,11 +9,9 @@ import subprocess
 import time
 import unittest
 
-import websocket
-
 import npm
 from clusters import Cluster, until
-from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock
+from kalamdb import GENEROUS, Client, Live, Server, SqlError, free_port, settable_clock, websocket
 from openid import Provider
 from test_connection_shares import ask_without_reading
 

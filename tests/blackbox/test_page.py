@@ -4,6 +4,7 @@ import os
 import re
 import socket
 import subprocess
+import sys
 import unittest
 
 import npm
@@ -97,7 +98,7 @@ class Page(unittest.TestCase):
             os.mkdir(directory)
             with open(directory + "/index.html", "w") as page:
                 page.write(text.replace("http://127.0.0.1:8080", "http://127.0.0.1:%d" % server.port))
-            files = subprocess.Popen(["/usr/bin/python3", "-m", "http.server", "--directory", directory, str(port)],
+            files = subprocess.Popen([sys.executable, "-m", "http.server", "--directory", directory, str(port)],
                                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             try:
                 wait_for(lambda: socket.socket().connect_ex(("127.0.0.1", port)) == 0)

@@ -5,9 +5,7 @@ import sys
 import unittest
 
 import npm
-import pypi
 from kalamdb import PASSWORD, ROOT
-from parquet import use_pyarrow
 from pgwire import PgServer, psycopg
 
 sys.path.append(os.path.join(ROOT, "tests", "postgres"))
@@ -28,19 +26,15 @@ class TestApplications(unittest.TestCase):
         return done.stdout
 
     def test_django_migrates_and_serves_its_admin_pages(self):
-        pypi.use("Django==5.2.6", "asgiref==3.9.1", "sqlparse==0.5.3")
         self.run_program(sys.executable, "-B", "django/main.py")
 
     def test_drizzle_migrates_and_asks(self):
         self.run_program("node", "drizzle/main.js", NODE_PATH=os.path.join(npm.install("applications/drizzle"), "node_modules"))
 
     def test_sqlalchemy_makes_and_drops_its_tables_in_transactions(self):
-        pypi.use("SQLAlchemy==2.0.36")
         self.run_program(sys.executable, "alchemy.py")
 
     def test_adbc_writes_and_reads_typed_columns(self):
-        pypi.use("adbc-driver-postgresql==1.13.0", "adbc-driver-manager==1.13.0", "typing-extensions==4.16.0")
-        use_pyarrow()
         self.run_program(sys.executable, "arrow.py")
 
     def test_pgbench_makes_its_tables_and_runs(self):

@@ -7,7 +7,6 @@ import sys
 import unittest
 
 import npm
-import pypi
 from kalamdb import PASSWORD, ROOT, SqlError
 from once import DEPENDENCIES
 from pgwire import PgTest, psycopg
@@ -83,7 +82,6 @@ class TestDrivers(PgTest):
         self.with_psycopg(binary=True)
 
     def test_asyncpg(self):
-        pypi.use("asyncpg==0.30.0")
         import asyncpg
 
         async def run():

@@ -729,7 +729,7 @@ class TestValues(PgTest):
         self.server.login().sql("CREATE TABLE public.zoned (id INT PRIMARY KEY, z TIMESTAMPTZ) WITH (TYPE = 'SHARED')")
         self.db.execute("INSERT INTO zoned VALUES (1, %s)", ["1970-01-01 05:00:00+05"])
         self.server.psql("-c", "COPY zoned FROM STDIN CSV", text="2,1970-01-01 05:00:00+05")
-        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.timezone.utc)
+        epoch = datetime.datetime(1970, 1, 1, tzinfo=datetime.UTC)
         for binary in (False, True):
             for sql in ("SELECT z, to_timestamp(0) FROM zoned WHERE id = 1", "SELECT min(z), max(z) FROM zoned GROUP BY id / 10"):
                 self.assertEqual(self.db.execute(sql, binary=binary).fetchall(), [(epoch, epoch)], sql)

@@ -6,14 +6,12 @@ import socket
 import threading
 import unittest
 
-import pypi
 from kalamdb import GENEROUS, Server, free_port
 from test_costs import Attentive
 from test_jobs import wait_for
 
 
 def schema():
-    pypi.use("opentelemetry-proto==1.29.0", "protobuf==5.29.3")
     from google.protobuf import json_format
     from opentelemetry.proto.collector.logs.v1.logs_service_pb2 import ExportLogsServiceRequest
     from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest

@@ -4,6 +4,7 @@ import http.client
 import os
 import random
 import subprocess
+import sys
 import threading
 import unittest
 
@@ -167,7 +168,7 @@ class Delivery(unittest.TestCase):
     def test_the_example_answers_every_question_once(self):
         with Server() as server:
             def start():
-                worker = subprocess.Popen(["/usr/bin/python3", os.path.join(ROOT, "examples", "worker", "worker.py"), "--server", "http://127.0.0.1:%d" % server.port,
+                worker = subprocess.Popen([sys.executable, os.path.join(ROOT, "examples", "worker", "worker.py"), "--server", "http://127.0.0.1:%d" % server.port,
                                            "--password", PASSWORD], env={**os.environ, "PATIENCE_SECONDS": "1"}, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
                 self.addCleanup(lambda: (worker.kill(), worker.communicate()))
                 self.assertEqual(worker.stdout.readline(), b"waiting for questions\n")

@@ -5,10 +5,8 @@ import threading
 import time
 import unittest
 
-import websocket
-
 from consumers import Consumer, TopicError, payload
-from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError
+from kalamdb import GENEROUS, PASSWORD, Live, Server, SqlError, websocket
 from pgwire import PgServer, psycopg
 from test_jobs import ended, job_of, wait_for
 

@@ -8,9 +8,7 @@ import socket
 import threading
 import unittest
 
-import websocket
-
-from kalamdb import GENEROUS, Live, PASSWORD, Server, SqlError
+from kalamdb import GENEROUS, Live, PASSWORD, Server, SqlError, websocket
 
 BAD_NAMES = ["", " ", "..", "../x", "a/b", "a\\b", "a\0b", "x" * 10000, "é" * 3000, "\r\nX: y", "%2e%2e%2f", "'", '"']
 

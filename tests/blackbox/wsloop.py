@@ -14,6 +14,7 @@ import socket
 import struct
 import time
 
+import pypi  # noqa: F401 (installs what follows)
 import msgpack
 
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Three nodes on hosts of their own, while hosts are cut off, killed and stopped, and clients ask all of them.
 
     tests/cluster/run.py                           # two rounds of 20 seconds

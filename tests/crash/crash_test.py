@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kills the server with SIGKILL again and again under concurrent writes, and compares what is there with what was answered.
 
   crash_test.py [KILLS] [WRITERS]        default 50 kills, 6 writers

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Kills the server at every named step of a flush and of a compaction (src/base/fault_point.h), and compares what the next start
 has with what it should have. Uses the server of the build for tests. Last line: N passed, N failed.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Stops the server while clients hold parts of it. It uses the server with sanitizers, which fails if a part is used after it was
 freed. Last line: N passed, N failed.
 """

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Makes the archive of the format that a build writes: make.py NAME [PART...], the parts of content.py, all if none is named.
 
 KALAMDB_BINARIES names the folder of the build, where it is not build/release.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Resumes that break: clients lose their connection at random moments, mostly in the middle of a resume, while others write.
 Each comes back with the highest _seq that it has seen, and at the end must hold exactly the rows of its query.
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Live queries over time: writers, and clients that misbehave, until the time is up; then every client must hold exactly
 the rows of its query, and the server must be as small as it was after the first minute.
 

@@ -23,7 +23,7 @@ check() {
 check "unit tests, live" build/tsan/tests/test_live --gtest_brief=1
 # Tests that depend on the speed or the memory of the server are left out: the sanitizer changes both.
 check "unit tests, server" build/tsan/tests/test_server --gtest_brief=1 --gtest_filter='-EndingTest.*'
-check "black-box" env -C tests/blackbox /usr/bin/python3 -m unittest test_live test_live_{answers,events,horizon,replaced,scale,shapes}
+check "black-box" env -C tests/blackbox python3 -m unittest test_live test_live_{answers,events,horizon,replaced,scale,shapes}
 check "soak" tests/live/soak.py --seconds "$seconds" --clients 24 --pause 0.1 --drain 300 --no-memory
 
 # A server that a test kills writes what it found and no exit status.

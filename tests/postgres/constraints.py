@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Random tables with keys, unique and partial indexes, checks, named types and foreign keys, and random changes of their rows:
 PostgreSQL judges which succeed, what they change, and what is there after each.
 
@@ -6,9 +6,7 @@ PostgreSQL judges which succeed, what they change, and what is there after each.
 """
 import sys
 
-import psycopg2
-
-from rounds import Round, SqlError, Wrong, main
+from rounds import Round, SqlError, Wrong, main, psycopg2
 
 PARENT = ["id INT PRIMARY KEY, n INT, name TEXT UNIQUE", "id INT UNIQUE, n INT NOT NULL, name TEXT, PRIMARY KEY (name, id)",
           "id INT PRIMARY KEY, n INT CHECK (n < 7), name TEXT, UNIQUE (n, name)"]

@@ -1,13 +1,10 @@
 """Who is asked: PostgreSQL, KalamDB's row engine and analytical engine, and KalamDB over PostgreSQL's wire."""
 import re
 
-import psycopg2
-import psycopg2.errors
-
 import answers
 import tables
 from kalamdb import SqlError
-from postgres import connect_for_text
+from postgres import connect_for_text, psycopg2
 from test_jobs import wait_for
 
 # What PostgreSQL says of a statement that is none to it, or whose types do not fit: such a statement judges nobody.
@@ -127,7 +124,7 @@ class KalamEngine:
         if self.analytical:
             # The row engine declines names for columns; they change nothing here.
             key = "k" if " FROM key_" in text else "id"
-            text = re.sub(r" FROM (wide|nobody|many|key_\w)\b", r" FROM \1 AS \1(%s)" % key, text, 1)
+            text = re.sub(r" FROM (wide|nobody|many|key_\w)\b", r" FROM \1 AS \1(%s)" % key, text, count=1)
         parameters = None
         if self.parameters:
             text, parameters = with_parameters(text)

@@ -1,16 +1,14 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Mistakes, with PostgreSQL as the judge of their SQLSTATE and of their place in the statement.
 
   errors.py     Last line: N passed, N failed (a case is one statement of one account).
 """
 import sys
 
-import psycopg2
-
 import rounds  # noqa: F401 (finds the server and its helpers)
 from kalamdb import PASSWORD
 from pgwire import PgServer
-from postgres import Postgres
+from postgres import Postgres, psycopg2
 
 SETUP = """CREATE SCHEMA e; CREATE TABLE e.t (id INT PRIMARY KEY, room TEXT, n INT, body TEXT)%s;
            INSERT INTO e.t VALUES (1, 'a', 1, 'x y'), (2, 'b', 2, NULL)"""

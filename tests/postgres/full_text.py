@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Full-text search, with PostgreSQL as the judge: documents and queries of awkward texts, and searches of a table that changes.
 
   full_text.py [--seconds 20] [--seed N] [--rounds N] [--round K]     Last line: N passed, N failed (a case is one statement).

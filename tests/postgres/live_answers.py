@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Generated live queries that join, group and order are followed under random writes, and have to reach PostgreSQL's answer.
 
   live_answers.py [--seconds 20] [--seed N] [--rounds N] [--round K]     Last line: N passed, N failed (a case is one comparison).

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Random lives of tables: changes, ALTER, transactions with savepoints, flushes, compactions, kills, backups and restores. After each step
 a few queries are asked of both engines and of PostgreSQL, where the same was done.
 
@@ -11,15 +11,13 @@ import re
 import sys
 import time
 
-import psycopg2
-
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 os.environ.setdefault("KALAMDB_BINARIES", os.path.join(ROOT, "build", "release"))
 sys.path.insert(0, os.path.join(ROOT, "tests", "blackbox"))
 import answers  # noqa: E402
 import tables  # noqa: E402
 from kalamdb import GENEROUS, Server, SqlError  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, psycopg2  # noqa: E402
 from test_jobs import ended  # noqa: E402
 
 # Literals by type.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Users ask and write SHARED tables under random policies, and PostgreSQL's row security judges what they see and may write.
 
   policies.py [--seconds 20] [--seed N] [--rounds N] [--round K]     Last line: N passed, N failed (a case is one statement).

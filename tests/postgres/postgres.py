@@ -5,9 +5,10 @@ import shutil
 import subprocess
 import tempfile
 
+import pypi  # noqa: F401 (installs what follows)
 import psycopg2
+import psycopg2.errors
 import psycopg2.extensions
-
 from kalamdb import free_port
 
 SETTINGS = {

@@ -6,13 +6,11 @@ import re
 import sys
 import time
 
-import psycopg2
-
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 os.environ.setdefault("KALAMDB_BINARIES", os.path.join(ROOT, "build", "release"))
 sys.path.insert(0, os.path.join(ROOT, "tests", "blackbox"))
 from kalamdb import GENEROUS, Server, SqlError  # noqa: E402
-from postgres import Postgres  # noqa: E402
+from postgres import Postgres, psycopg2  # noqa: E402
 
 USERS = ["ann", "ben", "cleo"]
 

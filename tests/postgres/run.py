@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Asks PostgreSQL and both engines of a KalamDB server the same, and reports where the answers differ.
 
   run.py                         what ./test runs: a minute
@@ -126,17 +126,18 @@ def main():
         if forgotten:
             failed += 1
             print("FAIL - no shape calls " + ", ".join(forgotten))
-        waiting, results = multiprocessing.Queue(), multiprocessing.Queue()
+        context = multiprocessing.get_context("fork")  # the workers inherit both servers
+        waiting, results = context.Queue(), context.Queue()
         waiting.cancel_join_thread()  # after SIGTERM nobody reads the rest
         began = time.time()
         workers = 1 if options.case else WORKERS
-        for job in jobs + [None] * workers:
-            waiting.put(job)
         for number in range(workers):
-            multiprocessing.Process(target=work, daemon=True, args=(
+            context.Process(target=work, daemon=True, args=(
                 lambda client=root.clone(), schema="judged%d" % number, rows=options.rows or ["hot", "mixed"][number % 2]:
                 Judge(postgres, client, schema, rows),
                 options.seed, began + seconds, waiting, results)).start()
+        for job in jobs + [None] * workers:  # only now: this starts a thread, and a process with threads should not fork
+            waiting.put(job)
         while workers:
             result = results.get()
             if isinstance(result, tuple):

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """All kinds of load together, while the server is killed and restarted, its disk is full, its bucket hangs and its clock jumps.
 Between rounds every row is compared with what was answered, and every subscriber with its query.
 

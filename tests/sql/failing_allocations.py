@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the queries of SQL scripts while DuckDB's allocator refuses memory. Last line: N passed, N failed (a case is one query).
 
   failing_allocations.py [--tries N] [--seed N] [parts of file names]

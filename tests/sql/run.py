@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Runs the SQL scripts of this folder against one server. Last line: N passed, N failed (a case is one statement).
 
 Each script runs twice: with its rows in RocksDB, and with all rows flushed to Parquet after each statement.

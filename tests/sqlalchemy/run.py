@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """SQLAlchemy's suite for dialects, with its own dialect of PostgreSQL, against this server. It takes some minutes.
 
   run.py [options of pytest]     Last line: N passed, N failed.
@@ -16,7 +16,6 @@ import xml.etree.ElementTree
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "blackbox"))
 
-import pypi  # noqa: E402
 from kalamdb import ROOT  # noqa: E402
 from pgwire import PgServer  # noqa: E402
 
@@ -30,8 +29,6 @@ def refused():
 
 
 def main():
-    pypi.use("sqlalchemy==2.0.36")
-    pypi.use("pytest==8.3.4", "pluggy==1.5.0", "iniconfig==2.0.0", "packaging==24.2")
     with PgServer() as server:
         server.login().sql("CREATE NAMESPACE test_schema; CREATE NAMESPACE test_schema_2")
         subprocess.run([sys.executable, "-m", "pytest", "-q", "--tb=no", "-rN", "-p", "no:cacheprovider", "--junitxml", REPORT,
