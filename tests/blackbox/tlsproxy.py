@@ -19,7 +19,8 @@ class Authority:
         self.name = name
         self.file = self.path("crt")
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
-                "-addext", "keyUsage=critical,keyCertSign", "-subj", "/CN=" + name, "-keyout", self.path("key"), "-out", self.file)
+                "-addext", "basicConstraints=critical,CA:TRUE", "-addext", "keyUsage=critical,keyCertSign",  # Python verifies strictly
+                "-subj", "/CN=" + name, "-keyout", self.path("key"), "-out", self.file)
 
     def path(self, suffix, name=None):
         return os.path.join(self.directory, "%s.%s" % (name or self.name, suffix))
