@@ -5,6 +5,7 @@
 // prefix.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
