@@ -25,7 +25,7 @@ if [ ! -e "$deps/complete" ]; then
 fi
 scripts/fetch.sh
 if [ ! -f build/arm64/build.ninja ]; then
-  cmake --preset arm64 >build/arm64.cmake.log 2>&1 || { cat build/arm64.cmake.log; exit 1; }
+  cmake --fresh --preset arm64 >build/arm64.cmake.log 2>&1 || { cat build/arm64.cmake.log; exit 1; }
 fi
 ninja -C build/arm64 kalamdb-server kalam
 

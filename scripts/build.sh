@@ -6,6 +6,6 @@ preset=$1
 shift
 scripts/fetch.sh
 if [ ! -f "build/$preset/build.ninja" ]; then
-  cmake --preset "$preset" >"build/$preset.cmake.log" 2>&1 || { cat "build/$preset.cmake.log"; exit 1; }
+  cmake --fresh --preset "$preset" >"build/$preset.cmake.log" 2>&1 || { cat "build/$preset.cmake.log"; exit 1; }
 fi
 exec ninja -C "build/$preset" -k 20 "$@"

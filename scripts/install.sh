@@ -12,8 +12,7 @@ needs() {
   echo "$1 $2 or later has to be on the PATH (found: ${found:-none}). Debian 12's is too old: see docs/dependencies.md." >&2
   exit 1
 }
-needs GCC 16 "${CXX:-g++}" -dumpfullversion
-needs CMake 4.4 cmake --version
+needs CMake 4.4 cmake --version  # it checks the compiler
 needs Node.js 26 node --version
 if [ "$want" = test ]; then
   needs Go 1.27 go version
