@@ -118,8 +118,12 @@ class Sessions(Relays):
             self.assertRaises(ConnectionError, wire.read)
         self.cluster.leader(without=leader)
         leader.process.send_signal(signal.SIGCONT)
-        self.cluster.settle()
+
+        def takes_sessions(node):  # not while it changes its role
+            with contextlib.suppress(psycopg.OperationalError):
+                return self.session(node).execute("SELECT 1").fetchone()
         for key, node in enumerate(self.cluster.nodes):
+            until(lambda: takes_sessions(node), "it takes sessions")
             self.session(node).execute("INSERT INTO t (id) VALUES (%s)", (key,))
 
     def test_a_follower_that_is_stopped_lets_the_statement_finish(self):
