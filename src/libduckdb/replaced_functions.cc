@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <utility>
 
 #include "libduckdb/duckdb_library.h"
@@ -44,6 +45,9 @@
   "RNS0_11InsertStateEb"
 #define KDB_NEXT_CHUNK \
   "_ZNK6duckdb20ColumnDataCollection4ScanERNS_19ColumnDataScanStateERNS_9DataChunkE"
+#define KDB_MAY_ACCESS                                                                        \
+  "_ZN6duckdb8DBConfig13CanAccessFileERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE" \
+  "NS_8FileTypeE"
 
 namespace kalamdb::analytics::replaced {
 
@@ -88,6 +92,7 @@ uint64_t MatchRange(const void* comparison, void* left, void* right, const void*
 bool NextChunk(const void* rows, void* state, void* chunk) KDB_REPLACES(KDB_NEXT_CHUNK);
 void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, void* state,
                   bool parallel) KDB_REPLACES(KDB_INSERT_HASHES);
+bool MayAccess(void* config, const std::string& path, int type) KDB_REPLACES(KDB_MAY_ACCESS);
 
 namespace {
 
@@ -95,6 +100,8 @@ namespace {
 constexpr int kMostOperatorsToWeigh = 15;
 // LogicalTypeId::POINTER. A LogicalType begins with its id.
 constexpr uint8_t kPointerType = 51;
+// FileType::FILE_TYPE_DIR.
+constexpr int kDirectoryType = 1;
 
 // Written by FindReplacedFunctions.
 struct Originals {
@@ -111,6 +118,7 @@ struct Originals {
   decltype(&MatchRange) match_range = nullptr;
   decltype(&NextChunk) next_chunk = nullptr;
   decltype(&InsertHashes) insert_hashes = nullptr;
+  decltype(&MayAccess) may_access = nullptr;
   size_t interrupted_at = 0;  // the offset of that flag in a ClientContext
   decltype(&duckdb_vector_get_data) vector_data = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
@@ -247,6 +255,18 @@ void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, vo
   originals.insert_hashes(table, hashes, count, chunk, state, parallel);
 }
 
+// The original resolves links before it compares a path with the allowed directories, and that list
+// is fixed while a database is open. But storages come and go, and the server reaches them through
+// links in an allowed directory. So whatever is named below such a directory is allowed too.
+bool MayAccess(void* config, const std::string& path, int type) {
+  if (originals.may_access(config, path, type)) return true;
+  for (std::string above = path; above.contains('/') && !above.ends_with("/..");) {
+    above.resize(above.rfind('/'));
+    if (!above.empty() && originals.may_access(config, above, kDirectoryType)) return true;
+  }
+  return false;
+}
+
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
@@ -267,7 +287,7 @@ bool FindReplacedFunctions(void* library) {
          find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
          find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
-         find(&o.vector_data, "duckdb_vector_get_data") &&
+         find(&o.may_access, KDB_MAY_ACCESS) && find(&o.vector_data, "duckdb_vector_get_data") &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&
          find(&o.reserved, "_ZNK6duckdb20TemporaryMemoryState14GetReservationEv");

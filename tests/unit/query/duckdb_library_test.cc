@@ -1,10 +1,14 @@
 // Exceptions between DuckDB and us: its C API throws some, and none may pass a callback.
 #include "libduckdb/duckdb_library.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <barrier>
 #include <exception>
+#include <filesystem>
+#include <fstream>
 #include <functional>
 #include <thread>
 #include <vector>
@@ -69,6 +73,25 @@ class DuckDbLibraryTest : public ::testing::Test {
   analytics::DuckDbHandle<duckdb_database> database_;
   analytics::DuckDbHandle<duckdb_connection> connection_;
 };
+
+TEST_F(DuckDbLibraryTest, FollowsLinksInAnAllowedDirectoryAndReadsNothingElse) {
+  namespace fs = std::filesystem;
+  const fs::path root = fs::path(::testing::TempDir()) / fmt::format("links-{}", getpid());
+  fs::create_directories(root / "allowed");
+  fs::create_directories(root / "storage");
+  fs::create_directory_symlink(root / "storage", root / "allowed/link");
+  for (const char* name : {"storage/rows", "secret"}) std::ofstream(root / name) << "text";
+  ASSERT_EQ(Run(fmt::format("SET allowed_directories = ['{}/allowed/']", root.string()).c_str()),
+            "");
+  ASSERT_EQ(Run("SET enable_external_access = false"), "");
+  const auto read = [&](const char* name) {
+    return Run(fmt::format("SELECT content FROM read_text('{}')", (root / name).string()).c_str());
+  };
+  EXPECT_EQ(read("allowed/link/rows"), "");
+  for (const char* name : {"secret", "storage/rows", "allowed/../secret", "allowed/link/../secret"})
+    EXPECT_TRUE(read(name).contains("disabled by configuration")) << name;
+  fs::remove_all(root);
+}
 
 TEST_F(DuckDbLibraryTest, WhatItsFunctionsThrowIsAnErrorOfTheStatement) {
   analytics::Registration function(api_, "copying", DUCKDB_TYPE_INTEGER, ThrowMemory);
