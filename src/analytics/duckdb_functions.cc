@@ -95,8 +95,10 @@ Result<expr::ExprPtr> BuildExpr(const Evaluated& evaluated, const std::string& n
 }
 
 // The text or whole number of a constant argument; false when it is none. Only for arguments that
-// SqlWriter calls constant: DuckDB cannot copy every other expression.
-bool ReadConstant(const DuckDbApi& api, duckdb_bind_info info, idx_t position, Value* constant) {
+// SqlWriter calls constant: DuckDB cannot copy every other expression. A lack of memory is an error,
+// because a literal can mean something else than a column with its value.
+Result<bool> ReadConstant(const DuckDbApi& api, duckdb_bind_info info, idx_t position,
+                          Value* constant) {
   DuckDbHandle<duckdb_expression> argument(api.destroy_expression,
                                            api.scalar_function_bind_get_argument(info, position));
   // Null: DuckDB could not copy it, and has set the error of the statement.
@@ -110,6 +112,8 @@ bool ReadConstant(const DuckDbApi& api, duckdb_bind_info info, idx_t position, V
   DuckDbHandle<duckdb_value> value(api.destroy_value);
   DuckDbHandle<duckdb_error_data> error(
       api.destroy_error_data, api.expression_fold(context.get(), argument.get(), value.out()));
+  if (error.get() != nullptr && IsOutOfMemory(api.error_data_message(error.get())))
+    return QueryMemoryExceeded();
   if (value.get() == nullptr || api.is_null_value(value.get())) return false;
   if (whole) {
     const TypeKind kind = id == DUCKDB_TYPE_INTEGER ? TypeKind::kInt : TypeKind::kBigInt;
@@ -160,7 +164,8 @@ class EvaluatedCalls {
   Status ReadName(const DuckDbApi& api, duckdb_bind_info info) {
     Value name;
     // The name is a literal: DuckDB fails to fold it only for lack of memory.
-    if (!ReadConstant(api, info, 0, &name)) return QueryMemoryExceeded();
+    if (const Result<bool> read = ReadConstant(api, info, 0, &name); !read.ok() || !*read)
+      return QueryMemoryExceeded();
     name_ = name.datum().text();
     std::string_view rest = name_;
     const size_t end = std::min(rest.find(':'), rest.size());
@@ -171,7 +176,8 @@ class EvaluatedCalls {
     // number of digits can decide the result type.
     for (idx_t i : Positions(rest.substr(rest.empty() ? 0 : 1))) {
       Value constant;
-      if (ReadConstant(api, info, i, &constant)) constants_.emplace(i, std::move(constant));
+      KDB_ASSIGN_OR_RETURN(const bool read, ReadConstant(api, info, i, &constant));
+      if (read) constants_.emplace(i, std::move(constant));
     }
     name_.resize(end);
     if (const size_t at = name_.find(kMarksFollow); at != std::string::npos) {

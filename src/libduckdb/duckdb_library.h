@@ -39,7 +39,7 @@ namespace kalamdb::analytics {
   X(destroy_data_chunk) X(destroy_error_data) X(destroy_expression) X(destroy_logical_type) X(destroy_prepare) X(destroy_result) \
   X(destroy_scalar_function) X(destroy_scalar_function_set) X(destroy_table_function) X(destroy_value) \
   X(disconnect) X(enum_dictionary_size) X(enum_dictionary_value) X(enum_internal_type) X(execute_prepared_streaming) \
-  X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
+  X(error_data_message) X(expression_fold) X(expression_is_foldable) X(expression_return_type) X(fetch_chunk) X(free) X(function_get_init_data) \
   X(function_set_error) X(get_int64) X(get_list_child) X(get_type_id) X(init_get_bind_data) X(init_get_column_count) \
   X(init_get_column_index) X(init_set_error) X(init_set_init_data) X(init_set_max_threads) X(interrupt) X(is_null_value) \
   X(library_version) X(list_type_child_type) X(list_vector_get_child) X(list_vector_reserve) \
