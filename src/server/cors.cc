@@ -16,15 +16,12 @@ std::string Join(const std::vector<std::string>& items) {
   return out;
 }
 
-bool Contains(const std::vector<std::string>& items, std::string_view item) {
-  return std::ranges::contains(items, item);
-}
-
 }  // namespace
 
 Cors::Cors(const CorsSection& config)
-    : any_origin_(config.allowed_origins.empty() || Contains(config.allowed_origins, "*")),
-      any_header_(Contains(config.allowed_headers, "*")),
+    : any_origin_(config.allowed_origins.empty() ||
+                  std::ranges::contains(config.allowed_origins, "*")),
+      any_header_(std::ranges::contains(config.allowed_headers, "*")),
       origins_(config.allowed_origins),
       methods_(config.allowed_methods) {
   for (const std::string& header : config.allowed_headers) headers_.push_back(AsciiLower(header));
@@ -41,7 +38,7 @@ Cors::Cors(const CorsSection& config)
 }
 
 bool Cors::OriginAllowed(std::string_view origin) const {
-  return any_origin_ || Contains(origins_, origin);
+  return any_origin_ || std::ranges::contains(origins_, origin);
 }
 
 std::string_view Cors::AllowedOrigin(const net::RequestHead& head) const {
@@ -57,7 +54,7 @@ Response Cors::AnswerPreflight(const net::RequestHead& head, std::string* allow_
   };
   if (!head.has(net::Header::kOrigin)) return refuse("Origin header is missing");
   if (!OriginAllowed(head.value(net::Header::kOrigin))) return refuse("Origin is not allowed");
-  if (!Contains(methods_, head.value(net::Header::kPreflightMethod))) {
+  if (!std::ranges::contains(methods_, head.value(net::Header::kPreflightMethod))) {
     return refuse("Requested method is not allowed");
   }
   Response response = Response::Empty(200);
@@ -72,7 +69,7 @@ Response Cors::AnswerPreflight(const net::RequestHead& head, std::string* allow_
       // The JavaScript library sends it, so it is allowed whatever the list says.
       asks_for_nonce = true;
     } else if (!name.empty()) {
-      if (!any_header_ && !Contains(headers_, name)) {
+      if (!any_header_ && !std::ranges::contains(headers_, name)) {
         return refuse("Requested headers are not allowed");
       }
       if (!echoed.empty()) echoed += ", ";

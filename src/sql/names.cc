@@ -46,11 +46,6 @@ constexpr std::array kReservedWords = {
     "union"sv,     "unpivot"sv,   "update"sv,      "using"sv,      "values"sv,    "view"sv,
     "where"sv,     "window"sv,    "with"sv};
 
-template <size_t N>
-bool Contains(const std::array<std::string_view, N>& list, std::string_view folded) {
-  return std::ranges::contains(list, folded);
-}
-
 // The rules that namespaces, tables and columns share.
 std::string CommonReason(std::string_view name, Dialect dialect, bool leading_underscore = false) {
   if (name.empty()) return "Name cannot be empty";
@@ -80,7 +75,7 @@ std::string CommonReason(std::string_view name, Dialect dialect, bool leading_un
 }  // namespace
 
 std::string BadNamespaceNameReason(std::string_view name) {
-  if (Contains(kReservedNamespaces, FoldCase(name))) {
+  if (std::ranges::contains(kReservedNamespaces, FoldCase(name))) {
     return fmt::format("Namespace '{}' is reserved and cannot be used", name);
   }
   return CommonReason(name, Dialect::kKalam);
@@ -99,10 +94,12 @@ std::string BadColumnNameReason(std::string_view name, Dialect dialect) {
 }
 
 bool IsSystemNamespace(std::string_view name) {
-  return Contains(kSystemNamespaces, FoldCase(name));
+  return std::ranges::contains(kSystemNamespaces, FoldCase(name));
 }
 
-bool IsReservedColumn(std::string_view name) { return Contains(kReservedColumns, FoldCase(name)); }
+bool IsReservedColumn(std::string_view name) {
+  return std::ranges::contains(kReservedColumns, FoldCase(name));
+}
 
 bool IsReservedWord(std::string_view word) {
   return std::binary_search(kReservedWords.begin(), kReservedWords.end(), FoldCase(word));
