@@ -30,8 +30,8 @@ constexpr uint64_t kIndexTargetFileBytes = 2 << 20;
 constexpr uint64_t kIndexLevelBaseBytes = 8 << 20;
 // A family that is seldom written would keep old logs alive for ever; beyond this it is flushed.
 constexpr uint64_t kMaxLogBytes = 32 << 20;
-// A new table file goes to the disk in steps of this size. All at once, it would hold up the syncs
-// of commits.
+// A new table file, and a log that is seldom synced, go to the disk in steps of this size. All at
+// once, they would hold up the syncs of commits.
 constexpr uint64_t kWriteBackBytes = 256 << 10;
 constexpr int kBloomBitsPerKey = 10;
 
@@ -158,7 +158,7 @@ rocksdb::DBOptions MakeDbOptions(const StoreOptions& options) {
   // it out.
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   db.writable_file_max_buffer_size = 128 << 10;
-  db.bytes_per_sync = kWriteBackBytes;
+  db.bytes_per_sync = db.wal_bytes_per_sync = kWriteBackBytes;
   db.enable_write_thread_adaptive_yield = false;  // writers sleep instead of spinning
   db.allow_concurrent_memtable_write = false;     // HotStore lets one thread write at a time
   db.skip_stats_update_on_db_open = true;
