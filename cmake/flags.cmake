@@ -55,8 +55,6 @@ elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # gcc would clear and copy structures with `rep` instructions, which are slow to start.
     add_compile_options(-mstringop-strategy=libcall)
-    # Defaults of -O2. Files with -Og need them too, to use the same precompiled header.
-    add_compile_options(-munroll-only-small-loops -mvzeroupper)
   endif()
   # libgcc_s stays shared: DuckDB's library brings it, and exceptions that cross from one to the
   # other need one unwinder.
@@ -76,5 +74,6 @@ find_program(KDB_CCACHE ccache)
 if(KDB_CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env
       CCACHE_DEPEND=1 GLIBC_TUNABLES=glibc.malloc.hugetlb=1  # one pass over each file; fewer page faults
+      CCACHE_INODECACHE=1  # hashes a precompiled header once
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${KDB_CCACHE})
 endif()

@@ -3,6 +3,10 @@
 # little, which compiles them in three fifths of the time (docs/decisions/027-what-runs-seldom.md).
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
 
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O2")
+  set(KDB_HAS_SELDOM ON)
+endif()
+
 # In a unity build each batch reads the headers and instantiates the templates again, so a target gets few batches
 # of equal size. `most` bounds the memory of one compiler.
 function(kdb_even_batches target most)
@@ -16,6 +20,28 @@ function(kdb_even_batches target most)
   endif()
 endfunction()
 
+# GCC compiles the inline functions of a precompiled header with that header's options. So each level of optimisation
+# has a header of its own, in a target without other code.
+function(kdb_precompiled_header target)
+  file(CONFIGURE OUTPUT ${target}.cc CONTENT "")
+  add_library(${target} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/${target}.cc)
+  target_compile_options(${target} PRIVATE ${ARGN})
+  target_precompile_headers(${target} PRIVATE ${CMAKE_SOURCE_DIR}/src/base/pch.h)
+  # A build of single files keeps the short list: it finds missing includes, and a changed header concerns fewer files.
+  if(CMAKE_UNITY_BUILD)
+    list(TRANSFORM KDB_COMMON_HEADERS PREPEND ${CMAKE_SOURCE_DIR}/src/)
+    target_precompile_headers(${target} PRIVATE ${KDB_COMMON_HEADERS})
+  endif()
+endfunction()
+
+# Compiles the target as code whose speed nobody notices.
+function(kdb_runs_seldom target)
+  if(KDB_HAS_SELDOM)
+    target_compile_options(${target} PRIVATE -Og)
+    target_precompile_headers(${target} REUSE_FROM kdb_pch_seldom)
+  endif()
+endfunction()
+
 function(kdb_room name)
   cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM" ${ARGN})
   list(JOIN R_DEPS " " calls)
@@ -24,7 +50,7 @@ function(kdb_room name)
   foreach(ex ${R_EXCLUDE})
     list(FILTER sources EXCLUDE REGEX "/${ex}$")
   endforeach()
-  if(R_SELDOM AND CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O2")
+  if(R_SELDOM AND KDB_HAS_SELDOM)
     list(JOIN R_SELDOM "|" names)
     set(seldom ${sources})
     list(FILTER seldom INCLUDE REGEX "/src/${name}/(${names})\\.cc$")
@@ -34,10 +60,9 @@ function(kdb_room name)
     if(sources)
       set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
     endif()
-    target_compile_options(kdb_${name}_seldom PRIVATE -Og)
+    kdb_runs_seldom(kdb_${name}_seldom)
     target_include_directories(kdb_${name}_seldom SYSTEM PRIVATE
       $<FILTER:$<TARGET_PROPERTY:kdb_${name},INCLUDE_DIRECTORIES>,EXCLUDE,/src$>)
-    target_precompile_headers(kdb_${name}_seldom REUSE_FROM kdb_base)
     list(APPEND sources $<TARGET_OBJECTS:kdb_${name}_seldom>)
   else()
     set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
@@ -51,11 +76,7 @@ function(kdb_room name)
     target_link_libraries(kdb_${name} PUBLIC kdb_${dep})
   endforeach()
   target_link_libraries(kdb_${name} PUBLIC ${R_LINK} Threads::Threads)
-  if(name STREQUAL "base")
-    target_precompile_headers(kdb_base PRIVATE ${CMAKE_SOURCE_DIR}/src/base/pch.h)
-  else()
-    target_precompile_headers(kdb_${name} REUSE_FROM kdb_base)
-  endif()
+  target_precompile_headers(kdb_${name} REUSE_FROM kdb_pch)
 endfunction()
 
 function(kdb_unit_test room)

@@ -32,11 +32,20 @@ add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
 set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml libduckdb analytics system ddl admin engine assembly cli)
 
+# Headers that most rooms read, directly or not. They are precompiled; tests/rooms.py still decides who may include them.
+set(KDB_COMMON_HEADERS base/json_text.h base/logging.h base/work_meter.h config/config.h types/row_codec.h
+    storage/read_view.h catalog/catalog.h catalog/stored_row.h sql/statement.h shard/commit_record.h shard/executor.h
+    auth/authenticator.h binder/binder.h query/select.h)
+kdb_precompiled_header(kdb_pch)
+if(KDB_HAS_SELDOM)
+  kdb_precompiled_header(kdb_pch_seldom -Og)
+endif()
+
 kdb_room(base LINK libz.a libcrypto.a)
 # It asks OpenSSL for an older interface than its neighbours.
 set_source_files_properties(base/sha1.cc base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
-kdb_room(workers DEPS config SELDOM workers)
+kdb_room(workers DEPS config)
 kdb_room(types DEPS base LINK libboost_json.a)
 # libstemmer's header only: the library is opened at run time.
 kdb_room(expr DEPS types LINK libpcre2-8.a libabsl_time.a libabsl_time_zone.a libabsl_strings.a libabsl_int128.a
@@ -59,7 +68,7 @@ if(KDB_SANITIZE MATCHES "fuzzer")
     target_compile_options(kdb_${room} PRIVATE -fsanitize-coverage-allowlist=${CMAKE_SOURCE_DIR}/cmake/storage-coverage.txt)
   endforeach()
 endif()
-kdb_room(vectors DEPS storage SELDOM index_files)
+kdb_room(vectors DEPS storage)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # At -O2 gcc otherwise vectorises only loops whose length it knows.
   target_compile_options(kdb_vectors PRIVATE -fvect-cost-model=dynamic)
@@ -67,30 +76,30 @@ endif()
 kdb_room(catalog DEPS expr storage)
 include(${CMAKE_SOURCE_DIR}/cmake/pg-query-nodes.cmake)
 kdb_room(sql DEPS expr LINK libpg_query.a
-         SELDOM ".*_statements" "alter_.*" clone column_spec create_table file_placeholders named_type redact repeated_argument storage_ddl table_options)
+         SELDOM ".*_statements" "alter_.*" clone column_spec create_table file_placeholders named_type redact repeated_argument
+         storage_ddl subscribe table_options)
 target_sources(kdb_sql PRIVATE $<TARGET_OBJECTS:pg_query_nodes>)
 # The linker must take them before it reaches the library.
 target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
-kdb_room(topics DEPS jobs shard catalog SELDOM retention)
+kdb_room(topics DEPS jobs shard catalog)
 kdb_room(cold DEPS jobs shard catalog LINK libexpat.a libz.a
-         SELDOM bucket_settings "file_.*" flush_job ".*_store" object_answer restored_files "segment_(paths|remover)" "storage.*" "upload.*")
+         SELDOM bucket_settings "file_.*" flush_job "manifest.*" ".*_store" object_answer restored_files "segment_(paths|remover)" "storage.*" "upload.*")
 kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
 kdb_room(auth DEPS catalog shard config LINK libssl.a libcrypto.a libcrypt.a
-         SELDOM external_link issuers key_set "login_.*" "password.*" scram)
+         SELDOM audit enrollment external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(binder DEPS sql shard catalog
          SELDOM assigned_literals expr_text own_rows parameter_rules parameter_types stored_view)
 kdb_room(scan DEPS binder cold vectors)
 kdb_room(query DEPS scan SELDOM explanation grouping_plan row_explain view)
 kdb_room(dml DEPS query)
 kdb_room(system DEPS query auth topics jobs config
-         SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report process_metrics retention)
-kdb_room(ddl DEPS dml auth jobs workers
-         SELDOM ".*_(statements|access)" table_change "(alter|change|column|constraint|transaction|truncate)_.*" dependents deps)
+         SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report node_query process_metrics retention)
+kdb_room(ddl DEPS dml auth jobs workers SELDOM ".*")
 kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
 kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
-kdb_room(net DEPS config LINK libssl.a libcrypto.a SELDOM byte_range)
+kdb_room(net DEPS config LINK libssl.a libcrypto.a)
 set(server_rooms engine auth topics jobs net config)
 if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
@@ -123,7 +132,7 @@ set_target_properties(raft PROPERTIES UNITY_BUILD OFF)
 target_include_directories(raft SYSTEM PUBLIC ${raft}/include)
 # An invariant that does not hold ends the node: the others have the data.
 target_compile_options(raft PRIVATE -w -Wno-error -UNDEBUG)
-kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry formation kept_copies members question "reclaim.*" store_copy)
+kdb_room(cluster DEPS cold shard client LINK raft SELDOM copy_repair file_entry formation kept_copies members placement question "reclaim.*" store_copy)
 target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one private header
 list(APPEND server_rooms cluster)
 kdb_room(postgres DEPS engine sql
@@ -131,7 +140,7 @@ kdb_room(postgres DEPS engine sql
          set_functions settings translation)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page telemetry)
 kdb_room(postgres_server DEPS server postgres SELDOM leader_link login)
-kdb_room(routes DEPS server SELDOM auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)
+kdb_room(routes DEPS server SELDOM assets auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)
 add_dependencies(kdb_routes page)
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
@@ -152,7 +161,10 @@ install(FILES ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc DESTINATION lib/pk
 
 # The linker keeps the first copy of a template that it meets, so the optimised ones come first.
 get_property(optimised GLOBAL PROPERTY KDB_OPTIMISED_OBJECTS)
-add_executable(kalamdb-server assembly/main.cc ${optimised})
+add_library(kdb_main OBJECT assembly/main.cc)
+target_link_libraries(kdb_main PRIVATE kdb_assembly)
+kdb_runs_seldom(kdb_main)
+add_executable(kalamdb-server ${optimised} $<TARGET_OBJECTS:kdb_main>)
 target_link_libraries(kalamdb-server PRIVATE kdb_assembly)
 if(NOT KDB_SANITIZE)
   target_sources(kalamdb-server PRIVATE assembly/operator_new.cc)
