@@ -37,6 +37,7 @@ Catalog::Catalog(storage::HotStore* store, size_t cache_bytes)
     : impl_(std::make_unique<Impl>(store, cache_bytes)) {}
 Catalog::Catalog(storage::HotStore* store, const Catalog& below) : Catalog(store) {
   impl_->definitions = below.impl_->definitions;
+  impl_->ready_moments = below.impl_->ready_moments;
   impl_->stages = true;
 }
 Catalog::~Catalog() = default;
@@ -79,12 +80,13 @@ void Catalog::Publish(const Update& update) {
     return;
   }
   if (update.kind == Kind::kDrop) {
-    impl_->ready_moments.Forget(update.id);
+    impl_->ready_moments->Forget(update.id);
     if (std::exchange(impl_->emptied, 0) == update.id) return;  // told with its successor
   }
-  for (const uint32_t index : update.dropped_indexes) impl_->ready_moments.Forget(update.id, index);
+  for (const uint32_t index : update.dropped_indexes)
+    impl_->ready_moments->Forget(update.id, index);
   for (const uint32_t index : update.new_indexes) NoteIndexReady(update.id, index);
-  if (update.unpublished != nullptr) impl_->ready_moments.CopyInto(update.unpublished);
+  if (update.unpublished != nullptr) impl_->ready_moments->CopyInto(update.unpublished);
   std::optional<FormerTable> former = update.former;
   const TablePtr& current = update.current;
   if (update.kind == Kind::kCreate && current != nullptr && current->emptied_id != 0) {
@@ -107,7 +109,7 @@ void Catalog::ReportChanges() {
 }
 
 void Catalog::NoteIndexReady(TableId id, uint32_t index) {
-  impl_->ready_moments.Note(id, index, impl_->store->GetSnapshot()->moment().sequence);
+  impl_->ready_moments->Note(id, index, impl_->store->GetSnapshot()->moment().sequence);
 }
 
 Result<TablePtr> Catalog::FindTable(std::string_view ns, std::string_view name) {

@@ -47,13 +47,13 @@ struct Catalog::Impl {
   PreparedTables prepared{4 * kMaxTableRecordBytes};
   bool stages = false;  // a StagedCatalog sees no commit, and so has no use for `prepared`
 
-  ReadyMoments ready_moments;
-
+  // A StagedCatalog shares these two with the catalog below it.
+  std::shared_ptr<ReadyMoments> ready_moments = std::make_shared<ReadyMoments>();
   std::shared_ptr<DefinitionMemory> definitions = std::make_shared<DefinitionMemory>();
 
   // Sets what a record does not hold.
   Status Complete(TableInfo* table) const {
-    ready_moments.CopyInto(table);
+    ready_moments->CopyInto(table);
     const Status bound = BindTerms(table);
     if (table->owned()) table->charge.Start(definitions, table->created_by, table->full_bytes());
     return bound;

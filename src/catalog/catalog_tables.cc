@@ -20,7 +20,8 @@ void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* ta
 }
 
 // Tells `referred` that the table `former`, which has `reference`, now has the id `id`; 0: none.
-void SetReferrer(const ReferenceInfo& reference, TableId former, TableId id, TableInfo* referred) {
+Status SetReferrer(const ReferenceInfo& reference, TableId former, TableId id,
+                   TableInfo* referred) {
   const auto is_this = [&](const ReferrerInfo& r) {
     return r.table == former && r.name == reference.name;
   };
@@ -30,9 +31,11 @@ void SetReferrer(const ReferenceInfo& reference, TableId former, TableId id, Tab
   } else if (known != referred->referrers.end()) {
     known->table = id;
   } else {
+    KDB_RETURN_IF_ERROR(CheckRoomForReferrer(*referred));
     referred->referrers.push_back({reference.name, id, reference.entries,
                                    referred->KeyColumns(reference.key), reference.on_delete});
   }
+  return {};
 }
 
 TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) {
@@ -73,7 +76,7 @@ Status Catalog::ChangeReferrers(const std::vector<const TableOutline*>& tables, 
     if (found == nullptr) continue;  // its namespace was dropped
     const auto other = std::make_shared<TableInfo>(*found);
     for (const auto& [former, reference] : references)
-      SetReferrer(*reference, former, id, other.get());
+      KDB_RETURN_IF_ERROR(SetReferrer(*reference, former, id, other.get()));
     KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));
   }
   return {};

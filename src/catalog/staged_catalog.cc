@@ -341,11 +341,6 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
     // Catalog::Publish expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));
   }
-  return change;
-}
-
-MetaChange StagedCatalog::Leftovers() const {
-  MetaChange change;
   change.batch.Append(ranges_);
   return change;
 }

@@ -38,13 +38,12 @@ class StagedCatalog final : public Catalog {
   void RelyOnIndexName(const std::string& ns, const std::string& name);
   // Whether the transaction has changed the definition with this key, and nobody else has since.
   Result<bool> ChangesAlone(const std::string& key) const;
-  // All records that were staged. The transaction's indexes count as built in them. Tables, views
+  // All records that were staged, and the deletion of what dropped tables and indexes hold.
+  // The transaction's indexes count as built in them. Tables, views
   // and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict:
   // somebody else has changed one of the records, or has made something that does not fit them. The
   // caller holds ddl_lock() until the result is committed.
   Result<MetaChange> Combine(int64_t replaced_millis);
-  // Deletes the rows and index entries that nobody reads once Combine's records are committed.
-  [[nodiscard]] MetaChange Leftovers() const;
 
   struct StagedTable {
     TablePtr now;         // null: it was dropped

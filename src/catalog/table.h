@@ -279,7 +279,8 @@ struct TableOutline {
 struct TableInfo : TableOutline {
   SchemaPtr schema;                 // the current version
   std::vector<SchemaPtr> versions;  // versions[v - 1]; rows name the version that wrote them
-  // When each version was made. One that ends resumes is dated ahead (catalog/resume_time.h).
+  // When each version was made. If live queries cannot resume across a version, its time lies after
+  // that of every earlier commit (catalog/resume_time.h).
   std::vector<int64_t> version_millis;
   mutable VersionState<TableExtensionPtr, nullptr> row_rules;  // scan/row_rules.h
   // Set by the commit thread once a DDL statement replaced or dropped this version: prepared

@@ -75,6 +75,12 @@ Status CheckRules(const TableInfo* old, const TableInfo& wanted) {
   return {};
 }
 
+Status CheckRoomForReferrer(const TableInfo& referred) {
+  if (referred.referrers.size() < kMaxReferences) return {};
+  return InvalidOperation(
+      fmt::format("{} foreign keys refer to {} already", kMaxReferences, referred.qualified()));
+}
+
 Status CheckNameOf(const ReferenceInfo& planned, const TableInfo& table) {
   return Meanings(table, planned.name, &planned) <= 1 ? Status() : NameIsTaken(table, planned.name);
 }

@@ -25,7 +25,6 @@ using catalog::IndexInfo;
 using catalog::TableInfo;
 
 // Each is looked up for every row that is written.
-constexpr size_t kMaxReferences = 32;
 
 // A table as references see it: the new one has no schema yet.
 struct Referred {
@@ -128,10 +127,7 @@ Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
                                        const sql::ReferenceSpec& spec, TableKind kind) {
   // A reference prevents deletes in that table, so it takes the right to alter it.
   KDB_ASSIGN_OR_RETURN(catalog::TablePtr other, FindToAlter(deps, scope, spec.table));
-  if (other->referrers.size() >= kMaxReferences) {
-    return InvalidOperation(
-        fmt::format("{} foreign keys refer to {} already", kMaxReferences, other->qualified()));
-  }
+  KDB_RETURN_IF_ERROR(catalog::CheckRoomForReferrer(*other));  // before an index is built
   if (other->kind == kind) return other;
   return InvalidOperation(
       "REFERENCES goes from a USER table to a USER table, between rows of one user, or from a "
@@ -166,8 +162,9 @@ Result<catalog::ReferenceInfo> ResolveReference(const Deps& deps, const Scope& s
   if (table.kind == TableKind::kStream) {
     return InvalidOperation("Events of STREAM tables refer to nothing");
   }
-  if (table.references.size() >= kMaxReferences) {
-    return InvalidOperation(fmt::format("A table may have {} foreign keys", kMaxReferences));
+  if (table.references.size() >= catalog::kMaxReferences) {
+    return InvalidOperation(
+        fmt::format("A table may have {} foreign keys", catalog::kMaxReferences));
   }
   const Referred own{columns, ReliableIndexes(deps, table)};
   catalog::ReferenceInfo reference;

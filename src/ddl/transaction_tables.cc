@@ -244,13 +244,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const Status outcome = CommitPaused(deps_.executor, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
-  KDB_RETURN_IF_ERROR(outcome);
-  // Only now are the plans that would read these leftovers stale.
-  catalog::MetaChange leftovers = catalog_.Leftovers();
-  if (leftovers.batch.empty()) return {};
-  const Status removed = deps_.executor->Execute(std::move(leftovers));
-  if (!removed.ok()) deps_.log->Warn("ddl", "rows are left: {}", removed.message());
-  return {};
+  return outcome;
 }
 
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,

@@ -15,6 +15,7 @@
 #include "dml/write_memory.h"
 #include "dml/writer_context.h"
 #include "query/explanation.h"
+#include "scan/index_range.h"
 #include "scan/visibility.h"
 #include "sql/clone.h"
 #include "types/convert.h"
@@ -280,6 +281,7 @@ class InsertPlan::Builder final : public ResultSink {
     AppendVisiblePrefix(table, context_, &scope);
     for (const size_t i : plan_.conflict_->indexes) {
       const catalog::IndexInfo& index = table.indexes[i];
+      KDB_RETURN_IF_ERROR(CheckComplete(table, index, context_.view));
       std::string prefix;
       AppendVisibleEntries(table, index, context_, &prefix);
       KDB_ASSIGN_OR_RETURN(const std::optional<catalog::IndexEntry> entry,

@@ -16,6 +16,13 @@ bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view) 
   return view.snapshot() == nullptr || view.snapshot()->moment().sequence >= index.ready_moment;
 }
 
+Status CheckComplete(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                     const storage::ReadView& view) {
+  if (IsComplete(index, view)) return {};
+  if (!view.of_transaction()) return {ErrorCode::kRetry, "the table got an index"};
+  return catalog::HappenedSinceBegin(fmt::format("table {} got an index", table.qualified()));
+}
+
 Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,
                                                     const AccessPath& path,
                                                     const RunContext& context,
@@ -30,10 +37,7 @@ Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& ta
     return d;
   };
   const catalog::IndexInfo& index = table.indexes[path.index];
-  if (!IsComplete(index, context.view)) {
-    if (!context.view.of_transaction()) return Status(ErrorCode::kRetry, "the table got an index");
-    return catalog::HappenedSinceBegin(fmt::format("table {} got an index", table.qualified()));
-  }
+  KDB_RETURN_IF_ERROR(CheckComplete(table, index, context.view));
   storage::RowRange range;
   range.by_index = true;
   AppendVisiblePrefix(table, context, &range.prefix);

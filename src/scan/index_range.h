@@ -12,6 +12,9 @@ namespace kalamdb::query {
 
 // Whether the index had all its entries at the moment of the view.
 bool IsComplete(const catalog::IndexInfo& index, const storage::ReadView& view);
+// If not: kRetry, or a conflict in a transaction.
+Status CheckComplete(const catalog::TableInfo& table, const catalog::IndexInfo& index,
+                     const storage::ReadView& view);
 
 // The range of a kIndex path; nothing when no row can match. `frame` evaluates the path's values.
 Result<std::optional<storage::RowRange>> IndexRange(const catalog::TableInfo& table,

@@ -47,8 +47,8 @@ class RowRules final : public catalog::TableExtension {
   // Fails if a check reads a system column, which gets its value only after checks have run.
   // `only`: the name of a new check; empty: all. Older definitions may have such checks.
   [[nodiscard]] Status RefuseSystemColumns(const Schema& schema, std::string_view only = {}) const;
-  // kConstraintViolation for a row that fails a check. `is_stored`: nobody writes the row now, so
-  // checks that ask who does are left out.
+  // kConstraintViolation for a row that fails a check. `is_stored`: the row is not being written, so
+  // checks that are not immutable, such as those with CURRENT_USER, are skipped.
   Status Check(const catalog::TableInfo& table, expr::EvalFrame& frame,
                const expr::ColumnSource& row, bool is_stored = false) const;
 

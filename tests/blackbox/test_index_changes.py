@@ -39,6 +39,21 @@ class IndexChanges(unittest.TestCase):
             self.assertEqual(status, 400, (sql, answer))
         self.assertEqual(self.root.rows("SELECT id FROM t.older"), [[1]])
 
+    def test_no_statement_of_a_transaction_trusts_an_index_that_its_snapshot_lacks(self):
+        for i, statements in enumerate((["SELECT id FROM %s WHERE a = 1"],
+                                        ["ALTER TABLE %s ADD COLUMN b INT", "SELECT id FROM %s WHERE a = 1"],
+                                        ["ALTER TABLE %s ADD COLUMN b INT", "UPDATE %s SET b = 7 WHERE a = 1"],
+                                        ["INSERT INTO %s VALUES (3, 1) ON CONFLICT (a) DO NOTHING"])):
+            with self.subTest(statements):
+                table = "t.late%d" % i
+                self.root.sql("CREATE SHARED TABLE %s (id INT PRIMARY KEY, a INT); INSERT INTO %s VALUES (1, 1), (2, 2)" % (table, table))
+                transaction = self.root.post({"sql": "SELECT count(*) FROM " + table, "transaction": "begin"})[1]["transaction"]
+                self.root.sql("CREATE UNIQUE INDEX ON %s (a)" % table)
+                answers = [self.root.post({"sql": sql % table, "transaction": transaction}) for sql in statements]
+                self.root.post({"sql": "ROLLBACK", "transaction": transaction})
+                self.assertEqual([status for status, _ in answers], [200] * (len(statements) - 1) + [400])
+                self.assertIn("got an index", answers[-1][1]["error"]["message"])
+
     def test_every_statement_finds_its_rows_while_indexes_are_made_and_dropped(self):
         self.guarded("seen", 20)
         self.root.sql("CREATE TABLE t.a (id INT PRIMARY KEY, u INT, v INT) WITH (TYPE = 'SHARED');"

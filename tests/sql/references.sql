@@ -273,3 +273,13 @@ DELETE FROM people WHERE id = 2
 
 statement error ON DELETE SET NULL violates a constraint of another table
 DELETE FROM people WHERE id = 3
+
+# The limit on the keys that refer to a table counts those of the new table too.
+user root
+
+statement ok
+CREATE SHARED TABLE popular (id INT PRIMARY KEY);
+CREATE SHARED TABLE fan1 (id INT PRIMARY KEY, r0 INT REFERENCES popular, r1 INT REFERENCES popular, r2 INT REFERENCES popular, r3 INT REFERENCES popular, r4 INT REFERENCES popular, r5 INT REFERENCES popular, r6 INT REFERENCES popular, r7 INT REFERENCES popular, r8 INT REFERENCES popular, r9 INT REFERENCES popular, r10 INT REFERENCES popular, r11 INT REFERENCES popular, r12 INT REFERENCES popular, r13 INT REFERENCES popular, r14 INT REFERENCES popular, r15 INT REFERENCES popular, r16 INT REFERENCES popular)
+
+statement error 32 foreign keys refer to
+CREATE SHARED TABLE fan2 (id INT PRIMARY KEY, r0 INT REFERENCES popular, r1 INT REFERENCES popular, r2 INT REFERENCES popular, r3 INT REFERENCES popular, r4 INT REFERENCES popular, r5 INT REFERENCES popular, r6 INT REFERENCES popular, r7 INT REFERENCES popular, r8 INT REFERENCES popular, r9 INT REFERENCES popular, r10 INT REFERENCES popular, r11 INT REFERENCES popular, r12 INT REFERENCES popular, r13 INT REFERENCES popular, r14 INT REFERENCES popular, r15 INT REFERENCES popular, r16 INT REFERENCES popular)
