@@ -26,6 +26,28 @@ class CountedRows final : public query::ResultSink {
   uint64_t count = 0;
 };
 
+// Explaining evaluates some expressions, such as a LIMIT, and must not move a sequence by that.
+class UnmovedSequences final : public expr::SequenceSource {
+ public:
+  explicit UnmovedSequences(const expr::SequenceSource* real) : real_(real) {}
+  Result<int64_t> Next(const expr::EvalFrame&, std::string_view) const override {
+    return Refusal();
+  }
+  Status Set(const expr::EvalFrame&, std::string_view, int64_t, bool) const override {
+    return Refusal();
+  }
+  Result<std::string> OwnedBy(const expr::EvalFrame& frame, std::string_view table,
+                              std::string_view column) const override {
+    return real_->OwnedBy(frame, table, column);
+  }
+
+ private:
+  static Status Refusal() {
+    return InvalidOperation("this plan depends on a sequence, and EXPLAIN does not move one");
+  }
+  const expr::SequenceSource* const real_;
+};
+
 // Plans the statement for the engine of `options`, explains it, and runs it if that is wanted.
 Result<PlanParts> ExplainPlan(const StatementSteps& steps, const sql::Statement& statement,
                               const query::RunContext& context, const query::PlanOptions& options,
@@ -60,6 +82,8 @@ Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bo
         "nothing");
   }
   query::RunContext context = steps.Context();
+  const UnmovedSequences unmoved(context.sequences);
+  if (!analyze) context.sequences = &unmoved;
   const storage::ReadView newest = context.view;
   query::PlanOptions options = steps.Options();
   for (Replanning replanning;;) {

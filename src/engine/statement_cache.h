@@ -1,6 +1,7 @@
 // Prepared statements by text: parsed, bound and compiled once, run many times.
 //
-// The key is the request's text, its default namespace and the shapes of its parameters;
+// The key is the request's text, its default namespace and the shapes of its parameters.
+// Call::FindPlan adds what else a plan depends on, such as the dialect and the role. The
 // identity, rights and values are bound when a plan runs, so one entry serves every user. Plans
 // notice that a table changed (stale()) and are then dropped. Bounded in entries and bytes; entries
 // idle for longer than the time to live go when the cache is trimmed. Thread-safe.

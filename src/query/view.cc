@@ -31,6 +31,11 @@ void ForgetLocations(sql::Expr* e) {
   });
 }
 
+bool NamesDeleted(sql::Expr& e) {
+  if (e.kind == sql::ExprKind::kColumn) return EqualsIgnoreCase(e.path.back(), kDeletedColumn);
+  return !sql::AllChildren(e, [](sql::Expr& child) { return !NamesDeleted(child); });
+}
+
 // Puts a view's table in the place of the view.
 class Merger {
  public:
@@ -45,6 +50,8 @@ class Merger {
     }
     if (!MergeOrder()) return false;
     if (query_.where != nullptr && !Rename(query_.where.get())) return false;
+    // In the table's own WHERE this column would ask for deleted rows, which the view does not have.
+    if (query_.where != nullptr && NamesDeleted(*query_.where)) return false;
     if (inner.where != nullptr) AddCondition(sql::CloneExpr(*inner.where));
     sql::TableRefPtr table = sql::CloneTable(*inner.from[0]);
     if (table->schema.empty()) table->schema = view_.info.default_ns;

@@ -192,3 +192,24 @@ query
 SELECT nextval('bounded')
 ----
 3
+
+# EXPLAIN moves no sequence.
+user root
+
+statement ok
+CREATE SEQUENCE unmoved; CREATE TABLE of_unmoved (id BIGINT PRIMARY KEY DEFAULT nextval('unmoved'), n INT) WITH (TYPE = 'SHARED')
+
+statement error EXPLAIN does not move
+EXPLAIN SELECT * FROM of_unmoved LIMIT setval('unmoved', 500)
+
+statement error EXPLAIN does not move
+EXPLAIN SELECT * FROM of_unmoved OFFSET nextval('unmoved')
+
+statement ok
+EXPLAIN SELECT nextval('unmoved') FROM of_unmoved WHERE id = nextval('unmoved');
+EXPLAIN INSERT INTO of_unmoved (n) VALUES (nextval('unmoved'))
+
+query
+SELECT nextval('unmoved')
+----
+1

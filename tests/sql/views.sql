@@ -307,3 +307,26 @@ query
 SELECT of_views.w.one, COUNT(*) FROM of_views.w GROUP BY 1
 ----
 1|1
+
+# Only the view's own WHERE can ask for deleted rows, whichever engine reads it.
+statement ok
+CREATE TABLE graves (id INT PRIMARY KEY) WITH (TYPE = 'SHARED');
+INSERT INTO graves VALUES (1), (2); DELETE FROM graves WHERE id = 2;
+CREATE VIEW living AS SELECT id, _deleted AS gone FROM graves;
+CREATE VIEW all_living AS SELECT * FROM graves;
+CREATE VIEW dead AS SELECT id, _deleted AS gone FROM graves WHERE _deleted
+
+query
+SELECT id FROM living WHERE gone OR id = 1
+----
+1
+
+query
+SELECT id FROM all_living WHERE _deleted IS NOT NULL
+----
+1
+
+query
+SELECT id FROM dead WHERE gone
+----
+2
