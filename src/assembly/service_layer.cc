@@ -62,10 +62,15 @@ Status ServiceLayer::OpenJobs() {
   d.set_timer = [this](int64_t micros) { job_alarm->Set(micros); };
   if (reclaimer != nullptr)
     d.reclaim_on_replicas = std::bind_front(&cluster::Reclaimer::Order, reclaimer.get());
+  late_reclaims = std::make_unique<jobs::LateReclaims>(data_.store.get(), &runtime_.clock);
+  d.reclaim_later = [this](const storage::ReclaimRequest& request) {
+    late_reclaim_->DueBy(late_reclaims->Add(request));
+  };
   d.max_concurrent = runtime_.config.jobs.max_concurrent;
   d.max_retries = runtime_.config.jobs.max_retries;
   d.retry_backoff_ms = runtime_.config.jobs.retry_backoff_ms;
   KDB_ASSIGN_OR_RETURN(jobs, jobs::Jobs::Open(d));
+  late_reclaim_ = jobs->Register(late_reclaims->Type());
   uploads = std::make_unique<cold::Uploads>(
       cold::UploadDeps{data_.store.get(), data_.catalog.get(), data_.storages.get(),
                        data_.executor.get(), data_.ids.get(), &runtime_.clock, StorageOfUser(),

@@ -12,6 +12,7 @@
 #include "cluster/reclaimer.h"
 #include "cold/uploads.h"
 #include "jobs/jobs.h"
+#include "jobs/late_reclaims.h"
 #include "topics/broker.h"
 
 namespace kalamdb::server {
@@ -35,6 +36,7 @@ class ServiceLayer {
   std::unique_ptr<cluster::CopySource> copy;      // null: this server is alone
   std::unique_ptr<cluster::Reclaimer> reclaimer;  // likewise
   std::unique_ptr<Alarm> job_alarm;
+  std::unique_ptr<jobs::LateReclaims> late_reclaims;
   std::unique_ptr<jobs::Jobs> jobs;
   std::unique_ptr<cold::Uploads> uploads;
   std::unique_ptr<topics::Broker> broker;
@@ -51,6 +53,7 @@ class ServiceLayer {
 
   Runtime& runtime_;
   DataLayer& data_;
+  jobs::RecurringWork* late_reclaim_ = nullptr;
   jobs::RecurringWork* purge_ = nullptr;
   jobs::RecurringWork* eviction_ = nullptr;  // null: old events stay
 };

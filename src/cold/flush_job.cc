@@ -180,7 +180,8 @@ Status FlushJobs::FlushDue(const catalog::TablePtr& table, jobs::JobContext* con
   }
   Status merged = AfterFlush(table, *flushed, context);
   KDB_RETURN_IF_ERROR(FailureOf(*table, *flushed));
-  return merged;
+  // The table was altered meanwhile. Its next flush merges.
+  return merged.code() == ErrorCode::kRetry ? Status() : merged;
 }
 
 void FlushJobs::DueIn(int64_t millis, jobs::RecurringOutcome* outcome) const {

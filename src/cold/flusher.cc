@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <map>
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "base/fault_point.h"
@@ -34,6 +33,12 @@ void Skip(std::string_view owner, const Status& failure, Flushed* flushed) {
   flushed->first_failure = {failure.code(), whose + std::string(failure.message())};
 }
 
+Result<int64_t> SeqOfKey(std::string_view key, std::string_view scope) {
+  if (key.size() != scope.size() + sizeof(int64_t))
+    return Corruption("the key of a _seq is damaged");
+  return static_cast<int64_t>(LoadBigEndian64(key.data() + scope.size()));
+}
+
 storage::RowRange SeqRange(std::string_view scope, int64_t after, int64_t until) {
   storage::RowRange range;
   range.prefix = range.lower = range.upper = scope;
@@ -54,10 +59,7 @@ Result<Flusher::Pending> Flusher::FindPending(const storage::Snapshot* snapshot,
   storage::Iterator it =
       deps_.store->NewIterator(Family::kSeqs, lower, storage::PrefixEnd(scope), snapshot);
   for (it.SeekToFirst(); it.Valid() && pending.rows < most; it.Next()) {
-    const std::string_view key = it.key();
-    if (key.size() != scope.size() + sizeof(int64_t))
-      return Corruption("the key of a _seq is damaged");
-    pending.last_seq = static_cast<int64_t>(LoadBigEndian64(key.data() + scope.size()));
+    KDB_ASSIGN_OR_RETURN(pending.last_seq, SeqOfKey(it.key(), scope));
     if (pending.rows++ == 0) pending.first_seq = pending.last_seq;
   }
   KDB_RETURN_IF_ERROR(it.status());
@@ -132,10 +134,45 @@ Result<bool> Flusher::HasRowsToFlush(const catalog::TableInfo& table) const {
   return found;
 }
 
+Result<bool> Flusher::IsDue(const FlushRule& rule, const storage::Snapshot* snapshot,
+                            std::string_view scope, int64_t after, Flushed* flushed) const {
+  const uint64_t enough =
+      rule.rows == UINT64_MAX ? rule.least_rows : std::max(rule.rows, rule.least_rows);
+  KDB_ASSIGN_OR_RETURN(const Pending pending, FindPending(snapshot, scope, after, enough));
+  const int64_t first_millis = SnowflakeMillis(pending.first_seq);
+  const bool waits = pending.rows >= rule.least_rows;  // only for the interval
+  if (pending.rows < rule.rows && !(waits && first_millis < rule.changed_before_millis)) {
+    if (waits) flushed->oldest_left_millis = std::min(flushed->oldest_left_millis, first_millis);
+    return false;
+  }
+  const int64_t until = oversized_.PausedUntil(scope);
+  if (!rule.automatic || until <= deps_.clock->WallMillis()) return true;
+  flushed->paused_until_millis = std::min(flushed->paused_until_millis, until);
+  return false;
+}
+
+Result<std::optional<Flusher::Backlog>> Flusher::BacklogBehind(
+    const NewSegment& file, const std::optional<Backlog>& former,
+    const storage::Snapshot* snapshot) const {
+  const std::optional<Backlog> none;
+  // Later changes do not count, or a flush beside many writes would never end.
+  if (former) return file.segment.until < former->until ? former : none;
+  std::string behind = file.scope;
+  storage::AppendSeqKey(&behind, file.segment.until + 1);
+  storage::Iterator it =
+      deps_.store->NewIterator(Family::kSeqs, behind, storage::PrefixEnd(file.scope), snapshot);
+  it.SeekToLast();
+  KDB_RETURN_IF_ERROR(it.status());
+  if (!it.Valid()) return none;
+  KDB_ASSIGN_OR_RETURN(const int64_t last, SeqOfKey(it.key(), file.scope));
+  return std::optional(Backlog{file.scope, last});
+}
+
 Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& rule,
                                const StopToken& stop) {
   Flushed flushed;
   std::string position = storage::TablePrefix(table->id);  // parts before it are done
+  std::optional<Backlog> backlog;                          // of the last part of a round
   bool more = true;
   while (more) {
     const storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
@@ -143,48 +180,37 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     uint64_t rows = 0;
     more = false;
     Status status = ForEachPart(
-        *table, snapshot.get(), position,
+        *table, snapshot.get(), backlog ? backlog->scope : position,
         [&](const storage::OwnedKey& part, int64_t after) -> Result<bool> {
           KDB_RETURN_IF_ERROR(stop.Check());
+          std::optional<Backlog> former = std::exchange(backlog, std::nullopt);
+          if (former && former->scope != part.scope) former.reset();
           if (const auto known = tombstones_until_.find(part.scope);
               known != tombstones_until_.end()) {
             after = std::max(after, known->second);
           }
-          const uint64_t enough =
-              rule.rows == UINT64_MAX ? rule.least_rows : std::max(rule.rows, rule.least_rows);
-          KDB_ASSIGN_OR_RETURN(const Pending pending,
-                               FindPending(snapshot.get(), part.scope, after, enough));
-          const int64_t first_millis = SnowflakeMillis(pending.first_seq);
-          const bool waits = pending.rows >= rule.least_rows;  // only for the interval
-          if (pending.rows < rule.rows && !(waits && first_millis < rule.changed_before_millis)) {
-            if (waits) {
-              flushed.oldest_left_millis = std::min(flushed.oldest_left_millis, first_millis);
-            }
-            return true;
-          }
-          if (const int64_t until = oversized_.PausedUntil(part.scope);
-              rule.automatic && until > deps_.clock->WallMillis()) {
-            flushed.paused_until_millis = std::min(flushed.paused_until_millis, until);
-            return true;
+          if (!former) {
+            KDB_ASSIGN_OR_RETURN(const bool due,
+                                 IsDue(rule, snapshot.get(), part.scope, after, &flushed));
+            if (!due) return true;
           }
           position = storage::PrefixEnd(part.scope);
-          Result<std::vector<NewSegment>> files = WritePart(table, part, after, snapshot, stop);
-          if (EndsWork(files.status(), stop)) return files.status();
-          oversized_.Record(part.scope, files.status(), deps_.clock->WallMillis());
-          if (!files.ok()) {
-            Skip(part.owner, files.status(), &flushed);
-            return true;
-          }
-          for (NewSegment& file : *files) {
-            rows += file.segment.rows;
-            written.push_back(std::move(file));
-          }
-          more = written.size() >= kFilesPerRound || rows >= kRowsPerRound;
+          Result<std::optional<NewSegment>> file =
+              WriteNextFile(table, part, after, snapshot, stop);
+          if (EndsWork(file.status(), stop)) return file.status();
+          oversized_.Record(part.scope, file.status(), deps_.clock->WallMillis());
+          if (!file.ok()) Skip(part.owner, file.status(), &flushed);
+          if (!file.ok() || !*file) return true;
+          rows += written.emplace_back(std::move(**file)).segment.rows;
+          KDB_ASSIGN_OR_RETURN(backlog, BacklogBehind(written.back(), former, snapshot.get()));
+          more = backlog || written.size() >= kFilesPerRound || rows >= kRowsPerRound;
           return !more;
         });
     FaultPoint("flush-written");
     if (status.ok()) status = Save(&written, stop, &flushed);
     FaultPoint("flush-synced");
+    // Its storage has failed.
+    if (backlog && (written.empty() || written.back().scope != backlog->scope)) backlog.reset();
     if (status.ok() && written.empty()) continue;
     size_t named = 0;
     if (status.ok()) status = Move(table, written, snapshot, stop, &flushed, &named);
@@ -192,45 +218,39 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     KDB_RETURN_IF_ERROR(status);
     FaultPoint("flush-moved");
     ManifestWriter manifests(deps_);
-    for (size_t i = 0; i < written.size(); ++i) {
-      if (i + 1 < written.size() && written[i + 1].scope == written[i].scope) continue;
-      const Status manifest = manifests.Write(*table, written[i].scope, written[i].owner, stop);
-      if (!manifest.ok()) Skip(written[i].owner, manifest, &flushed);
+    for (const NewSegment& file : written) {
+      const Status manifest = manifests.Write(*table, file.scope, file.owner, stop);
+      if (manifest.ok()) continue;
+      Skip(file.owner, manifest, &flushed);
+      if (backlog && backlog->scope == file.scope) backlog.reset();
     }
     KDB_RETURN_IF_ERROR(manifests.Finish());
   }
   return flushed;
 }
 
-Result<std::vector<Flusher::NewSegment>> Flusher::WritePart(const catalog::TablePtr& table,
-                                                            const storage::OwnedKey& part,
-                                                            int64_t after,
-                                                            const storage::SnapshotPtr& snapshot,
-                                                            const StopToken& stop) {
-  KDB_ASSIGN_OR_RETURN(uint64_t number, NextNumber(deps_, snapshot.get(), part.scope));
+Result<std::optional<Flusher::NewSegment>> Flusher::WriteNextFile(
+    const catalog::TablePtr& table, const storage::OwnedKey& part, int64_t after,
+    const storage::SnapshotPtr& snapshot, const StopToken& stop) {
   const auto target = deps_.storages->For(*table, part.owner, deps_.storage_of_user);
   // WriteSegment reports a missing storage. A part with only tombstones needs none.
   const uint64_t most_bytes = target.ok() ? BytesPerSegment(deps_, *target) : UINT64_MAX;
-  std::vector<NewSegment> written;
-  const auto write_all = [&]() -> Status {
-    while (true) {
-      KDB_ASSIGN_OR_RETURN(const Pending pending,
-                           FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
-      if (pending.rows == 0) return {};
-      KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
-                           EndOfNextFile(snapshot, part.scope, pending, most_bytes, stop));
-      const RowsToWrite rows{table, part.owner, snapshot, after, end.value_or(pending.last_seq)};
-      after = rows.until;
-      if (!end && written.empty()) RememberTombstones(part.scope, pending);
-      if (!end) continue;
-      KDB_ASSIGN_OR_RETURN(Segment segment, WriteSegment(deps_, rows, number++, stop));
-      written.push_back({std::string(part.scope), part.owner, std::move(segment)});
+  while (true) {
+    KDB_ASSIGN_OR_RETURN(const Pending pending,
+                         FindPending(snapshot.get(), part.scope, after, kRowsPerSegment));
+    if (pending.rows == 0) return std::optional<NewSegment>();
+    KDB_ASSIGN_OR_RETURN(const std::optional<int64_t> end,
+                         EndOfNextFile(snapshot, part.scope, pending, most_bytes, stop));
+    if (end) {
+      KDB_ASSIGN_OR_RETURN(const uint64_t number, NextNumber(deps_, snapshot.get(), part.scope));
+      KDB_ASSIGN_OR_RETURN(
+          Segment segment,
+          WriteSegment(deps_, {table, part.owner, snapshot, after, *end}, number, stop));
+      return std::optional(NewSegment{std::string(part.scope), part.owner, std::move(segment)});
     }
-  };
-  const Status status = write_all();
-  if (status.ok()) return written;
-  Discard(written);
-  return status;
+    RememberTombstones(part.scope, pending);
+    after = pending.last_seq;
+  }
 }
 
 void Flusher::RememberTombstones(std::string_view scope, const Pending& pending) {
@@ -261,12 +281,11 @@ Status Flusher::Save(std::vector<NewSegment>* written, const StopToken& stop, Fl
       rest = rest.subspan(one ? refused + 1 : rest.size());
     }
   }
-  std::set<std::string_view> counted;  // a part may have several files
   std::erase_if(*written, [&](const NewSegment& file) {
     const auto failure = failed.find(file.scope);
     if (failure == failed.end()) return false;
     deps_.storages->Discard(file.segment);
-    if (counted.insert(failure->first).second) Skip(file.owner, failure->second, flushed);
+    Skip(file.owner, failure->second, flushed);
     return true;
   });
   return {};

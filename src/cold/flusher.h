@@ -4,6 +4,9 @@
 // file is synced, and then the rows are moved in their order, a few in each commit, which also says
 // how far the segment now reaches. So a reader always finds each row in one place, and an
 // interruption leaves nothing to repair: the next flush begins behind the last row that was moved.
+//
+// A round writes at most one file for each part. So a large backlog holds no snapshot for long, takes
+// little room in the cache of an object store, and keeps its progress when a later file fails.
 #pragma once
 
 #include <cstdint>
@@ -90,10 +93,24 @@ class Flusher {
   Status ForEachPart(
       const catalog::TableInfo& table, const storage::Snapshot* snapshot, std::string from,
       const std::function<Result<bool>(const storage::OwnedKey& part, int64_t after)>& visit) const;
-  Result<std::vector<NewSegment>> WritePart(const catalog::TablePtr& table,
-                                            const storage::OwnedKey& part, int64_t after,
-                                            const storage::SnapshotPtr& snapshot,
-                                            const StopToken& stop);
+  // A part whose changes up to `until` need more files than it has got so far.
+  struct Backlog {
+    std::string scope;
+    int64_t until = 0;
+  };
+  // Nothing: the file holds all that the part had when its flush began. `former`: its backlog before
+  // that file, if it had one.
+  Result<std::optional<Backlog>> BacklogBehind(const NewSegment& file,
+                                               const std::optional<Backlog>& former,
+                                               const storage::Snapshot* snapshot) const;
+  // Whether `rule` wants the part flushed now. If not, `flushed` learns when.
+  Result<bool> IsDue(const FlushRule& rule, const storage::Snapshot* snapshot,
+                     std::string_view scope, int64_t after, Flushed* flushed) const;
+  // Writes the next file of the part. Nothing: only tombstones follow `after`.
+  Result<std::optional<NewSegment>> WriteNextFile(const catalog::TablePtr& table,
+                                                  const storage::OwnedKey& part, int64_t after,
+                                                  const storage::SnapshotPtr& snapshot,
+                                                  const StopToken& stop);
   // Sets `named` to the number of files that committed segment records refer to.
   Status Move(const catalog::TablePtr& table, const std::vector<NewSegment>& written,
               const storage::SnapshotPtr& snapshot, const StopToken& stop, Flushed* flushed,

@@ -23,6 +23,9 @@ namespace kalamdb::jobs {
 using ReclaimOnReplicas =
     std::function<Status(std::string_view job, const storage::ReclaimRequest&)>;
 
+// Takes a request that has to wait for readers (late_reclaims.h).
+using ReclaimLater = std::function<void(const storage::ReclaimRequest&)>;
+
 // What a run of a handler may look at.
 struct JobContext {
   std::string id;
@@ -35,6 +38,7 @@ struct JobContext {
   std::atomic<bool>& stopped;
   ReclaimOnReplicas reclaim_on_replicas = nullptr;  // for reclaim.h
   FileLease* files = nullptr;
+  ReclaimLater reclaim_later = nullptr;  // for reclaim.h; may be empty
   // For a step that cannot be taken back. KILL JOB is refused until this run ends. False: the job
   // was killed already, and must not take the step.
   std::function<bool()> refuse_kill = nullptr;

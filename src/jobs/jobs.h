@@ -40,6 +40,7 @@ struct JobsDeps {
   // value cancels it. Must not call back at once.
   std::function<void(int64_t micros)> set_timer;
   ReclaimOnReplicas reclaim_on_replicas;
+  ReclaimLater reclaim_later;
   uint32_t max_concurrent = 10;
   uint32_t max_retries = 3;
   uint64_t retry_backoff_ms = 100;  // doubles with each retry, up to 10 minutes

@@ -18,7 +18,7 @@ Status ReclaimPurged(storage::HotStore* store, const shard::Purged& purged,
   storage::ReclaimRequest request;
   request.ranges = {{storage::Family::kSeqs, shard::PurgeQueueBegin(), purged.worked_off}};
   request.deleted_by = store->LastWrite();
-  return Reclaim(store, std::move(request), context).status();
+  return ReclaimNowOrLater(store, request, context);
 }
 
 }  // namespace

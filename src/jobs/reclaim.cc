@@ -24,6 +24,13 @@ Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimReq
   return reclaimed;
 }
 
+Status ReclaimNowOrLater(storage::HotStore* store, const storage::ReclaimRequest& request,
+                         const JobContext& context) {
+  KDB_ASSIGN_OR_RETURN(const storage::Reclaimed reclaimed, Reclaim(store, request, context));
+  if (reclaimed.waits && context.reclaim_later) context.reclaim_later(request);
+  return {};
+}
+
 Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,
                          const JobContext& context) {
   // At least this part of a table's files has to be gone.
@@ -37,7 +44,7 @@ Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint6
     for (const Family family : storage::kFamiliesOfTables)
       request.ranges.push_back({family, begin, end});
     request.at_most_bytes = bytes * kWorthwhilePart;
-    KDB_RETURN_IF_ERROR(Reclaim(store, request, context).status());
+    KDB_RETURN_IF_ERROR(ReclaimNowOrLater(store, request, context));
   }
   return {};
 }

@@ -16,6 +16,10 @@ namespace kalamdb::jobs {
 Result<storage::Reclaimed> Reclaim(storage::HotStore* store, storage::ReclaimRequest request,
                                    const JobContext& context);
 
+// The same for a job that does not wait for readers: it leaves such a request to LateReclaims.
+Status ReclaimNowOrLater(storage::HotStore* store, const storage::ReclaimRequest& request,
+                         const JobContext& context);
+
 // For tables that still exist. `removed` has the bytes of removed keys and rows, by table. Rewrites
 // the files of tables that lost a large part, and leaves the others to normal compaction.
 Status ReclaimTableSpace(storage::HotStore* store, const std::map<TableId, uint64_t>& removed,

@@ -1,5 +1,7 @@
 #include "jobs/scheduler.h"
 
+#include "base/exception_status.h"
+
 #include <fmt/format.h>
 
 #include <compare>
@@ -26,7 +28,7 @@ auto CallHandler(const Run& run, JobContext* context) -> decltype(run(*context))
   try {
     return run(*context);
   } catch (const std::exception& e) {
-    return InternalError(e.what());
+    return kalamdb::StatusOf(e);
   }
 }
 
@@ -297,7 +299,7 @@ JobRecord Jobs::Impl::Work(Entry* entry, Lease* files, int64_t* pause_millis) {
   StopToken stop;
   stop.WatchServer(&entry->stopped);
   JobContext context{job.id,         job.parameters,           job.progress, stop,
-                     entry->stopped, deps.reclaim_on_replicas, files};
+                     entry->stopped, deps.reclaim_on_replicas, files,        deps.reclaim_later};
   context.refuse_kill = [&] {
     const std::lock_guard change(changing);
     return entry->refuses_kill = !entry->killed;
@@ -376,8 +378,8 @@ void Jobs::Impl::RunRecurring(const EntryPtr& entry, bool has_files) {
   JobRecord job = entry->record;  // nobody else changes it
   StopToken stop;
   stop.WatchServer(&entry->stopped);
-  JobContext context{job.id,         job.parameters,           {},    stop,
-                     entry->stopped, deps.reclaim_on_replicas, &files};
+  JobContext context{job.id,         job.parameters,           {},     stop,
+                     entry->stopped, deps.reclaim_on_replicas, &files, deps.reclaim_later};
   const Result<RecurringOutcome> outcome = CallHandler(work.type.run, &context);
   files.Release();
 

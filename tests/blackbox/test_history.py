@@ -637,6 +637,40 @@ class OversizedRows(unittest.TestCase):
             wait_for(lambda: last_run()[0][0] == "completed", 30)  # it has not tried `wide` again
 
 
+class Backlogs(unittest.TestCase):
+    FILE_ROWS = 128 << 10
+
+    def filled(self, rows, extra=""):
+        root = self.enterContext(Server(extra=GENEROUS + extra)).login()
+        root.sql("CREATE SHARED TABLE t (id INT PRIMARY KEY, v TEXT)")
+        for first in range(0, rows, 50000):
+            root.sql("INSERT INTO t SELECT i, md5(i::text) FROM generate_series(%d, %d) g(i)" % (first + 1, min(rows, first + 50000)))
+        return root
+
+    def test_a_flush_keeps_its_first_files_when_a_later_one_fails(self):
+        root = self.filled(self.FILE_ROWS, "[datafusion]\nmemory_limit = 24000000\n")
+        root.sql("INSERT INTO t VALUES (0, repeat('x', 12000000))")
+        self.assertEqual(ended(root, job_of(root.sql("STORAGE FLUSH TABLE default.t")))["status"], "failed")
+        self.assertEqual(len(segments(root.server)), 1)
+        self.assertEqual(int(root.value("SELECT count(*) FROM t")), self.FILE_ROWS + 1)
+
+    def test_one_flush_takes_a_backlog_of_several_files(self):
+        root = self.filled(2 * self.FILE_ROWS + 1)
+        self.assertIn("(%d rows, 3 files)" % (2 * self.FILE_ROWS + 1), flush(root, "default.t"))
+
+    def test_the_space_of_flushed_rows_comes_back_once_an_older_transaction_has_ended(self):
+        root = self.filled(0)
+        root.sql("INSERT INTO t SELECT i, %s FROM generate_series(1, 20000) g(i)" % " || ".join("md5(i::text || '-%d')" % j for j in range(32)))
+
+        def stored():
+            return int(root.value("SELECT metric_value FROM system.stats WHERE metric_name = 'rocksdb_live_file_bytes'"))
+        transaction = root.post({"sql": "SELECT count(*) FROM t", "transaction": "begin"})[1]["transaction"]
+        flush(root, "default.t")
+        wait_for(lambda: stored() > 10 << 20)
+        self.assertEqual(root.post({"sql": "COMMIT", "transaction": transaction})[0], 200)
+        wait_for(lambda: stored() < 4 << 20, 30)
+
+
 class Restarts(unittest.TestCase):
     def test_a_changed_bit_is_an_error_and_no_wrong_row(self):
         with Server() as server:

@@ -25,6 +25,21 @@ TEST_F(JobsTest, AnExceptionOutsideOfTheHandlerTakesNoPlaceForGood) {
   for (const std::string& id : {first, second}) EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
 }
 
+TEST_F(JobsTest, AHandlerThatLacksMemoryIsTriedAgain) {
+  OpenJobs();
+  int runs = 0;
+  Register("work", [&](JobContext&) {
+    if (++runs == 1) throw std::bad_alloc();
+    return JobOutcome::Completed("done");
+  });
+  jobs_->Start();
+  const std::string id = Submit("work");
+  RunWorkers();
+  PassTime();
+  RunWorkers();
+  EXPECT_EQ(All()[id].status, JobStatus::kCompleted);
+}
+
 TEST_F(JobsTest, WhoeverSeesTheEndOfAJobCanUseItsKey) {
   OpenJobs();
   Register("work", Succeed);
