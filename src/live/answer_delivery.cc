@@ -63,7 +63,8 @@ void AnswerDelivery::Take(AnswerSubscription& s, const AnswerNews& news) {
   s.number = news.number;
   for (const EncodedChange& change : news.changes) s.held.Add(change.seq, change.body);
   ContinueDelivery(s);
-  if (s.held.bytes() > hub_->deps().config->websocket.max_snapshot_buffer_bytes) {
+  if (s.held.bytes() > hub_->deps().send_memory->Allowance(
+                           hub_->deps().config->websocket.max_snapshot_buffer_bytes)) {
     hub_->CountFallBehind();
     NeedWhole(s);
   }

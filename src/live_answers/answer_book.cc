@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/exception_status.h"
 #include "base/withheld_errors.h"
 
 namespace kalamdb::live {
@@ -160,7 +161,7 @@ void AnswerBook::Fail(SharedAnswer& shared, const Status& why) {
 
 void AnswerBook::Abandon(SharedAnswer& shared, const std::exception& why) {
   try {
-    Fail(shared, InternalError(why.what()));
+    Fail(shared, StatusOf(why));
   } catch (const std::exception&) {
     End(shared);  // there is no memory even to tell the subscribers
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/exception_status.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::topics {
@@ -266,14 +267,19 @@ void Broker::Work() {
         p.done(EmptyBatch(p.fetch, *p.empty_offset));
         continue;
       }
-      Result<std::optional<Batch>> batch = Attempt(p.fetch, &poll);
+      Result<std::optional<Batch>> batch = std::optional<Batch>();
+      try {
+        batch = Attempt(p.fetch, &poll);
+      } catch (const std::exception& e) {
+        if (!poll.empty()) batch = StatusOf(e);  // otherwise it waits in another list
+      }
       if (!batch.ok()) {
         p.done(batch.status());
       } else if (*batch) {
         p.done(std::move(**batch));
       }
     } catch (const std::exception&) {
-      // The client gets an error when `done` is destroyed. Its claim expires by itself.
+      // There is no memory for the answer. A claim expires by itself.
     }
   }
 }

@@ -178,7 +178,8 @@ TEST_F(FeedTest, AFilterThatFailsOnOneRowKeepsNothingFromOthers) {
   ASSERT_EQ(keeper_.sets.size(), 1u);
   size_t next = 0;
   EXPECT_TRUE(feed_.Distribute(*keeper_.sets[0], &next, sink_, &failures_).ok());
-  EXPECT_EQ(sink_.Take(), Told({"a insert", "b insert", "b insert"}));
+  // A later row would move the position of "a" past the row that it has missed.
+  EXPECT_EQ(sink_.Take(), Told({"b insert", "b insert"}));
   ASSERT_EQ(failures_.size(), 1u);
   EXPECT_EQ(failures_[0].subscription->id, "a");
   EXPECT_FALSE(failures_[0].why.ok());
