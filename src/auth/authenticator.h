@@ -92,7 +92,8 @@ struct LoginResult {
   // Seconds until the next attempt is allowed. Set for kTooMany, and for kInvalid if this attempt
   // used up the allowance.
   int wait_seconds = 0;
-  UserPtr user;  // the account, even if the password was wrong; null: no such account
+  UserPtr user;           // the account, even if the password was wrong; null: no such account
+  bool is_probe = false;  // a shell has only asked whether root has no password; nobody is told
   Tokens tokens;
 };
 

@@ -8,6 +8,7 @@
 #include <mutex>
 
 #include "auth/key_set.h"
+#include "base/exception_status.h"
 #include "base/json_text.h"
 #include "base/percent.h"
 #include "base/web_client.h"
@@ -156,7 +157,7 @@ Result<Issuers::PublishedPtr> Issuers::Get(Issuer* issuer, std::string_view key_
         try {
           return Fetch(issuer->trusted.url, known ? kShortAnswerSeconds : kAnswerSeconds);
         } catch (const std::exception& e) {  // others wait for this answer
-          return InternalError(e.what());
+          return StatusOf(e);
         }
       }();
       lock.lock();

@@ -20,7 +20,7 @@ void LoginReporter::Success(const User& user, const std::string& ip) const {
 
 void LoginReporter::Outcome(const LoginResult& login, const std::string& ip) const {
   if (login.failure == AuthFailure::kNone) Success(*login.user, ip);
-  if (login.failure == AuthFailure::kInvalid) WrongPassword(login, ip);
+  if (login.failure == AuthFailure::kInvalid && !login.is_probe) WrongPassword(login, ip);
 }
 
 void LoginReporter::WrongPassword(const LoginResult& login, const std::string& ip) const {

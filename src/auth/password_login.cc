@@ -89,6 +89,7 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
   // A shell without credentials tries this at each start. It must not lock root out.
   if (user != nullptr && user->id == kRootUser && attempt.local && attempt.proof == nullptr &&
       attempt.password.empty()) {
+    result.is_probe = true;
     return fail(AuthFailure::kInvalid);
   }
   const LoginThrottle::Attempt asked = impl_->AttemptOf(attempt, user);

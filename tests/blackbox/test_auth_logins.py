@@ -123,6 +123,12 @@ class TestLogins(unittest.TestCase):
             until(lambda: line in log_of(self.server), line)
         self.assertNotIn("secret-word", log_of(self.server))
 
+    def test_a_shell_that_asks_whether_root_has_a_password_causes_no_warning(self):
+        with Server() as server:
+            self.assertEqual(server.request("POST", "/v1/api/auth/login", {"user": "root", "password": ""})[0], 401)
+            server.stop()
+            self.assertNotIn("refused", log_of(server))
+
     def test_logins_go_on_while_the_log_hangs(self):
         with Server() as server:
             path = server.directory + "/logs/server.log"
