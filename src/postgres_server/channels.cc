@@ -1,5 +1,7 @@
 #include "postgres_server/channels.h"
 
+#include "base/ascii.h"
+#include "base/sql_scanner.h"
 #include "server/server_context.h"
 
 namespace kalamdb::server {
@@ -11,6 +13,18 @@ constexpr size_t kChannelBesideName = 128;  // bytes
 // Unlike changes, notifications cannot be read from storage later, so a client this far behind is
 // disconnected.
 constexpr size_t kMostUnreadBytes = 2 << 20;
+
+// Names such as "select", "table changes" and "with love" are plain channels.
+bool IsQuery(std::string_view channel) {
+  if (postgres::TagOfStatement(channel) != "SELECT") return false;
+  bool selects = false;
+  for (SqlScanner scanner(channel); !scanner.AtEnd();) {
+    const SqlToken token = scanner.Next();
+    if (selects && token.kind == SqlTokenKind::kBlank) return true;
+    selects |= EqualsIgnoreCase(token.In(channel), "select");
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -27,8 +41,7 @@ void PostgresChannels::Listen(const std::string& channel) {
     outcome_ = LimitExceeded(fmt::format("a session may listen to {} channels", kMostChannels));
   } else if (!memory.Resize(account_.memory, channel.size() + kChannelBesideName)) {
     outcome_ = postgres::SessionsHoldTooMuch();
-  } else if (channel.find_first_of(" \n") != std::string::npos &&
-             postgres::TagOfStatement(channel) == "SELECT") {
+  } else if (IsQuery(channel)) {
     Follow(channel, std::move(memory));
   } else {
     names_.emplace(channel, std::move(memory));

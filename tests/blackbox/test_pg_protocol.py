@@ -1014,6 +1014,15 @@ class TestNotifications(PgTest):
         ann.execute("SELECT pg_notify('news', %s)", ["second"])
         self.assertEqual(self.heard(listener, 2), [("news", "first"), ("news", "second")])
 
+    def test_a_name_that_only_begins_like_a_query_is_a_plain_channel(self):
+        listener, ann = self.session("ann"), self.session("ann")
+        names = ["table changes", "values changed", "with love", "(old) news", "select"]
+        for name in names:
+            listener.execute('LISTEN "%s"' % name)
+            ann.execute('NOTIFY "%s"' % name)
+        self.assertEqual(self.heard(listener, len(names)), [(name, "") for name in names])
+        self.assertIsNotNone(self.state('LISTEN "SELECT\t*\tFROM\tpublic.absent"'))
+
     def test_a_notification_arrives_although_its_sender_leaves_during_the_commit(self):
         self.db.execute("CREATE USER TABLE outbox (id INT PRIMARY KEY)")
         listener, sender = self.session("ann"), Wire(self.server, "ann")
