@@ -157,7 +157,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
           [this](std::function<void()> run) {
             return runtime_.workers->jobs.TryRun("vectors", std::move(run));
           }},
-      runtime_.config.storage.rocksdb.accept_lost_writes);
+      /*lost_writes=*/!changes_role && runtime_.config.storage.rocksdb.accept_lost_writes);
   shard::PipelineOptions pipeline;
   pipeline.catalog = catalog.get();
   pipeline.retention = RetentionRules();
@@ -165,7 +165,7 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   pipeline.max_added_bytes = runtime_.config.execution.max_write_bytes;
   pipeline.max_replicated_bytes = runtime_.config.memory.log_command_bytes;
   pipeline.max_batch_bytes = runtime_.config.memory.write_batch_bytes;
-  pipeline.log = runtime_.node;
+  pipeline.record_log = runtime_.node;
   if (runtime_.node != nullptr)
     pipeline.worker_id = static_cast<int>(runtime_.config.cluster.node_id);
   pipeline.observer = observer;

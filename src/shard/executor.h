@@ -14,8 +14,8 @@ CommandOutcome Refusal(const char* why);
 class CommandExecutor {
  public:
   virtual ~CommandExecutor() = default;
-  // Takes ownership, and calls `done` exactly once: on the commit thread, or at once with
-  // kUnavailable if the queue is full, the server is shutting down or another node leads.
+  // Takes ownership, and calls `done` exactly once, on the commit thread or on this one.
+  // kUnavailable: the queue is full, the server is shutting down or another node leads.
   virtual void Submit(Command command) = 0;
   // `listener` hears of records that change from now on. Not owned: it outlives the last commit.
   virtual void AddMetaListener(catalog::MetaListener* listener) = 0;

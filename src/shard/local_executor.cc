@@ -56,7 +56,7 @@ void LocalExecutor::Impl::Run() {
 
 // Commits one batch of the commands from `begin` on; returns where the next one begins.
 size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin) {
-  const BusyStep step(options.log);
+  const BusyStep step(options.record_log);
   size_t end = begin;
   while (end < taken->size()) {
     Pending& p = (*taken)[end];
@@ -78,7 +78,8 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
   const CommitDelay::Micros duration(clock->MonotonicMicros() - began);
   if (!committed.ok()) {
     // The next ones most likely fail for the same reason.
-    const bool handed_over = options.log != nullptr && committed.code() == ErrorCode::kUnavailable;
+    const bool handed_over =
+        options.record_log != nullptr && committed.code() == ErrorCode::kUnavailable;
     if (!handed_over && !std::exchange(commits_fail, true)) {
       log->Repeated(LogLevel::kError, "shard", "commit of {} commands failed: {}", end - begin,
                     committed.message());
@@ -121,13 +122,13 @@ size_t LocalExecutor::Impl::CommitFrom(std::vector<Pending>* taken, size_t begin
 Status LocalExecutor::Impl::Apply() {
   KDB_RETURN_IF_ERROR(writer->Finish());
   if (writer->record().writes().empty()) return {};
-  if (options.log == nullptr) {
+  if (options.record_log == nullptr) {
     return applier->Write(writer->record(), writer->record().needs_sync());
   }
-  KDB_RETURN_IF_ERROR(options.log->Agree(writer->finished()));
-  const Status applied = applier->WriteAgreed(writer->record(), options.log);
+  KDB_RETURN_IF_ERROR(options.record_log->Agree(writer->finished()));
+  const Status applied = applier->WriteAgreed(writer->record(), options.record_log);
   if (applied.ok()) return {};
-  options.log->OnBehind();
+  options.record_log->OnBehind();
   return {ErrorCode::kOutcomeUnknown,
           fmt::format("the cluster has the write, and this node cannot apply it: {}",
                       applied.message())};

@@ -27,7 +27,7 @@ void LogFollower::Stop() {
     stopping_ = true;
   }
   wake_.notify_one();
-  options_.log->Interrupt();
+  options_.record_log->Interrupt();
   if (thread_.joinable()) thread_.join();
 }
 
@@ -38,12 +38,12 @@ Pipeline::Stats LogFollower::stats() const {
 void LogFollower::Run() {
   pthread_setname_np(pthread_self(), "kdb-commit");
   for (;;) {
-    const Result<std::string> bytes = options_.log->Next(&position_);
+    const Result<std::string> bytes = options_.record_log->Next(&position_);
     if (!bytes.ok()) return;
     const Result<CommitRecord> record = CommitRecord::Parse(*bytes);
     if (!record.ok()) {
       log_->Error("shard", "record {} of the cluster's log is damaged", position_);
-      return options_.log->OnBehind();
+      return options_.record_log->OnBehind();
     }
     if (!Write(*record)) return;
     records_.fetch_add(1, std::memory_order_relaxed);
@@ -55,8 +55,8 @@ void LogFollower::Run() {
 bool LogFollower::Write(const CommitRecord& record) {
   constexpr std::chrono::milliseconds kRetryPause{500};
   const auto attempt = [&] {
-    const BusyStep step(options_.log);
-    return applier_.WriteAgreed(record, options_.log);
+    const BusyStep step(options_.record_log);
+    return applier_.WriteAgreed(record, options_.record_log);
   };
   const Status first = attempt();
   if (first.ok()) return true;

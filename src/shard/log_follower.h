@@ -14,7 +14,7 @@ namespace kalamdb::shard {
 
 class LogFollower final : public Pipeline {
  public:
-  // `options.log` must be set.
+  // `options.record_log` must be set.
   static Result<std::unique_ptr<LogFollower>> Open(storage::HotStore* store, const Clock* clock,
                                                    Logger* log, const PipelineOptions& options);
   ~LogFollower() override;

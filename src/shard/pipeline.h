@@ -25,7 +25,7 @@ struct PipelineOptions {
   CommitObserver* observer = nullptr;  // not owned; may be null
   int worker_id = 1;                   // node id, part of every _seq
   // In a cluster; outlives the pipeline. Null: this server is alone.
-  RecordLog* log = nullptr;
+  RecordLog* record_log = nullptr;
   size_t max_queued_commands = 16384;
   // The limit for the keys and rows of all unfinished commands. One additional command may exceed
   // it on its own.

@@ -161,10 +161,10 @@ Result<RowCount> RowCounts::Count(TableId table, const StopToken* stop) {
   // Between two commits, so that the snapshot and the changes that were added up are of one moment.
   storage::SnapshotPtr snapshot;
   RowCount changed;
-  std::promise<void> taken;
+  const auto taken = std::make_shared<std::promise<void>>();  // this frame may end within set_value
   bool between_commits = false;  // not so when the command is refused, as on a follower
   Command moment;
-  moment.done = [&](const CommandOutcome& outcome) {
+  moment.done = [&, taken](const CommandOutcome& outcome) {
     between_commits = outcome.status.ok();
     try {
       const std::lock_guard lock(mutex_);
@@ -173,10 +173,11 @@ Result<RowCount> RowCounts::Count(TableId table, const StopToken* stop) {
     } catch (const std::exception&) {
       // Without a snapshot there is nothing to count.
     }
-    taken.set_value();
+    taken->set_value();
   };
+  const std::future<void> done = taken->get_future();
   executor_->Submit(std::move(moment));
-  taken.get_future().wait();
+  done.wait();
   if (snapshot == nullptr) return NotEnoughMemory();
 
   KDB_ASSIGN_OR_RETURN(const StoredRows found,

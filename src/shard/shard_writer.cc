@@ -134,7 +134,7 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
     origins_.resize(record_.changes());
     overlay_.Rollback(overlay_mark);
     index_entries_.Rollback(entries_mark);
-    horizons_.resize(horizons_mark);
+    horizons_.Rollback(horizons_mark);
     references_.Clear();
     topics_.Rollback(topics_mark);
   }
@@ -425,16 +425,11 @@ void ShardWriter::AddSuperseded(const Target& to, int64_t replaced) {
 }
 
 Status ShardWriter::RaiseHorizon(const Target& to, int64_t seq) {
-  const auto raised = std::find_if(horizons_.rbegin(), horizons_.rend(),
-                                   [&](const RaisedHorizon& h) { return h.scope == to.scope; });
-  KDB_ASSIGN_OR_RETURN(const int64_t horizon, raised != horizons_.rend()
-                                                  ? Result<int64_t>(raised->seq)
-                                                  : Horizon(*store_, nullptr, to.scope));
+  const std::optional<int64_t> raised = horizons_.Find(to.scope);
+  KDB_ASSIGN_OR_RETURN(const int64_t horizon,
+                       raised ? Result<int64_t>(*raised) : Horizon(*store_, nullptr, to.scope));
   if (seq <= horizon) return Status::Ok();
-  horizons_.push_back({to.scope, seq});
-  char value[sizeof(seq)];
-  StoreFixed<int64_t>(value, seq);
-  record_.writes().Put(Family::kMeta, catalog::HorizonKey(to.scope), {value, sizeof(value)});
+  record_.writes().Put(Family::kMeta, catalog::HorizonKey(to.scope), horizons_.Set(to.scope, seq));
   return Status::Ok();
 }
 
@@ -522,7 +517,7 @@ void ShardWriter::Clear(bool applied) {
   origins_.clear();
   overlay_.Clear();
   index_entries_.Clear();
-  horizons_.clear();
+  horizons_.Clear();
   topics_.Clear(applied);
   due_ = {};
 }
@@ -532,7 +527,7 @@ void ShardWriter::Shrink(size_t max_bytes) {
   record_.Shrink(max_bytes);
   topics_.Shrink(max_bytes);
   if (origins_.capacity() * sizeof(Origin) > max_bytes) std::vector<Origin>().swap(origins_);
-  if (horizons_.capacity() * sizeof(RaisedHorizon) > max_bytes) horizons_.shrink_to_fit();
+  horizons_.Shrink(max_bytes);
   if (read_buffer_.capacity() > max_bytes) std::string().swap(read_buffer_);
 }
 

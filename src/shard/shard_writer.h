@@ -14,6 +14,7 @@
 #include "shard/index_entries.h"
 #include "shard/key_ceiling.h"
 #include "shard/pipeline.h"
+#include "shard/raised_horizons.h"
 #include "shard/references.h"
 #include "shard/retention_rules.h"
 #include "shard/shard_map.h"
@@ -72,10 +73,6 @@ class ShardWriter {
     std::string counter_key;
     bool written = false;  // in this batch
   };
-  struct RaisedHorizon {
-    std::string scope;
-    int64_t seq = 0;
-  };
   // Where the current write goes.
   struct Target {
     const catalog::TableInfo* table;
@@ -100,7 +97,7 @@ class ShardWriter {
         clock_(clock),
         rules_(options.retention),
         client_limits_{options.max_added_bytes,
-                       options.log != nullptr ? options.max_replicated_bytes : SIZE_MAX},
+                       options.record_log != nullptr ? options.max_replicated_bytes : SIZE_MAX},
         index_entries_(store, &overlay_),
         references_(store, &overlay_, &index_entries_),
         topics_(store, clock, &record_) {}
@@ -160,8 +157,7 @@ class ShardWriter {
   CommitRecord record_;
   std::vector<Origin> origins_;  // of the record's changes
   BatchOverlay overlay_;
-  // The horizons that the record raises, in order. The store does not have them yet.
-  std::vector<RaisedHorizon> horizons_;
+  RaisedHorizons horizons_;
   IndexEntries index_entries_;
   References references_;
   TopicWriter topics_;
