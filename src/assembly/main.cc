@@ -135,8 +135,9 @@ Status Serve(const ServerConfig& config, const CommandLine& options, int signals
   for (bool ready = false;;) {
     auto server = Assembly::Open(config, log, &process, node.get(), &succession);
     if (!server.ok()) {
-      // The node was told to do something else meanwhile.
       if (node == nullptr || !IsReadable(node->alarm())) return server.status();
+      log->Info("cluster", "the node has a new duty, and its former server did not start: {}",
+                server.status().message());
     } else {
       ending->Watch([s = server->get()] { return s->Unfinished(); });
       if (!std::exchange(ready, true)) {

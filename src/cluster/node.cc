@@ -309,7 +309,7 @@ Duty Node::duty() const {
 
 Duty Node::Begin() {
   const std::lock_guard lock(mutex_);
-  // For the other duties there is no server: the one that begins ends at once.
+  // The other duties need no server. Their alarm stays readable, which ends this one at once.
   if (duties_.duty() == Duty::kFollow || duties_.duty() == Duty::kLead) {
     eventfd_t value;
     (void)eventfd_read(alarm_, &value);

@@ -158,17 +158,16 @@ Status Node::Remove(uint64_t id) {
   if (std::erase_if(members, [id](const Member& m) { return m.id == id; }) == 0) {
     return NoMember(id);
   }
-  const bool forgotten = gate_.WithContacts([&](Contacts& contacts) {
-    if (id == options_.id || !membership_.IsGone(contacts[id], Now())) return false;
-    contacts.Forget(id);
-    return true;
+  const bool is_gone = gate_.WithContacts([&](Contacts& contacts) {
+    return id != options_.id && membership_.IsGone(contacts[id], Now());
   });
-  if (!forgotten) {
+  if (!is_gone) {
     return InvalidOperation(fmt::format(
         "node {} is at work, or just was: it can be removed {} seconds after it has stopped", id,
         Contacts::kGoneMillis / 1000));
   }
   KDB_RETURN_IF_ERROR(ChangeMembers(members, Now()));
+  gate_.WithContacts([id](Contacts& contacts) { contacts.Forget(id); });
   links_.Close(id);
   return AwaitMembers(&lock);
 }

@@ -23,8 +23,8 @@ inline constexpr char kMessagesPath[] = "/v1/api/cluster/messages";
 inline constexpr char kLeaderPath[] = "/v1/api/cluster/leader";
 inline constexpr char kJoinPath[] = "/v1/api/cluster/join";
 inline constexpr char kCopyPath[] = "/v1/api/cluster/copy";
-// A node that has a log adds its ReplicaState::history to each of these paths, as this parameter. A
-// node with another history answers kForeignHistory, and does nothing.
+// A node that has a log adds its ReplicaState::history as this parameter, except to read or end a
+// copy. A node with another history answers kForeignHistory, and does nothing.
 inline constexpr std::string_view kHistoryParameter = "history";
 inline constexpr int kForeignHistory = 409;
 std::string WithHistory(std::string_view path, uint64_t history);

@@ -392,6 +392,7 @@ Result<std::string> CopySource::Read(std::string_view name, uint64_t from) {
   if (!IsInside(name)) return NotFound("no such file");
   const bool current = name.starts_with(kCurrentFiles);
   if (!current) {
+    // Also for a copy that has ended: its node goes on asking while it checks it (HoldLogUntil).
     deps_.node->HoldLog();
     const std::optional<uint64_t> number = ParseWhole<uint64_t>(name.substr(0, name.find('/')));
     if (!number || !kept_.Touch(*number)) return NotFound("no such file");

@@ -28,6 +28,14 @@ bool HasFormBody(const RequestHead& head) {
   return StartsWithIgnoreCase(head.value(Header::kContentType), "multipart/form-data");
 }
 
+BodyEncoding EncodingOf(const RequestHead& head, std::string_view body) {
+  const std::string_view name = TrimBlanks(head.value(Header::kContentEncoding));
+  if (body.empty() || name.empty() || EqualsIgnoreCase(name, "identity"))
+    return BodyEncoding::kPlain;
+  const bool is_gzip = EqualsIgnoreCase(name, "gzip") || EqualsIgnoreCase(name, "x-gzip");
+  return is_gzip ? BodyEncoding::kGzip : BodyEncoding::kUnknown;
+}
+
 bool HasJsonBody(const RequestHead& head) {
   constexpr std::string_view kSuffix = "+json";
   const std::string_view header = head.value(Header::kContentType);

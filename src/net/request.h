@@ -90,6 +90,9 @@ std::string_view TrimBlanks(std::string_view text);
 // Whether Content-Type says so.
 bool HasJsonBody(const RequestHead& head);
 bool HasFormBody(const RequestHead& head);
+enum class BodyEncoding : uint8_t { kPlain, kGzip, kUnknown };
+// What Content-Encoding says of `body`. An empty body is plain.
+BodyEncoding EncodingOf(const RequestHead& head, std::string_view body);
 bool AcceptsGzip(const RequestHead& head);
 // Whether a comma-separated header value names `token`, in any case.
 bool ListHasToken(std::string_view list, std::string_view token);

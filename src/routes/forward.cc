@@ -52,7 +52,7 @@ constexpr int64_t kFetchAgainMillis = 200;
 int64_t WaitOfFetch(const Exchange& x) {
   if (x.head.path() != topics::kConsumePath) return 0;
   std::string plain(x.body.substr(0, topics::kMaxRequestBytes));
-  if (x.body.starts_with(kGzipMagic) &&
+  if (net::EncodingOf(x.head, x.body) == net::BodyEncoding::kGzip &&
       InflateGzip(x.body, topics::kMaxRequestBytes, &plain) != InflateOutcome::kOk) {
     return 0;
   }
@@ -71,7 +71,7 @@ ForwardedRequest ForwardedRequestOf(const Exchange& x) {
   request.http.body = x.body;
   request.head = x.head_bytes;
   request.chunked = x.head.chunked;
-  request.ticket = x.ticket;
+  request.ticket = x.forwarded;
   constexpr std::pair<net::Header, const char*> kPassed[] = {
       {net::Header::kAuthorization, "Authorization"},
       {net::Header::kCookie, "Cookie"},
@@ -144,7 +144,8 @@ class ForwardRoute final : public Route {
  public:
   explicit ForwardRoute(Forwarder* forwarder, bool for_sql = false)
       : Route({.unpacks = true, .takes_files = for_sql, .runs_once = for_sql, .forwards = true}),
-        forwarder_(forwarder) {}
+        forwarder_(forwarder),
+        for_sql_(for_sql) {}
 
   // A request is forwarded whole, and again should the lead change. As on the leader, only
   // a small body is read without a valid token.
@@ -153,7 +154,7 @@ class ForwardRoute final : public Route {
     const bool is_small = !head.chunked && head.content_length <= AuthRoute::kMaxBody;
     if (IsForAuth(head) || (is_small && !IsLongForm(*x))) return Identify(x);
     if (auto refusal = RequireBearer(x)) return refusal;
-    const bool spools = x->context->deps.follows && !x->ticket &&
+    const bool spools = x->context->deps.follows && !x->forwarded &&
                         head.content_length <= x->context->staging->account_limit();
     if (spools || !IsLongForm(*x)) return std::nullopt;
     return NotLeader(*x);
@@ -180,12 +181,16 @@ class ForwardRoute final : public Route {
     }
     if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
     if (auto refusal = RefuseLogoutByForeignPage(*x)) return x->Answer(std::move(*refusal));
+    const ServerDeps& deps = x->context->deps;
+    // Who looks for the cause of a lost majority needs to see this node.
+    if (for_sql_ && !x->forwarded && !deps.cluster->HearsLeader() && AnswerNodeQuery(x)) return;
     const auto forwarding = std::make_shared<Forwarding>(x, forwarder_, ForwardedRequestOf(*x));
     if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
   }
 
  private:
   Forwarder* const forwarder_;
+  const bool for_sql_;
 };
 
 }  // namespace

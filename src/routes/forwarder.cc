@@ -11,8 +11,8 @@ using cluster::kDeclined;
 using cluster::LeaderWatch;
 
 constexpr size_t kMostIdle = 64;
-// For the answers to running requests: a little less than their connections get (http_server.cc).
-constexpr std::chrono::milliseconds kShutdownGrace{2200};
+// For the answers to running requests, which then have to reach their clients.
+constexpr std::chrono::milliseconds kShutdownGrace{kEndingGraceMillis - 300};
 // What is of the connection, or is written anew.
 constexpr std::string_view kOwnHeaders[] = {
     "content-length", "connection", "keep-alive", "transfer-encoding", "date", "server", "vary"};
@@ -83,7 +83,7 @@ void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
 bool Forwarder::LeaderRefuses(std::string_view token) {
   const std::optional<Attempt> attempt = gate_->watch().NextAttempt();
   if (!attempt || phase_ != ServerPhase::kServing) return false;
-  const std::unique_ptr<client::HttpClient> http = Connection(attempt->address);
+  std::unique_ptr<client::HttpClient> http = Connection(attempt->address);
   if (http == nullptr) return false;
   http->SetInterrupt(attempt->give_up->fd());
   client::HttpRequest request;
@@ -91,7 +91,9 @@ bool Forwarder::LeaderRefuses(std::string_view token) {
   request.path = "/v1/api/auth/me";
   request.headers = fmt::format("Authorization: Bearer {}\r\n{}", token, TicketLine(*attempt));
   const Result<client::HttpResponse> answer = http->Send(request);
-  return answer.ok() && answer->status == 401;
+  if (!answer.ok()) return false;
+  KeepIdle(attempt->address, std::move(http));
+  return answer->status == 401;
 }
 
 std::string Forwarder::TicketLine(const Attempt& attempt) const {
@@ -132,6 +134,11 @@ std::unique_ptr<client::HttpClient> Forwarder::Connection(const std::string& lea
   return std::make_unique<client::HttpClient>(*endpoint, timeouts);
 }
 
+void Forwarder::KeepIdle(const std::string& leader, std::unique_ptr<client::HttpClient> http) {
+  const std::lock_guard lock(mutex_);
+  if (leader_ == leader && idle_.size() < kMostIdle) idle_.push_back(std::move(http));
+}
+
 bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyChannel* reply) {
   client::HttpRequest* const request = &forwarded->http;
   std::unique_ptr<client::HttpClient> http = Connection(attempt.address);
@@ -166,10 +173,7 @@ bool Forwarder::Try(const Attempt& attempt, ForwardedRequest* forwarded, ReplyCh
         "The leader of the cluster got the request and did not answer: it may have been done"));
     return true;
   }
-  {
-    const std::lock_guard lock(mutex_);
-    if (leader_ == attempt.address && idle_.size() < kMostIdle) idle_.push_back(std::move(http));
-  }
+  KeepIdle(attempt.address, std::move(http));
   if (answer->status == kDeclined) return false;
   if (streams) {
     if (reply->Write(std::move(answer->body))) reply->End();

@@ -60,6 +60,7 @@ class Forwarder {
   bool HadNoEffect(const Attempt& attempt);
   // Null: `leader` is not a valid address.
   std::unique_ptr<client::HttpClient> Connection(const std::string& leader);
+  void KeepIdle(const std::string& leader, std::unique_ptr<client::HttpClient> http);
 
   cluster::Gate* const gate_;
   const Outcome outcome_;

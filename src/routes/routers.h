@@ -22,6 +22,10 @@ std::unique_ptr<Router> MakeRouter(const RouteDeps& deps);
 // `forwarder` outlives the router.
 std::unique_ptr<Router> MakeNodeRouter(const RouteDeps& deps, Forwarder* forwarder);
 
+// Answers a request to kSqlPath from this node alone, if it is an administrator's
+// system::IsNodeQuery. False: it is not, and has no answer yet.
+bool AnswerNodeQuery(Exchange* x);
+
 // One function per family of routes, each in a file of its own.
 void AddHealthRoutes(Router* router, const HealthDeps& deps);
 void AddAuthRoutes(Router* router);

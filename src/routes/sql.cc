@@ -1,5 +1,4 @@
 // POST /v1/api/sql: token, rate, body; the statement itself is the engine's.
-#include "base/ascii.h"
 #include "base/inflate.h"
 #include "routes/json_answer.h"
 #include "routes/routers.h"
@@ -10,6 +9,7 @@
 #include "server/protection.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
+#include "system/node_query.h"
 
 namespace kalamdb::server {
 
@@ -19,6 +19,16 @@ constexpr size_t kMaxJsonBody = 2097152;
 
 // A longer form is read while it arrives.
 constexpr size_t kMostFormCollected = 64 << 10;
+
+// Longer bodies, compressed ones and forms are read by a worker.
+constexpr size_t kReadAtOnce = 32 << 10;
+
+engine::SqlRequest CallerOf(const Exchange& x) {
+  return {.user = x.identity.user,
+          .role = x.identity.role,
+          .oldest_access = x.identity.oldest_access,
+          .client_ip = x.client.ToString()};
+}
 
 class SqlRoute final : public Route {
  public:
@@ -56,12 +66,11 @@ class SqlRoute final : public Route {
       return x->Answer(
           EnvelopeError(*x, 400, "INVALID_INPUT", "Content-Type must be application/json"));
     }
-    const std::string_view encoding = net::TrimBlanks(x->head.value(net::Header::kContentEncoding));
-    const bool packed =
-        !encoding.empty() && !EqualsIgnoreCase(encoding, "identity") && !x->body.empty();
-    if (packed && !EqualsIgnoreCase(encoding, "gzip") && !EqualsIgnoreCase(encoding, "x-gzip")) {
+    const net::BodyEncoding encoding = net::EncodingOf(x->head, x->body);
+    if (encoding == net::BodyEncoding::kUnknown) {
       return x->Answer(RefuseBody(*x, BodyFault::kBadEncoding));
     }
+    const bool packed = encoding == net::BodyEncoding::kGzip;
     asked.limit = BodyLimit(*x);
     const std::string_view body = x->body;
     const bool form = !asked.form.empty();
@@ -83,9 +92,6 @@ class SqlRoute final : public Route {
   }
 
  private:
-  // Longer bodies, compressed ones and forms are read by a worker.
-  static constexpr size_t kReadAtOnce = 32 << 10;
-
   // A request on its way to the engine.
   struct PendingSqlRequest {
     explicit PendingSqlRequest(const Exchange& x)
@@ -98,13 +104,6 @@ class SqlRoute final : public Route {
     engine::SqlRequest request;
     std::shared_ptr<ReplyChannel> channel;
   };
-
-  static engine::SqlRequest CallerOf(const Exchange& x) {
-    return {.user = x.identity.user,
-            .role = x.identity.role,
-            .oldest_access = x.identity.oldest_access,
-            .client_ip = x.client.ToString()};
-  }
 
   static void Refuse(const PendingSqlRequest& asked, int status, std::string_view code,
                      std::string message) {
@@ -160,6 +159,27 @@ class SqlRoute final : public Route {
 };
 
 }  // namespace
+
+bool AnswerNodeQuery(Exchange* x) {
+  if (!IsAdmin(x->identity.role) || x->body.size() > kReadAtOnce || !net::HasJsonBody(x->head) ||
+      net::EncodingOf(x->head, x->body) != net::BodyEncoding::kPlain) {
+    return false;
+  }
+  engine::SqlRequest request = CallerOf(*x);
+  if (!ParseSqlJson(x->body, &request).ok() || request.begins_transaction ||
+      !request.transaction.empty() || !system::IsNodeQuery(request.sql)) {
+    return false;
+  }
+  if (auto refusal = RequireStatementRate(*x)) {
+    x->Answer(std::move(*refusal));
+    return true;
+  }
+  request.read_only = true;  // it may call nextval
+  ServerContext* const context = x->context;
+  auto answer = std::make_shared<JsonAnswer>(x->Defer(), request.role, &context->temp_directory);
+  context->deps.sql->Execute(std::move(request), std::move(answer));
+  return true;
+}
 
 void AddSqlRoute(Router* router, const engine::FileService* files) {
   router->Add(net::Method::kPost, kSqlPath, std::make_unique<SqlRoute>(files));

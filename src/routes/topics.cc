@@ -100,7 +100,7 @@ class ConsumeRoute final : public TopicRoute {
     }
     const ServerDeps& deps = x->context->deps;
     // The node that has forwarded it does the waiting (forward.cc).
-    if (x->ticket) fetch->wait_millis = 0;
+    if (x->forwarded) fetch->wait_millis = 0;
     // A change of the leader ends the wait, and does not wait for it.
     if (fetch->wait_millis != 0) x->ExpectLongAnswer();
     const auto channel = x->Defer();

@@ -19,10 +19,11 @@ struct ClientState {
         signups(limits.max_signups_per_ip_per_hour, std::chrono::hours(1)),
         addresses(limits) {}
 
-  // Frees the entries that equal a fresh one; for the quiet step.
+  // Frees the entries that have expired or equal a fresh one; for the quiet step.
   void Trim(int64_t now_millis) {
     for (KeyedLimiter* const limiter : {&statements, &logins, &signups}) limiter->Trim(now_millis);
     addresses.Trim(now_millis);
+    live_tickets.Trim(now_millis);
   }
 
   KeyedLimiter statements;  // by account

@@ -178,8 +178,8 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   exchange.context = &context;
   exchange.connection = this;
   exchange.head_bytes = head_bytes;
-  exchange.ticket = TicketOf(context, head);
-  const bool forwarded = exchange.ticket.has_value();
+  exchange.forwarded = TicketOf(context, head);
+  const bool forwarded = exchange.forwarded.has_value();
   // A node that forwards reads in large steps, and ends a stalled answer itself.
   send_class_ = forwarded ? DeadlineClass::kSocketSlow : DeadlineClass::kSend;
   const net::ClientAddress client = context.proxies.Resolve(peer_, head, forwarded);
@@ -328,6 +328,7 @@ void HttpConnection::OnAnswer(Response&& response) {
 void HttpConnection::OnRestart(Restart&& restart) {
   if (!has_request() || closed()) return;
   TakeBack();
+  if (answer_.span != nullptr) answer_.span->is_replaced = true;
   issuer_answer_ = std::move(restart.issuer_answer);
   if (!restart.request.empty()) {
     handled_before_ = true;
@@ -429,7 +430,10 @@ void HttpConnection::Write(Response&& response) {
 
 void HttpConnection::Fail(Response response) {
   answer_ = {};
-  if (pending_) answer_.allowed_origin = std::move(pending_->answer.allowed_origin);
+  if (pending_) {
+    answer_.allowed_origin = std::move(pending_->answer.allowed_origin);
+    answer_.span = std::move(pending_->answer.span);
+  }
   answer_.keep_alive = false;
   Write(std::move(response));
   EndAnswer();

@@ -1,6 +1,5 @@
 // The part of an HTTP connection that takes the body of a request, within its bounds of size and
 // time.
-#include "base/ascii.h"
 #include "base/inflate.h"
 #include "server/bearer.h"
 #include "server/http_connection.h"
@@ -119,18 +118,13 @@ void HttpConnection::HandleWithBody(Exchange* exchange, std::string_view body) {
     }
     route->Handle(exchange);
   };
-  const std::string_view encoding =
-      net::TrimBlanks(exchange->head.value(net::Header::kContentEncoding));
-  if (body.empty() || encoding.empty() || EqualsIgnoreCase(encoding, "identity") ||
-      route->traits.unpacks) {
-    return handle(body);
-  }
+  const net::BodyEncoding encoding = net::EncodingOf(exchange->head, body);
+  if (encoding == net::BodyEncoding::kPlain || route->traits.unpacks) return handle(body);
   std::string plain;
   const size_t limit = std::min(BodyLimit(*exchange), kMostUnpackedHere);
-  const InflateOutcome outcome =
-      EqualsIgnoreCase(encoding, "gzip") || EqualsIgnoreCase(encoding, "x-gzip")
-          ? InflateGzip(body, limit, &plain)
-          : InflateOutcome::kMalformed;
+  const InflateOutcome outcome = encoding == net::BodyEncoding::kGzip
+                                     ? InflateGzip(body, limit, &plain)
+                                     : InflateOutcome::kMalformed;
   if (outcome != InflateOutcome::kOk) {
     return OnAnswer(route->RefuseBody(*exchange, outcome == InflateOutcome::kTooLarge
                                                      ? BodyFault::kTooLarge

@@ -10,7 +10,7 @@ namespace kalamdb::server {
 void HttpConnection::AnswerAsLeader(Exchange* x) {
   const ServerDeps& deps = x->context->deps;
   if (deps.leader_router == nullptr || x->route == nullptr || !x->route->traits.forwards) return;
-  admitted_ = deps.cluster->Admit(x->ticket);
+  admitted_ = deps.cluster->Admit(x->forwarded);
   if (admitted_) x->route = deps.leader_router->Find(x->head.method, x->head.path());
 }
 

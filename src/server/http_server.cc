@@ -19,7 +19,6 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr int64_t kGraceMillis = 2500;
 constexpr int64_t kGraceBeforeNextMillis = 1000;
 constexpr int kAcceptsPerTurn = 64;
 constexpr int64_t kBetweenWarningsMillis = 60'000;
@@ -236,7 +235,7 @@ void HttpServer::Stop(OpenSockets* left) {
   }
   for (const auto& loop : impl_->loops) loop->Post([l = loop.get()] { l->BeginShutdown(); });
   const int64_t until =
-      IoLoop::NowMillis() + (left == nullptr ? kGraceMillis : kGraceBeforeNextMillis);
+      IoLoop::NowMillis() + (left == nullptr ? kEndingGraceMillis : kGraceBeforeNextMillis);
   for (const auto& loop : impl_->loops) {
     loop->WaitUntilEmpty(std::max<int64_t>(0, until - IoLoop::NowMillis()));
   }

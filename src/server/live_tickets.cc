@@ -45,7 +45,12 @@ std::optional<ClusterLiveTicket> ClusterLiveTicket::Open(std::string_view text,
   return opened;
 }
 
-void LiveTickets::Trim(size_t keep, int64_t now_millis) {
+void LiveTickets::Trim(int64_t now_millis) {
+  const std::lock_guard lock(mutex_);
+  KeepNewest(kMostOfAccount, now_millis);
+}
+
+void LiveTickets::KeepNewest(size_t keep, int64_t now_millis) {
   std::erase_if(held_, [&](const auto& entry) { return entry.second.until_millis < now_millis; });
   for (auto own = by_user_.begin(); own != by_user_.end();) {
     std::deque<std::string>& tickets = own->second;
@@ -58,10 +63,10 @@ void LiveTickets::Trim(size_t keep, int64_t now_millis) {
 std::string LiveTickets::Issue(const std::string& user, std::string token, int64_t now_millis) {
   std::lock_guard lock(mutex_);
   if (held_.size() >= kMost && now_millis >= next_trim_millis_) {
-    // Trim walks all tickets on an I/O thread, so it makes room for many.
+    // This walks all tickets on an I/O thread, so it makes room for many.
     constexpr size_t kEnough = kMost - kMost / 10;
     for (size_t keep = kMostOfAccount; held_.size() > kEnough && keep > 0; keep /= 2)
-      Trim(keep, now_millis);
+      KeepNewest(keep, now_millis);
     if (held_.size() > kEnough) next_trim_millis_ = now_millis + 1000;
   }
   if (held_.size() >= kMost) return {};

@@ -29,6 +29,8 @@ class LiveTickets {
   std::string Issue(const std::string& user, std::string token, int64_t now_millis);
   // The token; empty: there is no such ticket (any more).
   std::string Redeem(const std::string& ticket, int64_t now_millis);
+  // Frees the expired ones; for the quiet step.
+  void Trim(int64_t now_millis);
 
  private:
   struct Held {
@@ -39,7 +41,7 @@ class LiveTickets {
 
   // Forgets expired tickets, and all but the newest `keep` of each account. The caller holds the
   // lock.
-  void Trim(size_t keep, int64_t now_millis);
+  void KeepNewest(size_t keep, int64_t now_millis);
 
   std::mutex mutex_;
   std::map<std::string, Held> held_;

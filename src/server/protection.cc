@@ -78,7 +78,7 @@ bool FitsInMemory(const Exchange& x) {
 bool MayUpload(const Exchange& x) {
   if (x.route == nullptr || !x.route->traits.takes_files || !net::HasFormBody(x.head)) return false;
   // The leader collects a short form of another node, so that it outlives a change of its role.
-  return !x.head.has(net::Header::kContentEncoding) && !(x.ticket && FitsInMemory(x));
+  return !x.head.has(net::Header::kContentEncoding) && !(x.forwarded && FitsInMemory(x));
 }
 
 std::string NotLeaderMessage(const cluster::Gate& gate) {
@@ -92,7 +92,7 @@ std::string NotLeaderMessage(const cluster::Gate& gate) {
 }
 
 Response NotLeader(const Exchange& x) {
-  if (x.ticket) return Response::Empty(cluster::kDeclined);
+  if (x.forwarded) return Response::Empty(cluster::kDeclined);
   return EnvelopeError(x, 503, "NOT_LEADER", NotLeaderMessage(*x.context->deps.cluster));
 }
 
@@ -110,7 +110,7 @@ std::optional<Response> Protect(const Exchange& x) {
             error_words::kBodyTooLarge, head.content_length, limits.request_body_limit_bytes));
   }
   // A node has counted the requests that it forwards.
-  if (client.loopback() || x.ticket) return std::nullopt;
+  if (client.loopback() || x.forwarded) return std::nullopt;
   switch (context->clients->addresses.OnRequest(client, IoLoop::NowMillis())) {
     case AddressGuard::Verdict::kAllowed:
       return std::nullopt;

@@ -20,7 +20,8 @@ void TokenBucket::Refill(uint32_t rate, int64_t now_millis, int64_t period_milli
     tokens = std::min<double>(rate, tokens + static_cast<double>(now_millis - at_millis) * rate /
                                                  static_cast<double>(period_millis));
   }
-  at_millis = std::max<int64_t>(now_millis, 1);
+  // Threads read the time before they take the lock, so it may seem to go back.
+  at_millis = std::max<int64_t>({at_millis, now_millis, 1});
 }
 
 bool TokenBucket::Take(uint32_t rate, int64_t now_millis, int64_t period_millis) {

@@ -40,8 +40,8 @@ struct Exchange {
   IpAddress client;        // after the proxy rules
   bool local = false;      // a process of this machine, as far as anybody can tell
   bool from_node = false;  // another node of the cluster has sent it
-  // Another node has forwarded it for a client.
-  std::optional<cluster::Ticket> ticket;
+  // Set if another node has forwarded it for a client.
+  std::optional<cluster::Ticket> forwarded;
   auth::Identity identity;                    // set by Authenticate
   int64_t token_expires_seconds = INT64_MAX;  // Unix time; set with `identity`
   std::string_view body;       // not chunked; compressed for routes that unpack it themselves

@@ -13,4 +13,7 @@ enum class ServerPhase : uint8_t {
   kEnding,  // with its process
 };
 
+// How long running requests may go on in the last phase.
+inline constexpr int64_t kEndingGraceMillis = 2500;
+
 }  // namespace kalamdb::server

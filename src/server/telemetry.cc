@@ -92,6 +92,7 @@ Telemetry::Span::Span(Telemetry* to, std::string_view method, std::string_view r
 }
 
 Telemetry::Span::~Span() {
+  if (is_replaced) return;
   try {
     std::string out =
         fmt::format(R"({{"traceId":"{}","spanId":"{}",)", trace_, RandomHex32().substr(0, 16));

@@ -38,7 +38,8 @@ class Telemetry {
     ~Span();
     Span(const Span&) = delete;
     Span& operator=(const Span&) = delete;
-    int status = 0;  // of HTTP; 0: it was not answered
+    int status = 0;            // of HTTP; 0: it was not answered
+    bool is_replaced = false;  // its request begins again with another span, so it is not sent
 
    private:
     Telemetry* const to_;

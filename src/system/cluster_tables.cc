@@ -42,8 +42,30 @@ constexpr ColumnSpec kCluster[] = {{"cluster_id", T},
                                    {"os", T, kNullable},
                                    {"arch", T, kNullable}};
 
+// The columns from `hostname` on, of this server.
+void WriteOwnMachine(const SystemSources& sources, const Machine& machine, RowWriter& rows) {
+  const int64_t uptime = sources.uptime_seconds();
+  const auto mib = [](uint64_t bytes) { return static_cast<int64_t>(bytes >> 20); };
+  rows.TextOrNull(machine.hostname)
+      .Text(sources.build.version)
+      .Number(mib(machine.total_memory_bytes))
+      .Number(mib(ReadProcessMemory().rss_bytes))
+      .Real(sources.cpu->UsagePercent())
+      .Number(uptime)
+      .Owned(HumanUptime(uptime))
+      .TextOrNull(machine.os)
+      .TextOrNull(machine.arch);
+}
+
+void WriteIfKnown(bool is_known, int64_t number, RowWriter& rows) {
+  is_known ? rows.Number(number) : rows.Null();
+}
+
 Status FillMembers(const SystemSources& sources, RowWriter& rows) {
   const ClusterState cluster = sources.cluster();
+  const Machine machine = ReadMachine();
+  // Only the leader knows how far the others are.
+  const bool knows_all = cluster.leader == sources.node_id;
   for (const ClusterState::Member& m : cluster.members) {
     const bool self = m.id == sources.node_id;
     const bool leads = m.id == cluster.leader;
@@ -57,16 +79,18 @@ Status FillMembers(const SystemSources& sources, RowWriter& rows) {
         .Bool(leads)
         .Number(leads ? 1 : 0)
         .Number(1)
-        .Number(cluster.term)
-        .Number(m.applied)
-        .Number(cluster.last)
-        .Number(cluster.base)
-        .Null()
-        .Number(cluster.last - m.match)
-        .Null()
-        .TextOrNull(m.version);
-    // Clients expect these columns, but this server keeps no such figures.
-    for (int i = 0; i < 7; ++i) rows.Null();
+        .Number(cluster.term);
+    WriteIfKnown(knows_all || self, m.applied, rows);
+    WriteIfKnown(knows_all, cluster.last, rows);
+    rows.Number(cluster.base).Null();
+    WriteIfKnown(knows_all, cluster.last - m.match, rows);
+    if (self) {
+      WriteOwnMachine(sources, machine, rows);
+    } else {
+      // Nodes tell each other their version, and nothing of their machines.
+      rows.Null().TextOrNull(m.version);
+      for (int i = 0; i < 7; ++i) rows.Null();
+    }
     if (!rows.Emit()) break;
   }
   return {};
@@ -76,8 +100,6 @@ Status FillCluster(const ScanContext& context, RowWriter& rows) {
   const SystemSources& sources = context.sources;
   if (sources.cluster) return FillMembers(sources, rows);
   const Machine machine = ReadMachine();
-  const int64_t uptime = sources.uptime_seconds();
-  const auto mib = [](uint64_t bytes) { return static_cast<int64_t>(bytes >> 20); };
   std::string address = "127.0.0.1:0";
   if (sources.config != nullptr) {
     address = HostAndPort(sources.config->server.host, sources.config->server.port);
@@ -93,15 +115,7 @@ Status FillCluster(const ScanContext& context, RowWriter& rows) {
       .Number(kGroups)
       .Number(kGroups);
   for (int i = 0; i < 6; ++i) rows.Null();  // there is no replicated log
-  rows.TextOrNull(machine.hostname)
-      .Text(sources.build.version)
-      .Number(mib(machine.total_memory_bytes))
-      .Number(mib(ReadProcessMemory().rss_bytes))
-      .Real(sources.cpu->UsagePercent())
-      .Number(uptime)
-      .Owned(HumanUptime(uptime))
-      .TextOrNull(machine.os)
-      .TextOrNull(machine.arch);
+  WriteOwnMachine(sources, machine, rows);
   rows.Emit();
   return {};
 }
@@ -143,9 +157,9 @@ Status FillClusterGroups(const ScanContext& context, RowWriter& rows) {
         .Number(c.base)
         .Number(c.base)
         .Number(c.committed)
-        .Text(leads ? "Leader" : "Follower")
-        .Number(c.leader);
-    c.millis_since_quorum >= 0 ? rows.Number(c.millis_since_quorum) : rows.Null();
+        .Text(leads ? "Leader" : "Follower");
+    WriteIfKnown(c.leader != 0, c.leader, rows);
+    WriteIfKnown(c.millis_since_quorum >= 0, c.millis_since_quorum, rows);
     rows.Emit();
     return {};
   }

@@ -19,6 +19,10 @@ def schema():
     return lambda path, body: json_format.Parse(body, kinds[path]())
 
 
+def spans_of(collector):
+    return [span for path, body in collector.got if path == "/v1/traces" for r in schema()(path, body).resource_spans for span in r.scope_spans[0].spans]
+
+
 class Collector(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         self.server.got.append((self.path, self.rfile.read(int(self.headers["Content-Length"]))))
@@ -31,14 +35,28 @@ class Collector(http.server.BaseHTTPRequestHandler):
 
 
 class Telemetry(unittest.TestCase):
-    def test_what_reaches_a_collector(self):
-        read = schema()
+    def collect(self):
+        """A collector, and the environment of a server that sends to it."""
         collector = http.server.ThreadingHTTPServer(("127.0.0.1", free_port()), Collector)
         collector.got = []
         threading.Thread(target=collector.serve_forever, daemon=True).start()
         self.addCleanup(collector.server_close)
         self.addCleanup(collector.shutdown)
-        env = {"KALAMDB_OTLP_ENABLED": "true", "KALAMDB_OTLP_ENDPOINT": "http://127.0.0.1:%d" % collector.server_port}
+        return collector, {"KALAMDB_OTLP_ENABLED": "true", "KALAMDB_OTLP_ENDPOINT": "http://127.0.0.1:%d" % collector.server_port}
+
+    def test_a_body_that_is_refused_while_it_arrives_has_its_status(self):
+        collector, env = self.collect()
+        with Server(extra=GENEROUS, env=env) as server:
+            with socket.create_connection(("127.0.0.1", server.port)) as s:
+                s.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\nno length\r\n")
+                self.assertTrue(s.recv(65536).startswith(b"HTTP/1.1 400"))
+            server.stop()
+        [span] = spans_of(collector)
+        self.assertEqual({a.key: a.value for a in span.attributes}["http.status_code"].int_value, 400)
+
+    def test_what_reaches_a_collector(self):
+        read = schema()
+        collector, env = self.collect()
         with Server(extra=GENEROUS, env=env) as server:
             root = server.login()
             trace, parent = "0af7651916cd43dd8448eb211c80319c", "b7ad6b7169203331"
@@ -49,7 +67,7 @@ class Telemetry(unittest.TestCase):
             root.sql("SELECT i FROM generate_series(1, 100000) g(i)")  # an answer in parts
             server.login("root")
             server.stop()  # sends what is left
-        spans = [span for path, body in collector.got if path == "/v1/traces" for r in read(path, body).resource_spans for span in r.scope_spans[0].spans]
+        spans = spans_of(collector)
         names = [span.name for span in spans]
         self.assertEqual(names.count("POST /v1/api/sql"), 2)
         self.assertEqual(names.count("POST /v1/api/auth/login"), 2)

@@ -29,6 +29,13 @@ TEST(TokenBucket, RefillsContinuously) {
   EXPECT_FALSE(b.Take(10, now));
 }
 
+TEST(TokenBucket, RefillsNoTimeTwice) {
+  TokenBucket b;
+  for (int i = 0; i < 10; ++i) EXPECT_TRUE(b.Take(10, 2000));
+  EXPECT_FALSE(b.Take(10, 1000));
+  EXPECT_FALSE(b.Take(10, 2000));
+}
+
 TEST(KeyedLimiter, ForgetsKeysThatAreFullAgain) {
   KeyedLimiter limiter(5);
   for (int i = 0; i < 5000; ++i) EXPECT_TRUE(limiter.Allow(std::to_string(i), 1000 + i * 10));
@@ -153,6 +160,14 @@ TEST(LiveTickets, AccountsThatHoardThemDoNotLockOthersOut) {
   }
   EXPECT_EQ(tickets.Redeem(tickets.Issue("bob", "of bob", 2), 3), "of bob");
   EXPECT_EQ(tickets.Redeem(early, 3), "of ann");
+}
+
+TEST(LiveTickets, TrimForgetsOnlyExpiredOnes) {
+  LiveTickets tickets;
+  const std::string old = tickets.Issue("ann", "old", 0), fresh = tickets.Issue("ann", "fresh", 10);
+  tickets.Trim(LiveTickets::kLifeMillis + 1);
+  EXPECT_EQ(tickets.Redeem(old, 10), "");
+  EXPECT_EQ(tickets.Redeem(fresh, 10), "fresh");
 }
 
 TEST(LiveTickets, AreBoundedHoweverManyAccountsAsk) {
