@@ -29,6 +29,13 @@ void DateReplacedColumns(uint32_t committed, int64_t millis, TableInfo* table) {
   }
 }
 
+void KeepReadyMoments(const TableInfo& former, TableInfo* table) {
+  for (IndexInfo& index : table->indexes) {
+    const auto same = std::ranges::find(former.indexes, index.number, &IndexInfo::number);
+    if (same != former.indexes.end()) index.ready_moment = same->ready_moment;
+  }
+}
+
 }  // namespace
 
 StagedCatalog::StagedCatalog(Catalog* below, storage::HotStore* store,
@@ -164,6 +171,9 @@ Status StagedCatalog::StageTable(const BatchedWrite& w, Role caller) {
     KDB_ASSIGN_OR_RETURN(const auto decoded, DecodeTable(id, w.value, nullptr));
     KDB_RETURN_IF_ERROR(CompleteStored(decoded.get()));
     KDB_RETURN_IF_ERROR(decoded->charge.CheckShare(caller));
+    // The catalog forgets when an index became ready once somebody else drops it.
+    if (const auto known = tables_.find(id); known != tables_.end() && known->second.now != nullptr)
+      KeepReadyMoments(*known->second.now, decoded.get());
     staged.now = decoded;
   }
   if (const auto known = tables_.find(id); known != tables_.end()) {
@@ -341,8 +351,20 @@ Result<MetaChange> StagedCatalog::Combine(int64_t replaced_millis) {
     // Catalog::Publish expects an emptied table right behind its successor.
     if (staged.empties != 0) change.batch.Delete(Family::kMeta, TableKey(staged.empties));
   }
-  change.batch.Append(ranges_);
+  if (!EmptiesTable()) change.batch.Append(ranges_);
   return change;
+}
+
+MetaChange StagedCatalog::Leftovers() const {
+  MetaChange change;
+  if (EmptiesTable()) change.batch.Append(ranges_);
+  return change;
+}
+
+bool StagedCatalog::EmptiesTable() const {
+  return std::ranges::any_of(tables_, [](const auto& staged) {
+    return staged.second.now != nullptr && staged.second.empties != 0;
+  });
 }
 
 std::vector<std::string> StagedCatalog::GrownNamespaces() const {

@@ -39,11 +39,14 @@ class StagedCatalog final : public Catalog {
   // Whether the transaction has changed the definition with this key, and nobody else has since.
   Result<bool> ChangesAlone(const std::string& key) const;
   // All records that were staged, and the deletion of what dropped tables and indexes hold.
-  // The transaction's indexes count as built in them. Tables, views
-  // and columns that replace others date from `replaced_millis` (see ReplacesRows). kConflict:
-  // somebody else has changed one of the records, or has made something that does not fit them. The
-  // caller holds ddl_lock() until the result is committed.
+  // The transaction's indexes count as built in them. Tables, views and columns that replace others
+  // date from `replaced_millis` (see ReplacesRows). kConflict: somebody else has changed one of the
+  // records, or has made something that does not fit them. The caller holds ddl_lock() until the
+  // result is committed.
   Result<MetaChange> Combine(int64_t replaced_millis);
+  // After a TRUNCATE, live queries read the former rows from a snapshot of Combine's commit. So
+  // only this second change deletes rows and index entries then. Otherwise it is empty.
+  [[nodiscard]] MetaChange Leftovers() const;
 
   struct StagedTable {
     TablePtr now;         // null: it was dropped
@@ -61,6 +64,7 @@ class StagedCatalog final : public Catalog {
   [[nodiscard]] size_t bytes() const { return bytes_; }
 
  private:
+  [[nodiscard]] bool EmptiesTable() const;
   Status WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const override;
   Result<TableId> TakeTableId() override { return take_id_(); }
   Status StageWrite(const storage::BatchedWrite& write, Role caller);
@@ -89,7 +93,7 @@ class StagedCatalog final : public Catalog {
   std::map<TableId, StagedTable> tables_;
   std::map<std::string, std::set<std::string>> index_names_;  // by namespace
   std::set<std::string> changed_types_;  // redefined or dropped by earlier statements
-  storage::WriteBatch ranges_;           // deletes of the rows of tables
+  storage::WriteBatch ranges_;           // deletes of rows and index entries
   size_t bytes_ = 0;
 };
 

@@ -244,7 +244,12 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
   const Status outcome = CommitPaused(deps_.executor, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
-  return outcome;
+  KDB_RETURN_IF_ERROR(outcome);
+  catalog::MetaChange leftovers = catalog_.Leftovers();
+  if (leftovers.batch.empty()) return {};
+  const Status removed = deps_.executor->Execute(std::move(leftovers));
+  if (!removed.ok()) deps_.log->Warn("ddl", "rows are left: {}", removed.message());
+  return {};
 }
 
 Result<Report> Atomically(const Deps& deps, const Scope& scope, const StopToken& stop,

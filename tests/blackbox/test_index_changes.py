@@ -54,6 +54,17 @@ class IndexChanges(unittest.TestCase):
                 self.assertEqual([status for status, _ in answers], [200] * (len(statements) - 1) + [400])
                 self.assertIn("got an index", answers[-1][1]["error"]["message"])
 
+    def test_a_transaction_trusts_no_index_that_came_and_went_between_its_alters(self):
+        self.root.sql("CREATE SHARED TABLE t.brief (id INT PRIMARY KEY, a INT); INSERT INTO t.brief VALUES (1, 1)")
+        transaction = self.root.post({"sql": "SELECT count(*) FROM t.brief", "transaction": "begin"})[1]["transaction"]
+        self.addCleanup(self.root.post, {"sql": "ROLLBACK", "transaction": transaction})
+        for column, of_others in (("b", "CREATE INDEX brief_a ON t.brief (a)"), ("c", "DROP INDEX t.brief_a")):
+            self.root.sql(of_others)
+            self.assertEqual(self.root.post({"sql": "ALTER TABLE t.brief ADD COLUMN %s INT" % column, "transaction": transaction})[0], 200)
+        status, answer = self.root.post({"sql": "SELECT id FROM t.brief WHERE a = 1", "transaction": transaction})
+        self.assertEqual(status, 400, answer)
+        self.assertIn("got an index", answer["error"]["message"])
+
     def test_every_statement_finds_its_rows_while_indexes_are_made_and_dropped(self):
         self.guarded("seen", 20)
         self.root.sql("CREATE TABLE t.a (id INT PRIMARY KEY, u INT, v INT) WITH (TYPE = 'SHARED');"
