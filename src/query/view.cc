@@ -31,9 +31,22 @@ void ForgetLocations(sql::Expr* e) {
   });
 }
 
+bool IsDeletedColumn(const sql::Expr& e) {
+  return e.kind == sql::ExprKind::kColumn && !e.path.empty() &&
+         EqualsIgnoreCase(e.path.back(), kDeletedColumn);
+}
+
 bool NamesDeleted(sql::Expr& e) {
-  if (e.kind == sql::ExprKind::kColumn) return EqualsIgnoreCase(e.path.back(), kDeletedColumn);
-  return !sql::AllChildren(e, [](sql::Expr& child) { return !NamesDeleted(child); });
+  return IsDeletedColumn(e) ||
+         !sql::AllChildren(e, [](sql::Expr& child) { return !NamesDeleted(child); });
+}
+
+void ReplaceDeletedByFalse(sql::Expr& e) {
+  if (IsDeletedColumn(e)) e = std::move(*sql::BuildLiteral(Datum::Bool(false)));
+  sql::AllChildren(e, [](sql::Expr& child) {
+    ReplaceDeletedByFalse(child);
+    return true;
+  });
 }
 
 // Puts a view's table in the place of the view.
@@ -50,8 +63,9 @@ class Merger {
     }
     if (!MergeOrder()) return false;
     if (query_.where != nullptr && !Rename(query_.where.get())) return false;
-    // In the table's own WHERE this column would ask for deleted rows, which the view does not have.
-    if (query_.where != nullptr && NamesDeleted(*query_.where)) return false;
+    // In the table's WHERE `_deleted` asks for deleted rows, which only the view itself may do.
+    if (query_.where != nullptr && (inner.where == nullptr || !NamesDeleted(*inner.where)))
+      ReplaceDeletedByFalse(*query_.where);
     if (inner.where != nullptr) AddCondition(sql::CloneExpr(*inner.where));
     sql::TableRefPtr table = sql::CloneTable(*inner.from[0]);
     if (table->schema.empty()) table->schema = view_.info.default_ns;

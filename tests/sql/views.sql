@@ -330,3 +330,12 @@ query
 SELECT id FROM dead WHERE gone
 ----
 2
+
+query
+SELECT id FROM all_living WHERE NOT _deleted AND _deleted = false
+----
+1
+
+query
+SELECT id FROM living WHERE gone
+----
