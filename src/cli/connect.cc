@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
+#include "base/error_words.h"
 #include "base/ip_address.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
@@ -233,6 +234,13 @@ Status Probe(Context* context) {
   // A 403 means that the server has accepted the credentials.
   if (reply.ok() || reply.http_status == 403) return Status::Ok();
   if (reply.http_status == 400) return Status::Ok();
+  // Such a node still answers about itself, and its operator needs the prompt most now.
+  if (reply.ToStatus().message().contains(error_words::kForwardFailed)) {
+    PrintDiagnostic(
+        "Warning: this node reaches no leader. It answers only administrators, and only about "
+        "itself: try \\cluster list");
+    return Status::Ok();
+  }
   const bool stored = context->login->shared() && !context->options.user;
   if (reply.http_status == 401 && stored && InputIsTerminal()) {
     // Tokens of a server that has been set up anew, or of an account that has changed.

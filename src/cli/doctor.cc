@@ -306,7 +306,7 @@ void LookAtLeader(Context* context, Report* report) {
                         "/metrics and /metrics/memory of this node have its own.");
   }
   report->IsNew("no leader");
-  report->Bad("This node knows no leader of its cluster, and answers no SQL",
+  report->Bad("This node knows no leader of its cluster, and answers SQL only about itself",
               "More than half of the voters must run and reach each other; standbys do not count. "
               "Its log names the nodes that it does not reach. If they are lost for good, see "
               "docs/cluster.md.");
@@ -528,6 +528,7 @@ void LookAtServer(Context* context, Report* report) {
     const std::string_view why = server.failure().message();
     if (server.refused_token())
       return report->Note(why, "Without a login there is no more to see.");
+    if (why.contains(error_words::kForwardFailed) && !report->IsNew("no leader")) return;
     return report->Bad(fmt::format("It answers no SQL: {}", why), "The server's log says more.");
   }
   LookAtStats(&server, report);

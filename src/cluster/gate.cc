@@ -134,7 +134,8 @@ NodeStatus Gate::status() const {
       const bool known = out.leader == options_.id && !leads;
       const bool lags =
           known && (!HasLog(other.match, out.committed) || contact->progress.stalled());
-      const bool stands_by = enough_voters && HasLog(other.match, out.committed);
+      const bool has_match = known || other.member.id == options_.id;
+      const bool stands_by = enough_voters && (!has_match || HasLog(other.match, out.committed));
       other.status = !lags && (other.member.votes || stands_by) ? "active" : "catching_up";
     }
   }

@@ -164,7 +164,10 @@ void Node::UpdateDuty(int64_t now) {
   if (duties_.duty() == Duty::kCopy) return;  // the copy replaces this node
   if (left_behind_) return SetDuty(Duty::kCopy);
   if (replica_->role() != Consensus::Role::kLeader) {
-    if (duties_.duty() == Duty::kLead) SetDuty(Duty::kFollow);
+    if (duties_.duty() == Duty::kLead) {
+      logger_->Info("cluster", "node {} no longer leads", options_.id);
+      SetDuty(Duty::kFollow);
+    }
     UpdateReaders();
     if (replica_->leader() != 0 &&
         (std::exchange(greeted_in_, replica_->term()) != replica_->term() ||

@@ -42,7 +42,8 @@ bool IsNodeQuery(std::string_view request) {
   if (std::ranges::count_if(words, reads) != 2) return false;
   const std::span<const std::string> from(std::ranges::find(words, "from"), words.end());
   return from.size() >= 4 && from[1] == "system" && from[2] == "." && DescribesNode(from[3]) &&
-         (from.size() == 4 || IsOneOfWords(from[4], {"where", "group", "order", "limit"}));
+         (from.size() == 4 ||
+          IsOneOfWords(from[4], {"where", "group", "having", "order", "limit", "offset", "fetch"}));
 }
 
 }  // namespace kalamdb::system

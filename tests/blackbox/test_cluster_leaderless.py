@@ -1,7 +1,7 @@
 """What a node of a cluster answers when it has lost the majority."""
 import unittest
 
-from clusters import Cluster, until
+from clusters import Cluster, log_of, until
 from kalamcli import KalamCase
 from kalamdb import PASSWORD
 
@@ -35,7 +35,12 @@ class Leaderless(KalamCase):
         for table in ("memory", "server_logs", "settings", "stats"):
             self.assertGreater(int(root.value("SELECT count(*) FROM system.%s WHERE 1 = $1" % table, [1])), 0, table)
         self.assertEqual(root.rows("SELECT status, count(*) FROM system.cluster GROUP BY status ORDER BY 1"), [["active", "1"], ["offline", "2"]])
-        self.assertEqual(self.ok("--token", root.token, "-c", "\\cluster list", login=False, url="http://127.0.0.1:%d" % node.port).count(" offline http"), 2)
+        self.url = "http://127.0.0.1:%d" % node.port
+        for args, text in ((["-c", "\\cluster list"], None), ([], "\\cluster list\n")):
+            shell = self.kalam("--token", root.token, *args, login=False, text=text)
+            self.assertEqual((shell.returncode, shell.stdout.count(" offline http")), (0, 2), shell.stderr)
+        self.assertEqual(self.kalam("--token", root.token, "doctor", login=False).stdout.count("✗"), 1)
+        self.assertIn("no longer leads", log_of(node))
 
         asked = "SELECT * FROM system.cluster"
         for client, request in ((root, {"sql": "SELECT * FROM app.t"}), (root, {"sql": "SELECT * FROM system.users"}), (root, {"sql": "SELECT 1"}),

@@ -12,7 +12,8 @@ TEST(IsNodeQuery, TakesOneSelectFromATableOfTheNode) {
        {"SELECT * FROM system.cluster", "select node_id from SYSTEM . Cluster_Groups;",
         "/* from */ SELECT count(*) FROM system.server_logs WHERE message = 'select; from t'",
         "SELECT \"from\" FROM system.memory ORDER BY 1, 2 LIMIT $1",
-        "SELECT name FROM system.settings GROUP BY name", "SELECT * FROM system.stats LIMIT 1"}) {
+        "SELECT name FROM system.settings GROUP BY name", "SELECT * FROM system.stats LIMIT 1",
+        "SELECT * FROM system.stats OFFSET 1"}) {
     EXPECT_TRUE(IsNodeQuery(text)) << text;
   }
 }
