@@ -36,11 +36,6 @@ bool IsDeletedColumn(const sql::Expr& e) {
          EqualsIgnoreCase(e.path.back(), kDeletedColumn);
 }
 
-bool NamesDeleted(sql::Expr& e) {
-  return IsDeletedColumn(e) ||
-         !sql::AllChildren(e, [](sql::Expr& child) { return !NamesDeleted(child); });
-}
-
 void ReplaceDeletedByFalse(sql::Expr& e) {
   if (IsDeletedColumn(e)) e = std::move(*sql::BuildLiteral(Datum::Bool(false)));
   sql::AllChildren(e, [](sql::Expr& child) {
@@ -52,7 +47,9 @@ void ReplaceDeletedByFalse(sql::Expr& e) {
 // Puts a view's table in the place of the view.
 class Merger {
  public:
-  Merger(const View& view, sql::Select* query) : view_(view), query_(*query) {}
+  // `is_innermost`: the view reads no other view.
+  Merger(const View& view, bool is_innermost, sql::Select* query)
+      : view_(view), is_innermost_(is_innermost), query_(*query) {}
 
   // False: it cannot be done; the query is then of no use.
   bool Merge() {
@@ -63,8 +60,9 @@ class Merger {
     }
     if (!MergeOrder()) return false;
     if (query_.where != nullptr && !Rename(query_.where.get())) return false;
-    // In the table's WHERE `_deleted` asks for deleted rows, which only the view itself may do.
-    if (query_.where != nullptr && (inner.where == nullptr || !NamesDeleted(*inner.where)))
+    // In the table's WHERE `_deleted` asks for deleted rows, which only the innermost view may do.
+    const bool has_deleted = inner.where != nullptr && sql::AnyNode(*inner.where, IsDeletedColumn);
+    if (query_.where != nullptr && is_innermost_ && !has_deleted)
       ReplaceDeletedByFalse(*query_.where);
     if (inner.where != nullptr) AddCondition(sql::CloneExpr(*inner.where));
     sql::TableRefPtr table = sql::CloneTable(*inner.from[0]);
@@ -191,11 +189,21 @@ class Merger {
   }
 
   const View& view_;
+  const bool is_innermost_;
   sql::Select& query_;
   bool all_ = false;
   std::vector<Column> columns_;
   std::map<std::string, size_t> by_name_;  // positions in columns_
 };
+
+// False also for a view that is too complex to be merged.
+Result<bool> ReadsNoView(const Sources& sources, const View& view) {
+  if (!IsPlain(*view.select)) return false;
+  const sql::TableRef& from = *view.select->from[0];
+  KDB_ASSIGN_OR_RETURN(const std::optional<View> below,
+                       FindView(sources, from.schema, from.table, view.info.default_ns));
+  return !below;
+}
 
 // Collects the names in FROM clauses that are not those of a WITH query.
 class RelationNames final : public sql::TreeWalk {
@@ -246,7 +254,8 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
     through.views.defined_millis =
         std::max(through.views.defined_millis, view->info.created_millis);
     sql::SelectPtr merged = sql::CloneSelect(*query);
-    const bool done = Merger(*view, merged.get()).Merge();
+    KDB_ASSIGN_OR_RETURN(const bool is_innermost, ReadsNoView(sources, *view));
+    const bool done = Merger(*view, is_innermost, merged.get()).Merge();
     through.select = done ? std::move(merged) : nullptr;
     if (!done) return through;
     query = through.select.get();

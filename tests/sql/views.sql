@@ -339,3 +339,25 @@ SELECT id FROM all_living WHERE NOT _deleted AND _deleted = false
 query
 SELECT id FROM living WHERE gone
 ----
+
+statement ok
+CREATE VIEW all_dead AS SELECT * FROM graves WHERE _deleted;
+CREATE VIEW over_dead AS SELECT * FROM all_dead;
+CREATE VIEW over_living AS SELECT * FROM all_living WHERE _deleted
+
+query
+SELECT id FROM over_dead WHERE _deleted
+----
+2
+
+query
+SELECT id FROM over_dead WHERE NOT _deleted
+----
+
+query
+SELECT id FROM over_living
+----
+
+query
+SELECT DISTINCT id FROM over_living
+----
