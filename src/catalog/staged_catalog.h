@@ -44,8 +44,8 @@ class StagedCatalog final : public Catalog {
   // records, or has made something that does not fit them. The caller holds ddl_lock() until the
   // result is committed.
   Result<MetaChange> Combine(int64_t replaced_millis);
-  // After a TRUNCATE, live queries read the former rows from a snapshot of Combine's commit. So
-  // only this second change deletes rows and index entries then. Otherwise it is empty.
+  // Empty unless a table is truncated. In that case the deletions go here instead of into Combine's
+  // change, because live queries read the former rows from a snapshot of that commit.
   [[nodiscard]] MetaChange Leftovers() const;
 
   struct StagedTable {

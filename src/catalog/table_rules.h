@@ -39,7 +39,8 @@ Violation DuplicateIn(const TableInfo& table, std::string constraint, std::strin
 // Whether a check, foreign key or index of the table has the name.
 bool HasConstraint(const TableInfo& table, const std::string& name);
 
-// The foreign keys of one table, and also those that refer to one.
+// The foreign keys of one table, and also those that refer to one. Each is looked up for every row
+// that is written.
 inline constexpr size_t kMaxReferences = 32;
 Status CheckRoomForReferrer(const TableInfo& referred);
 

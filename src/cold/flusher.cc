@@ -176,6 +176,9 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
   bool more = true;
   while (more) {
     const storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
+    // The snapshot may have rows of a later version of the table.
+    if (table->stale.load(std::memory_order_acquire))
+      return Status(ErrorCode::kRetry, "the table was altered");
     std::vector<NewSegment> written;
     uint64_t rows = 0;
     more = false;
@@ -209,7 +212,7 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
     FaultPoint("flush-written");
     if (status.ok()) status = Save(&written, stop, &flushed);
     FaultPoint("flush-synced");
-    // Its storage has failed.
+    // If the backlog's file was not saved, the rest of that part is skipped.
     if (backlog && (written.empty() || written.back().scope != backlog->scope)) backlog.reset();
     if (status.ok() && written.empty()) continue;
     size_t named = 0;

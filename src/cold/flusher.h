@@ -41,7 +41,7 @@ struct Flushed {
   int64_t oldest_left_millis = INT64_MAX;
   // When the first pause of a part that is due ends, Unix ms; INT64_MAX: there is none.
   int64_t paused_until_millis = INT64_MAX;
-  // Parts whose storage failed. Their rows stay in the store; the other parts are done.
+  // Parts whose storage failed. Their remaining rows stay in the store; the other parts are done.
   size_t failed_parts = 0;
   Status first_failure;
 };
@@ -98,12 +98,12 @@ class Flusher {
     std::string scope;
     int64_t until = 0;
   };
-  // Nothing: the file holds all that the part had when its flush began. `former`: its backlog before
-  // that file, if it had one.
+  // What is left of the changes that the file's part had when its flush began; nothing: none is.
+  // `former`: the part's backlog before that file, if it had one.
   Result<std::optional<Backlog>> BacklogBehind(const NewSegment& file,
                                                const std::optional<Backlog>& former,
                                                const storage::Snapshot* snapshot) const;
-  // Whether `rule` wants the part flushed now. If not, `flushed` learns when.
+  // Whether `rule` wants the part flushed now. If not, it lowers the two times in `flushed`.
   Result<bool> IsDue(const FlushRule& rule, const storage::Snapshot* snapshot,
                      std::string_view scope, int64_t after, Flushed* flushed) const;
   // Writes the next file of the part. Nothing: only tombstones follow `after`.

@@ -24,8 +24,6 @@ namespace {
 using catalog::IndexInfo;
 using catalog::TableInfo;
 
-// Each is looked up for every row that is written.
-
 // A table as references see it: the new one has no schema yet.
 struct Referred {
   const std::vector<Column>& columns;

@@ -100,15 +100,15 @@ struct RecurringOutcome {
 // start of the server, when that time has come, and when somebody brings the time forward
 // (RecurringWork::DueBy).
 //
-// A run that did something leaves a row in system.jobs. It takes the place of the one before it,
+// A run with a message leaves a row in system.jobs. It takes the place of the one before it,
 // when that is of the same day and the same start of the server.
 struct RecurringType {
   std::string_view name;                                     // system.jobs.job_type
   std::string_view prefix;                                   // of its ids, two letters
   std::string parameters;                                    // JSON object, for system.jobs
   std::function<Result<RecurringOutcome>(JobContext&)> run;  // as JobType::run
-  // An idle server wakes up for it on multiples of this time only, full minutes, so that several
-  // kinds of work share one.
+  // An idle server wakes up for it on multiples of this time only, so that several kinds of work
+  // share one wake-up.
   int64_t round_millis = 60'000;
   // It is also due whenever so many more jobs have ended; 0: never.
   uint64_t every_jobs = 0;

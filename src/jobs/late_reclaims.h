@@ -20,19 +20,24 @@ class LateReclaims {
   // Both outlive it.
   LateReclaims(storage::HotStore* store, const Clock* clock) : store_(store), clock_(clock) {}
 
-  // A request replaces an earlier one that begins with the same key, and inherits its
-  // at_most_bytes. Returns when the recurring work is due, Unix ms.
+  // A request joins an earlier one that begins with the same key. Returns when the recurring work is due, Unix ms.
   int64_t Add(storage::ReclaimRequest request);
   // It uses this object, which outlives it.
   RecurringType Type();
 
  private:
+  struct Waiting {
+    storage::ReclaimRequest
+        request;  // its deleted_by is the oldest, so that newer ones cannot delay it
+    uint64_t newest_deleted_by = 0;
+  };
+
   Result<RecurringOutcome> Run(const JobContext& context);
 
   storage::HotStore* const store_;
   const Clock* const clock_;
   std::mutex mutex_;
-  std::map<std::string, storage::ReclaimRequest> waiting_;  // by their first key
+  std::map<std::string, Waiting> waiting_;  // by their first key
 };
 
 }  // namespace kalamdb::jobs

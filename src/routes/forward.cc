@@ -182,7 +182,7 @@ class ForwardRoute final : public Route {
     if (auto refusal = RefuseSetupByForeignPage(*x)) return x->Answer(std::move(*refusal));
     if (auto refusal = RefuseLogoutByForeignPage(*x)) return x->Answer(std::move(*refusal));
     const ServerDeps& deps = x->context->deps;
-    // Who looks for the cause of a lost majority needs to see this node.
+    // Without a leader, administrators may still query this node's own state.
     if (for_sql_ && !x->forwarded && !deps.cluster->HearsLeader() && AnswerNodeQuery(x)) return;
     const auto forwarding = std::make_shared<Forwarding>(x, forwarder_, ForwardedRequestOf(*x));
     if (!forwarding->Begin()) forwarding->channel->Complete(Forwarder::Failed());
