@@ -166,17 +166,18 @@ Status StagedCatalog::StageWrite(const BatchedWrite& w, Role caller) {
 
 Status StagedCatalog::StageTable(const BatchedWrite& w, Role caller) {
   const TableId id = TableOfKey(w.key);
+  const auto known = tables_.find(id);
   StagedTable staged;
   if (w.kind == WriteKind::kPut) {
     KDB_ASSIGN_OR_RETURN(const auto decoded, DecodeTable(id, w.value, nullptr));
     KDB_RETURN_IF_ERROR(CompleteStored(decoded.get()));
     KDB_RETURN_IF_ERROR(decoded->charge.CheckShare(caller));
     // The catalog forgets when an index became ready once somebody else drops it.
-    if (const auto known = tables_.find(id); known != tables_.end() && known->second.now != nullptr)
+    if (known != tables_.end() && known->second.now != nullptr)
       KeepReadyMoments(*known->second.now, decoded.get());
     staged.now = decoded;
   }
-  if (const auto known = tables_.find(id); known != tables_.end()) {
+  if (known != tables_.end()) {
     known->second.now = std::move(staged.now);
     return {};
   }

@@ -20,15 +20,16 @@ class LateReclaims {
   // Both outlive it.
   LateReclaims(storage::HotStore* store, const Clock* clock) : store_(store), clock_(clock) {}
 
-  // A request joins an earlier one that begins with the same key. Returns when the recurring work is due, Unix ms.
+  // A request joins an earlier one that begins with the same key. Returns when the recurring work
+  // is due, Unix ms.
   int64_t Add(storage::ReclaimRequest request);
   // It uses this object, which outlives it.
   RecurringType Type();
 
  private:
   struct Waiting {
-    storage::ReclaimRequest
-        request;  // its deleted_by is the oldest, so that newer ones cannot delay it
+    // Its deleted_by is the oldest, so that newer ones cannot delay it.
+    storage::ReclaimRequest request;
     uint64_t newest_deleted_by = 0;
   };
 

@@ -1,10 +1,10 @@
 #include "jobs/scheduler.h"
 
-#include "base/exception_status.h"
-
 #include <fmt/format.h>
 
 #include <compare>
+
+#include "base/exception_status.h"
 
 namespace kalamdb::jobs {
 

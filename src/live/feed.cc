@@ -282,7 +282,7 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
         }
         auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
         const bool waits = memory.full() && ShowsMore(*shape->query, row, SendMemory::kSmallBytes);
-        const auto failed = failing.empty() ? failing.end() : failing.find(shape);
+        const auto failed = failing.find(shape);
         for (RowSubscription* s : shape->subscribers) {
           // It gets an error next, and a resume has to begin before the change that it has missed.
           if (failed != failing.end() && failed->second.first > s->boundary) continue;

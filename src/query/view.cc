@@ -196,13 +196,11 @@ class Merger {
   std::map<std::string, size_t> by_name_;  // positions in columns_
 };
 
-// False also for a view that is too complex to be merged.
-Result<bool> ReadsNoView(const Sources& sources, const View& view) {
-  if (!IsPlain(*view.select)) return false;
-  const sql::TableRef& from = *view.select->from[0];
-  KDB_ASSIGN_OR_RETURN(const std::optional<View> below,
-                       FindView(sources, from.schema, from.table, view.info.default_ns));
-  return !below;
+// The view that a plain query reads. Nothing: it reads a table, or is not plain.
+Result<std::optional<View>> ViewReadBy(const Sources& sources, const sql::Select& query,
+                                       std::string_view default_ns) {
+  if (!IsPlain(query)) return std::optional<View>();
+  return FindView(sources, query.from[0]->schema, query.from[0]->table, default_ns);
 }
 
 // Collects the names in FROM clauses that are not those of a WITH query.
@@ -244,21 +242,20 @@ Result<ThroughViews> ReadThroughViews(const Sources& sources, const sql::Select&
                                       std::string_view default_ns) {
   ThroughViews through;
   const sql::Select* query = &select;
-  for (int depth = 0; IsPlain(*query); ++depth) {
-    const sql::TableRef& from = *query->from[0];
-    KDB_ASSIGN_OR_RETURN(const std::optional<View> view,
-                         FindView(sources, from.schema, from.table, default_ns));
-    if (!view) return through;
+  KDB_ASSIGN_OR_RETURN(std::optional<View> view, ViewReadBy(sources, select, default_ns));
+  for (int depth = 0; view && IsPlain(*query); ++depth) {
     if (depth == kMaxViewDepth) return InvalidSql("Views are nested too deeply");
     through.views.versions.push_back(VersionOf(view->info));
     through.views.defined_millis =
         std::max(through.views.defined_millis, view->info.created_millis);
     sql::SelectPtr merged = sql::CloneSelect(*query);
-    KDB_ASSIGN_OR_RETURN(const bool is_innermost, ReadsNoView(sources, *view));
-    const bool done = Merger(*view, is_innermost, merged.get()).Merge();
+    KDB_ASSIGN_OR_RETURN(std::optional<View> below,
+                         ViewReadBy(sources, *view->select, view->info.default_ns));
+    const bool done = Merger(*view, /*is_innermost=*/!below, merged.get()).Merge();
     through.select = done ? std::move(merged) : nullptr;
     if (!done) return through;
     query = through.select.get();
+    view = std::move(below);
   }
   return through;
 }
