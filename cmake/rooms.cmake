@@ -1,6 +1,8 @@
-# kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]):
-# the static library of src/<name>. SELDOM names files whose speed nobody notices. A release optimises them
-# little, which compiles them in three fifths of the time (docs/decisions/027-what-runs-seldom.md).
+# kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]
+#          [AFTER targets...]):
+# the static library of src/<name>. AFTER names the targets that generate its headers. SELDOM names files whose
+# speed nobody notices. A release optimises them little, which compiles them in three fifths of the time
+# (docs/decisions/027-what-runs-seldom.md).
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
 
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_FLAGS_RELEASE MATCHES "-O2")
@@ -43,7 +45,7 @@ function(kdb_runs_seldom target)
 endfunction()
 
 function(kdb_room name)
-  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM" ${ARGN})
+  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
   list(JOIN R_DEPS " " calls)
   file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name} ${calls}\n")
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
@@ -68,6 +70,11 @@ function(kdb_room name)
     set_property(GLOBAL APPEND PROPERTY KDB_OPTIMISED_OBJECTS $<TARGET_OBJECTS:kdb_${name}>)
   endif()
   add_library(kdb_${name} STATIC ${sources})
+  foreach(part kdb_${name} kdb_${name}_seldom)
+    if(R_AFTER AND TARGET ${part})
+      add_dependencies(${part} ${R_AFTER})
+    endif()
+  endforeach()
   kdb_even_batches(kdb_${name} 26)
   if(KDB_SANITIZE MATCHES "fuzzer" AND name IN_LIST KDB_ROOMS_WITHOUT_FUZZING)
     target_compile_options(kdb_${name} PRIVATE -fsanitize-coverage-ignorelist=${CMAKE_SOURCE_DIR}/cmake/no-coverage.txt)

@@ -140,8 +140,8 @@ kdb_room(postgres DEPS engine sql
          set_functions settings translation)
 kdb_room(server DEPS ${server_rooms} SELDOM file_budget foreign_page telemetry)
 kdb_room(postgres_server DEPS server postgres SELDOM leader_link login)
-kdb_room(routes DEPS server SELDOM assets auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)
-add_dependencies(kdb_routes page)
+kdb_room(routes DEPS server AFTER page
+         SELDOM assets auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
 target_include_directories(kdb_routes PRIVATE ${web})
