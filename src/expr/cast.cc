@@ -347,9 +347,6 @@ Result<DataType> UnifyResults(std::string_view what, std::span<ExprPtr*> operand
   for (ExprPtr* operand : operands) {
     ExprPtr& e = *operand;
     if (e->type() == type) continue;
-    // Text of one kind is text of another, and every number of a row has its column's scale
-    // already.
-    if (type.kind == TypeKind::kDecimal) AlignWithDecimal(&e, *NullOf(type));
     KDB_RETURN_IF_ERROR(CastOperand(&e, type));
   }
   return type;

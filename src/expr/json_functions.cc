@@ -105,19 +105,21 @@ Datum ArrayLength(const ScalarCall& call, Args a) {
                                : "cannot get array length of a scalar");
 }
 
-// An element of an array as PostgreSQL spells it within {}.
-void AppendElement(std::string* out, std::string_view v) {
+// An element of an array as PostgreSQL spells it within {}. Each level of nesting reads its value
+// again. Stops early if the frame fails.
+void AppendElement(EvalFrame& frame, std::string* out, std::string_view v) {
   if (v == "null") {
     *out += "NULL";
     return;
   }
   if (v[0] == '[') {
+    if (!frame.Spend(v.size())) return;
     *out += '{';
     bool first = true;
     JsonForEach(v, [&](std::string_view, std::string_view element) {
       if (!std::exchange(first, false)) *out += ',';
-      AppendElement(out, element);
-      return true;
+      AppendElement(frame, out, element);
+      return frame.error.ok();
     });
     *out += '}';
     return;
@@ -135,13 +137,14 @@ Datum ArrayText(const ScalarCall& call, Args a) {
   std::string_view v;
   if (!ParseJson(a[0].text(), &v)) return call.Null();
   std::string out;
-  AppendElement(&out, v);
-  return call.Copy(out);
+  AppendElement(call.frame, &out, v);
+  return call.frame.error.ok() ? call.Copy(out) : call.Null();
 }
 // Writes an array as DuckDB casts texts to arrays: ["a",NULL]. Within the quotes a backslash only
 // protects the next character, so JSON's escapes have to be resolved.
 class BracketedArray {
  public:
+  explicit BracketedArray(EvalFrame* frame) : frame_(frame) {}
   // Nothing: the text is an array neither as {a,b} nor as JSON.
   std::optional<std::string> From(std::string_view text) && {
     ArrayElements elements;
@@ -165,11 +168,12 @@ class BracketedArray {
     if (value == "null") {
       out_ += "NULL";
     } else if (value[0] == '[') {
+      if (!frame_->Spend(value.size())) return;  // each level reads its value again
       out_ += '[';
       JsonForEach(value, [&](std::string_view, std::string_view element) {
         if (out_.back() != '[') out_ += ',';
         AddJson(element);
-        return true;
+        return frame_->error.ok();
       });
       out_ += ']';
     } else if (value[0] == '"') {
@@ -189,12 +193,14 @@ class BracketedArray {
     out_ += '"';
   }
 
+  EvalFrame* const frame_;
   std::string out_;
 };
 // Texts that are no arrays stay, and the cast refuses them.
 Datum ArrayInBrackets(const ScalarCall& call, Args a) {
   if (!call.frame.Spend(32 * a[0].text().size())) return call.Null();
-  const std::optional<std::string> out = BracketedArray().From(a[0].text());
+  const std::optional<std::string> out = BracketedArray(&call.frame).From(a[0].text());
+  if (!call.frame.error.ok()) return call.Null();
   if (out && out->size() > kMaxTextBytes) return call.TooLong();
   return out ? call.Copy(*out) : call.View(a[0].text());
 }

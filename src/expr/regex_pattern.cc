@@ -22,6 +22,8 @@ constexpr size_t kMaxPatternBytes = 1000;
 constexpr uint32_t kMaxMatchKiB = 16 << 10;
 // Of each part that is tried, beside the characters that were read for it.
 constexpr uint64_t kUnitsPerAttempt = 16;
+// Of the allocations of one search.
+constexpr uint64_t kUnitsPerSearch = 256;
 // To compile: by what is written, and by what repetitions make of it.
 constexpr uint64_t kUnitsPerPatternByte = 50;
 constexpr uint64_t kUnitsPerCompiledByte = 8;
@@ -69,11 +71,12 @@ namespace {
 // One match on its way.
 class Attempt {
  public:
-  Attempt(EvalFrame& frame, uint64_t units_per_byte, bool refers_back, uint32_t spans)
+  Attempt(EvalFrame& frame, uint64_t units_per_byte, bool refers_back, uint32_t spans, size_t start)
       : frame_(frame),
         memory_(frame.arena->budget()),
         units_per_byte_(units_per_byte),
         refers_back_(refers_back),
+        at_(start),
         general_(pcre2_general_context_create(Allocate, Free, this)) {
     if (general_ == nullptr) throw std::bad_alloc();
     data_.reset(pcre2_match_data_create(spans, general_.get()));
@@ -135,7 +138,7 @@ class Attempt {
   MemoryClaim memory_;
   const uint64_t units_per_byte_;
   const bool refers_back_;
-  size_t at_ = 0;         // in the text
+  size_t at_;             // in the text
   size_t allocated_ = 0;  // together; what was given back in between is not subtracted
   GeneralContext general_;
   MatchData data_;
@@ -200,16 +203,17 @@ size_t RegexPattern::compiled_bytes() const {
 size_t RegexPattern::groups() const { return compiled_->groups; }
 
 bool RegexPattern::Matches(std::string_view text, EvalFrame& frame) const {
-  Attempt attempt(frame, compiled_->units_per_byte, compiled_->refers_back, 1);
+  Attempt attempt(frame, compiled_->units_per_byte, compiled_->refers_back, 1, 0);
   return attempt.IsMatch(pcre2_match(compiled_->code.get(), Units(text), text.size(), 0, 0,
                                      attempt.data(), attempt.context()));
 }
 
 bool RegexPattern::Find(std::string_view text, size_t start, EvalFrame& frame,
                         std::vector<Span>* groups) const {
+  if (!frame.Spend(kUnitsPerSearch)) return false;
   const Compiled& c = *compiled_;
   const auto wanted = static_cast<uint32_t>(std::min<size_t>(groups->size(), c.groups + 1));
-  Attempt attempt(frame, c.units_per_byte, c.refers_back, std::max<uint32_t>(wanted, 1));
+  Attempt attempt(frame, c.units_per_byte, c.refers_back, std::max<uint32_t>(wanted, 1), start);
   std::fill(groups->begin(), groups->end(), Span());
   const auto match = [&](size_t from, size_t end, uint32_t options) {
     return pcre2_match(c.code.get(), Units(text), end, from, options | PCRE2_NO_UTF_CHECK,

@@ -1,8 +1,8 @@
 // Functions of text, counted in characters as PostgreSQL counts them: lengths, parts, case, search
 // and replacement.
+#include <map>
 #include <numeric>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -144,7 +144,8 @@ Datum Translate(const ScalarCall& call, Args a) {
   };
   constexpr size_t kBytesPerEntry = 64;
   MemoryClaim memory(call.frame.arena->budget());  // of the map
-  std::unordered_map<uint32_t, std::string_view> map;
+  // No hash table: a client could choose characters that all fall into one bucket.
+  std::map<uint32_t, std::string_view> map;
   std::string_view from = a[1].text(), to = a[2].text(), c;
   while (!from.empty()) {
     const uint32_t key = next(&from, &c);

@@ -164,7 +164,8 @@ ExprPtr Bridge::PatternMatch(const PgQuery__AExpr& m, std::string_view name, int
   bool wrapped = false;
   if (CaseOf(right) == PG_QUERY__NODE__NODE_FUNC_CALL) {
     const PgQuery__FuncCall& call = *right->func_call;
-    if (call.n_funcname == 2) {
+    if (call.n_funcname == 2 && call.funcname[0]->string->sval == std::string_view("pg_catalog") &&
+        (call.n_args == 1 || call.n_args == 2)) {
       const std::string_view function = call.funcname[1]->string->sval;
       wrapped = function == "like_escape" || function == "similar_to_escape";
     }

@@ -211,9 +211,14 @@ std::string_view TokenCursor::Rest() const { return Between(at_, tokens_.size())
 Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
                                                bool begins_with_type) const {
   if (from < to) KDB_RETURN_IF_ERROR(CheckNoBareDate(text_, tokens_.subspan(from, to - from)));
-  std::string text(Between(from, to));
+  if (Between(from, to).empty()) return std::string();
+  std::string text;
+  size_t copied = tokens_[from].offset;  // `text` stands for what comes before it
+  const auto replace = [&](size_t begin, size_t end, std::string_view by) {
+    text.append(text_.substr(copied, begin - copied)).append(by);
+    copied = end;
+  };
   const auto token = [&](size_t i) { return i < to ? tokens_[i] : Token(); };
-  size_t added = 0;
   std::vector<bool> in_cast = {false};  // for each open parenthesis
   for (size_t i = from; i < to; ++i) {
     const std::string_view before = i > from ? Text(tokens_[i - 1]) : "";
@@ -228,9 +233,7 @@ Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
             .At(static_cast<int>(tokens_[i].offset));
       }
       // The blank keeps u&user from becoming u&"user", which is one name.
-      const std::string_view quoted = before == "&" ? R"( "user")" : R"("user")";
-      text.replace(tokens_[i].offset - tokens_[from].offset + added, tokens_[i].length, quoted);
-      added += quoted.size() - tokens_[i].length;
+      replace(tokens_[i].offset, tokens_[i].end(), before == "&" ? R"( "user")" : R"("user")");
     }
     if (dialect_ != Dialect::kPostgres || !IsWord(Text(tokens_[i]), "FLOAT")) continue;
     const bool has_bits = token(i + 1).symbol == '(' && token(i + 3).symbol == ')';
@@ -239,17 +242,13 @@ Result<std::string> TokenCursor::StoredBetween(size_t from, size_t to,
                          (in_cast.back() && IsWord(before, "AS")) ||
                          token(last + 1).kind == TokenKind::kString;
     if (!is_type || (has_bits && IsSinglePrecision(Text(tokens_[i + 2])))) continue;
-    const size_t at = tokens_[i].end() - tokens_[from].offset + added;
-    if (has_bits) {
-      // Blanks take the place of the bits, so that errors point to the right token.
-      const size_t length = tokens_[last].end() - tokens_[i].end();
-      text.replace(at, length, length, ' ');
-      text[at] = '8';
-    } else {
-      text.insert(at, 1, '8');
-      ++added;
-    }
+    // Blanks take the place of the bits, so that errors point to the right token.
+    std::string eight = "8";
+    if (has_bits) eight.resize(tokens_[last].end() - tokens_[i].end(), ' ');
+    replace(tokens_[i].end(), tokens_[last].end(), eight);
+    i = last;
   }
+  text.append(text_.substr(copied, tokens_[to - 1].end() - copied));
   return text;
 }
 

@@ -561,3 +561,6 @@ query
 SELECT u&`v`&u&user FROM (SELECT 1 AS u, 3 AS v, 5 AS "user") t
 ----
 1
+
+statement error like_escape
+SELECT 'a' LIKE nope.like_escape('a', '!', no_such_column)

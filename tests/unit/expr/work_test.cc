@@ -186,6 +186,33 @@ TEST(ComputedText, OfTranslateIsRefusedWhileItGrows) {
   }
 }
 
+// The units of a call whose first argument is `text`.
+template <typename... More>
+uint64_t UnitsOf(std::string_view function, const std::string& text, More... more) {
+  const Row row({Value::Text(text)});
+  WorkMeter meter(nullptr);
+  Evaluation run;
+  run.frame.row = &row;
+  run.frame.work = &meter;
+  EXPECT_FALSE(
+      run.Run(*Call(function, Column(0, TypeKind::kText), more...)).starts_with("error: "));
+  return meter.spent();
+}
+
+TEST(Units, OfManyMatchesGrowWithTheText) {
+  const auto units = [](size_t bytes) {
+    return UnitsOf("regexp_count", Repeated("words ", bytes), Text(" "));
+  };
+  EXPECT_LT(units(24'000), 5 * units(6'000));
+}
+
+TEST(Units, OfANestedArrayCountEachLevel) {
+  const std::string flat = "[" + Repeated("0,", 100'000) + "0]";
+  const std::string nested = std::string(200, '[') + flat + std::string(200, ']');
+  for (const char* function : {"{}", "[]"})
+    EXPECT_GT(UnitsOf(function, nested), UnitsOf(function, flat) + 100 * flat.size()) << function;
+}
+
 TEST(ComputedText, OfConstantsIsBoundedTogether) {
   std::vector<ExprPtr> items = {Column(0, TypeKind::kText)};
   for (int i = 0; i < 20; ++i) items.push_back(Call("repeat", Text("a"), Int((16 << 20) - i)));
