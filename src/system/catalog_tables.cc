@@ -17,13 +17,25 @@ constexpr ColumnSpec kNamespaces[] = {{"namespace_id", T, kKey},
                                       {"options", J, kNullable},
                                       {"table_count", I}};
 
+// As many as SHOW TABLES lists for the reader.
+Result<size_t> CountKnownTables(const ScanContext& context, std::string_view ns) {
+  if (IsAdmin(context.role)) return context.catalog->CountTables(ns);
+  size_t count = 0;
+  const auto count_only = [&](const catalog::TableOutline& table) {
+    count += query::MayRead(table, context.role) ? 1 : 0;
+    return false;
+  };
+  KDB_RETURN_IF_ERROR(context.catalog->ForEachTable(ns, count_only, nullptr));
+  return count;
+}
+
 Status FillNamespaces(const ScanContext& context, RowWriter& rows) {
   catalog::Catalog* catalog = context.catalog;
   if (catalog == nullptr) return {};
   KDB_ASSIGN_OR_RETURN(const std::vector<catalog::NamespaceInfo> all, catalog->ListNamespaces());
   const std::string none;  // options may hold secrets
   for (const catalog::NamespaceInfo& ns : all) {
-    KDB_ASSIGN_OR_RETURN(const size_t tables, catalog->CountTables(ns.name));
+    KDB_ASSIGN_OR_RETURN(const size_t tables, CountKnownTables(context, ns.name));
     if (!rows.Text(ns.name)
              .Text(ns.name)
              .Millis(ns.created_millis)

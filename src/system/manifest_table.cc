@@ -20,22 +20,41 @@ class ManifestRows {
   ManifestRows(const ScanContext& context, RowWriter& rows)
       : context_(context), rows_(rows), snapshot_(context.sources.store->GetSnapshot()) {}
 
+  // An administrator sees all parts. Others pay only for their own: rows that they do not get
+  // would give their statement no chance to stop.
   Status Fill() {
+    if (IsAdmin(context_.role)) return AddParts("").status();
+    Result<bool> more = true;
+    KDB_RETURN_IF_ERROR(context_.sources.catalog->ForEachTable(
+        "",
+        [&](const catalog::TableOutline& table) { return query::MayRead(table, context_.role); },
+        [&](const catalog::TableInfo& table) {
+          if (!table.owned() && query::PoliciesApply(table, context_.role)) return true;
+          more = AddParts(storage::OwnerPrefix(table.id, table.owned() ? context_.user : ""));
+          return more.ok() && *more;
+        }));
+    return more.status();
+  }
+
+ private:
+  // The parts whose keys begin with `prefix`. False: the reader wants no more.
+  Result<bool> AddParts(std::string_view prefix) {
+    bool more = true;
     KDB_RETURN_IF_ERROR(cold::ForEachSegment(
-        *context_.sources.store, snapshot_.get(), "",
+        *context_.sources.store, snapshot_.get(), prefix,
         [&](std::string_view scope, const cold::Segment& segment) -> Result<bool> {
           if (scope != scope_) {
-            KDB_ASSIGN_OR_RETURN(const bool more, EndPart());
+            KDB_ASSIGN_OR_RETURN(more, EndPart());
             if (!more) return false;
             scope_ = scope;
           }
           segments_.push_back(segment);
           return true;
         }));
-    return EndPart().status();
+    if (!more) return false;
+    return EndPart();
   }
 
- private:
   // False: the reader wants no more.
   Result<bool> EndPart() {
     if (segments_.empty()) return true;
@@ -45,18 +64,13 @@ class ManifestRows {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table,
                          context_.sources.catalog->FindTableOrNull(part.table));
     if (table == nullptr) return true;  // dropped; its files go soon
-    const bool owned = table->owned();
-    const bool reads_all = owned ? part.owner == context_.user
-                                 : query::MayRead(*table, context_.role) &&
-                                       !query::PoliciesApply(*table, context_.role);
-    if (!reads_all && !IsAdmin(context_.role)) return true;
     std::string behind = scope_;
     storage::AppendSeqKey(&behind, segments.back().until + 1);
     storage::Iterator newer = context_.sources.store->NewIterator(
         storage::Family::kSeqs, behind, storage::PrefixEnd(scope_), snapshot_.get());
     newer.SeekToFirst();
     KDB_RETURN_IF_ERROR(newer.status());
-    const std::string owner = owned ? part.owner : "shared";
+    const std::string owner = table->owned() ? part.owner : "shared";
     rows_.Owned(fmt::format("{}:{}:{}", table->ns, table->name, owner))
         .Text(table->ns)
         .Text(table->name)

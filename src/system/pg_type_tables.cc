@@ -90,7 +90,8 @@ Status FillPgTypes(const ScanContext& context, RowWriter& rows) {
     const WireType base = WireTypeOf(parsed.column.type);
     rows.Number(PgTypeOid(type)).Text(type.name).Number(PgNamespaceOid(type.ns)).Number(base.size);
     rows.Text(is_enum ? "e" : "d").Text(is_enum ? "E" : "U").Number(0).Number(0);
-    rows.Text(is_enum ? "enum_in" : "domain_in").Number(PgRoleOid(type.created_by));
+    rows.Text(is_enum ? "enum_in" : "domain_in")
+        .Number(PgRoleOid(PgOwnerShown(context, type.created_by)));
     rows.Bool(true).Text(",").Number(base.modifier).Text(type.name).Bool(false).Bool(false);
     rows.Bool(parsed.column.not_null).Number(0).Number(is_enum ? 0 : base.oid).Number(0).Number(0);
     return EmitFunctions(is_enum ? "enum_" : "domain_", rows);

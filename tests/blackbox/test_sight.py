@@ -258,6 +258,12 @@ class TestSight(unittest.TestCase):
         self.root.sql("CREATE POLICY none ON r.flushed USING (false)")
         self.assertEqual(self.bob.rows("SHOW MANIFEST"), [])
 
+    def test_a_namespace_counts_only_the_tables_that_its_reader_sees(self):
+        self.root.sql("CREATE NAMESPACE counted; CREATE TABLE counted.open (id INT PRIMARY KEY) WITH (TYPE = 'USER');"
+                      "CREATE TABLE counted.shut (id INT PRIMARY KEY) WITH (TYPE = 'SHARED', ACCESS_LEVEL = 'PRIVATE')")
+        for reader, count in ((self.bob, 1), (self.root, 2)):
+            self.assertEqual([n["table_count"] for n in reader.dicts("SHOW NAMESPACES") if n["name"] == "counted"], [count])
+
     def test_the_options_of_a_namespace_are_for_admins(self):
         self.root.sql("ALTER NAMESPACE r SET OPTIONS (key = 'hush')")
         self.assertIn("hush", str(self.root.rows("SHOW NAMESPACES")))
