@@ -150,6 +150,7 @@ class Session {
     std::shared_ptr<TransactionKeeper> keeper;  // null: the engine knows nothing of it yet
   };
   struct Copying {
+    PortalPtr portal;
     CopyReader reader;
     MemoryShare memory;
     uint64_t stored = 0;

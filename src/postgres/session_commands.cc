@@ -96,9 +96,10 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
   }
   const auto changes = std::ranges::count(s.calls, "set_config", &SessionCalls::Call::function);
   if (!AdmitChanges(static_cast<size_t>(changes))) return;
+  // A later call may fail, and then takes the earlier ones back.
+  if (block_ == nullptr && (changes > 0 || s.calls.size() > 1)) OpenBlock(/*implicit=*/true);
   std::vector<std::string> row;
   for (const SessionCalls::Call& call : s.calls) {
-    if (block_ == nullptr && call.function == "set_config") OpenBlock(/*implicit=*/true);
     if (block_ != nullptr) block_->queried = true;
     const auto argument = [&](size_t i) { return TextOf(call.arguments[i], portal->values); };
     if (call.function == "pg_notify") {
@@ -129,6 +130,7 @@ void Session::Run(const DiscardAll&, const PortalPtr& portal) {
                  .message = "DISCARD ALL cannot run inside a transaction block"});
   }
   Change({});
+  if (block_ != nullptr) block_->before = initial_;
   prepared_.clear();
   portals_.clear();
   host_->Unlisten({});

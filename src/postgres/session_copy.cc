@@ -14,10 +14,11 @@ void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
                   {.tag = "COPY", .format = std::make_unique<CopyMessages>(s.format)}, nullptr);
   }
   request.describes = true;
-  Submit(std::move(request), {}, [this, s](Outcome& outcome) {
+  Submit(std::move(request), {}, [this, s, portal](Outcome& outcome) {
     if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock(/*implicit=*/true);
     AppendCopyResponse(&Out(), 'G', s.format, outcome.columns.size());
-    copying_ = std::make_shared<Copying>(Copying{CopyReader(s.format, s.table, outcome.columns)});
+    copying_ =
+        std::make_shared<Copying>(Copying{portal, CopyReader(s.format, s.table, outcome.columns)});
     Hold(&copying_->memory, copying_->reader.memory_bytes());
   });
 }
@@ -60,10 +61,8 @@ void Session::StoreCopied() {
       });
     }
     if (!copying_->reader.ended()) return;
-    const std::string tag = TagOfRows("COPY", std::exchange(copying_, nullptr)->stored);
-    const bool last = script_ != nullptr && script_->next == script_->statements.size();
-    if (last && block_ != nullptr && block_->implicit) return CommitAndComplete(tag);
-    AppendComplete(&Out(), tag);
+    const std::shared_ptr<Copying> ended = std::exchange(copying_, nullptr);
+    SendTag(*ended->portal, TagOfRows("COPY", ended->stored));
   });
   const bool user_commits = block_ == nullptr && !IsTrusted(account_.role);
   const size_t rows = user_commits ? CopyReader::kRowsOfUserCommit : CopyReader::kInsertRows;

@@ -91,6 +91,12 @@ class TestLogins(PgTest):
         db.execute("DISCARD ALL")
         self.assertEqual(self.state("EXECUTE kept", db=db), "26000")
 
+    def test_a_later_error_does_not_undo_discard_all(self):
+        db = self.session()
+        db.execute("SET app.tenant = 'a'")
+        self.assertEqual(self.state("DISCARD ALL; SELECT 1 / 0", db=db), "22012")
+        self.assertIsNone(db.execute("SELECT current_setting('app.tenant', true)").fetchone()[0])
+
     def test_a_rollback_brings_back_what_a_dropped_schema_took_along(self):
         self.db.execute("CREATE SCHEMA former; CREATE TABLE former.rooms (id INT PRIMARY KEY)")
         self.db.execute("CREATE TABLE chairs (id INT PRIMARY KEY, room INT REFERENCES former.rooms); CREATE VIEW all_rooms AS SELECT id FROM former.rooms")
@@ -275,6 +281,8 @@ class TestMessages(PgTest):
         self.assertEqual(self.wire.ask(message("Q", "INSERT INTO child VALUES (1, 9); SELECT 1")), "C T D E23503 Z")
         for last, answer in (("DEALLOCATE ALL", "C E23503 Z"), ("SELECT pg_notify('a', 'b')", "C T D E23503 Z"), ("PREPARE p AS SELECT 1; EXECUTE p", "C C T D E23503 Z")):
             self.assertEqual(self.wire.ask(message("Q", "INSERT INTO child VALUES (1, 9); " + last)), answer)
+        copy = parse("COPY child FROM STDIN"), bind(), execute(), SYNC, message("d", b"1\t9\n"), message("c"), SYNC
+        self.assertEqual(self.wire.ask(*copy), "1 2 G E23503 Z")
         with self.assertRaises(psycopg.errors.ForeignKeyViolation):
             self.db.cursor().executemany("INSERT INTO child VALUES (%s, 9)", [(1,), (2,)])
         self.assertEqual(self.value("SELECT count(*) FROM child"), 0)
@@ -1011,6 +1019,7 @@ class TestNotifications(PgTest):
         self.session("bob").execute("NOTIFY news, 'of somebody else'")
         ann.execute("BEGIN; NOTIFY news, 'taken back'; ROLLBACK; NOTIFY old")
         ann.execute("BEGIN; NOTIFY news, 'first'; SAVEPOINT a; NOTIFY news, 'taken back'; ROLLBACK TO a; COMMIT")
+        self.assertIsNotNone(self.state("SELECT pg_notify('news', 'failed'), current_setting('no_such')", db=ann))
         ann.execute("SELECT pg_notify('news', %s)", ["second"])
         self.assertEqual(self.heard(listener, 2), [("news", "first"), ("news", "second")])
 
