@@ -37,7 +37,10 @@ std::optional<std::string> Parameter(std::string_view header, std::string_view n
     at = equals + 1;
     if (at < header.size() && header[at] == '"') {
       for (++at; at < header.size() && header[at] != '"'; ++at) {
-        if (header[at] == '\\' && at + 1 < header.size()) ++at;
+        // Browsers leave a backslash as it is. Other clients escape it, and a quote, with one.
+        const std::string_view rest = header.substr(at);
+        if (rest.starts_with("\\\\") || (rest.starts_with("\\\"") && rest.substr(2).contains('"')))
+          ++at;
         const bool quote = header.substr(at).starts_with("%22");  // as browsers write it
         value += quote ? '"' : header[at];
         if (quote) at += 2;

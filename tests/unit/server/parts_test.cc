@@ -409,6 +409,16 @@ TEST(Multipart, FindsPartsHoweverTheyArriveAndRefusesWhatIsCut) {
   EXPECT_FALSE(PartsOf("multipart/form-data", "--b--", 7).ok());
 }
 
+TEST(Multipart, KeepsTheBackslashesThatABrowserSends) {
+  for (const auto& [sent, name] : {std::pair(R"(a\b.txt)", R"(a\b.txt)"),
+                                   std::pair(R"(a\)", R"(a\)"), std::pair(R"(a\\)", R"(a\)")}) {
+    const std::string body = fmt::format(
+        "--b\r\nContent-Disposition: form-data; name=f; filename=\"{}\"\r\n\r\n\r\n--b--", sent);
+    EXPECT_EQ(PartsOf("multipart/form-data; boundary=b", body, 7).Take(),
+              fmt::format("f|{}|=;", name));
+  }
+}
+
 TEST(Rfc3339, WritesMillisecondsOnlyWhenThereAreSome) {
   EXPECT_EQ(Rfc3339(0), "1970-01-01T00:00:00+00:00");
   EXPECT_EQ(Rfc3339(1'777'926'477'123), "2026-05-04T20:27:57.123+00:00");
