@@ -146,7 +146,7 @@ class Backup {
     // A damaged copy must not take the place of a good one.
     KDB_RETURN_IF_ERROR(storage::VerifyCheckpoint(copy_ / part::kStore.name, &stop_));
     KDB_RETURN_IF_ERROR(CopySegments(reader.get()));
-    KDB_RETURN_IF_ERROR(CopyUploads(after));
+    KDB_RETURN_IF_ERROR(CopyUploads(reader, after));
     KDB_RETURN_IF_ERROR(WriteSmallFile(copy_ / kPartOfBackup, ""));
     KDB_RETURN_IF_ERROR(storage::WriteFormat(storage::DataDirectory(copy_)));
     return SyncFileSystem(directory_);
@@ -205,7 +205,7 @@ class Backup {
 
   // Uploads go on meanwhile, so they are listed right after the checkpoint. Those that it names are
   // all there: none is deleted while an older snapshot is read.
-  Status CopyUploads(const storage::SnapshotPtr& after) const {
+  Status CopyUploads(const storage::SnapshotPtr& before, const storage::SnapshotPtr& after) const {
     return cold::ForEachUpload(
         *source_.store, after.get(), "", [&](const cold::Upload& upload) -> Status {
           KDB_RETURN_IF_ERROR(stop_.Check());
@@ -221,11 +221,15 @@ class Backup {
           Status copied = from.ok() ? cold::CheckUploadFile(upload, *from) : from.status();
           if (copied.ok() && *from != to.string()) copied = CopyFile(*from, to);
           if (copied.ok()) return {};
-          // The file may not be stored yet, or may be deleted already.
+          // The file may not be stored yet, or may be deleted already. The checkpoint lies between
+          // the two snapshots, so it may need what either uses.
           fs::remove(to, missing);
-          KDB_ASSIGN_OR_RETURN(const bool in_use,
-                               cold::IsInUse(*source_.store, after.get(), source_.catalog, upload));
-          return in_use ? copied : Status();
+          for (const storage::Snapshot* snapshot : {before.get(), after.get()}) {
+            KDB_ASSIGN_OR_RETURN(const bool in_use,
+                                 cold::IsInUse(*source_.store, snapshot, source_.catalog, upload));
+            if (in_use) return copied;
+          }
+          return {};
         });
   }
 
