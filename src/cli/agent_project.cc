@@ -166,7 +166,7 @@ Status WriteAgentProject(AgentOptions options, bool interactive) {
     KDB_RETURN_IF_ERROR(WriteTemplate(root, file, Fill(file.text, values)));
   }
   PrintLine(
-      fmt::format("Wrote {}\n\nNext steps:\n  cd {}\n  cp .env.example .env   # and "
+      fmt::format("Wrote {}\n\nNext steps:\n  cd {}\n  install -m 600 .env.example .env   # and "
                   "put in a password\n  npm run setup\n  npm run start",
                   root.string(), root.string()));
   return Status::Ok();

@@ -196,8 +196,11 @@ async function think(input: string): Promise<string> {
       messages: [{role: 'system', content: SYSTEM_PROMPT}, {role: 'user', content: input}],
     }),
     signal: AbortSignal.timeout(MODEL_SECONDS * 1000),
+  }).catch(error => {
+    // A timeout may be the fault of this row, so it counts as an attempt.
+    throw error.name === 'TimeoutError' ? error : new Unavailable(`the model does not answer: ${error}`);
   });
-  if (!response.ok) throw new Error(`the model answered with status ${response.status}`);
+  if (!response.ok) throw new ([429, 502, 503].includes(response.status) ? Unavailable : Error)(`the model answered with status ${response.status}`);
   return (await response.json() as any).choices[0].message.content;
 }
 
@@ -237,7 +240,7 @@ process.on('SIGTERM', () => stop.abort());
 
 await db.login();
 console.log(`{{NAME}} ready (topic ${TOPIC}, group ${GROUP})`);
-// The message is kept while the server is away: the group would get it again only much later.
+// The message is kept while the server or the model is away: the group would get it again only much later.
 let message: Message | undefined;
 while (!stop.signal.aborted) {
   try {
@@ -262,9 +265,9 @@ Reads every inserted or changed row of `{{TABLE}}` from the topic `{{TOPIC}}`, m
 It needs Node 26 or later, which runs the TypeScript as it is.
 
 ```sh
-cp .env.example .env   # then put in the server's address, a password and, if you like, OPENAI_API_KEY
-npm run setup          # makes the tables and the topic (setup.sql); needs the program kalam
-npm run start          # runs until Ctrl+C
+install -m 600 .env.example .env   # then put in the server's address, a password and, if you like, OPENAI_API_KEY
+npm run setup                      # makes the tables and the topic (setup.sql); needs the program kalam
+npm run start                      # runs until Ctrl+C
 ```
 
 Rows that are written while the agent is stopped are handled at its next start. Rows that fail three times are

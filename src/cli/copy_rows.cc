@@ -93,6 +93,7 @@ Result<CopyRequest> ParseCopy(std::string_view text) {
       (direction != "from" && direction != "to")) {
     return usage;
   }
+  if (request.subject.front() == '(' && request.subject.back() != ')') return usage;
   if (!format) return Wrong("Parse error: name the format behind the file: csv, json or jsonl");
   request.format = *format;
   request.into_table = direction == "from";

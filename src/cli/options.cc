@@ -281,13 +281,17 @@ std::optional<Options> ParseOptions(int argc, char** argv, int* exit_code) {
     *exit_code = 2;
     return std::nullopt;
   }
-  const bool other_mode = options.subscribe || options.unsubscribe || options.list_subscriptions ||
-                          options.consume || options.init_agent || options.list_instances ||
-                          options.show_credentials || options.update_credentials ||
-                          options.delete_credentials || doctor->parsed() || mcp->parsed();
+  const auto other_modes = std::ranges::count(
+      std::array<bool, 11>{options.subscribe.has_value(), options.unsubscribe.has_value(),
+                           options.list_subscriptions, options.consume, options.init_agent,
+                           options.list_instances, options.show_credentials,
+                           options.update_credentials, options.delete_credentials, doctor->parsed(),
+                           mcp->parsed()},
+      true);
   const char* const conflict =
       *file && *command                                    ? "both --file and --command"
-      : (*file || *command) && other_mode                  ? "--file or --command with another mode"
+      : (*file || *command) && other_modes > 0             ? "--file or --command with another mode"
+      : other_modes > 1                                    ? "more than one mode"
       : options.url && (options.host || options.port != 0) ? "--url with --host or --port"
                                                            : nullptr;
   if (conflict != nullptr) {

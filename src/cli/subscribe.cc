@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <sys/epoll.h>
 #include <unistd.h>
+#include <ranges>
 
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
@@ -36,16 +37,18 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
     const std::string first = client::FirstWord(*sql);
     if (first != "select" && first != "with") *sql = "SELECT * FROM " + *sql;
   }
-  const std::string lower = AsciiLower(*sql);
-  const size_t at = lower.rfind("options");
-  if (at == std::string::npos || at == 0 || lower.back() != ')' ||
-      std::isspace(static_cast<unsigned char>(lower[at - 1])) == 0) {
+  // OPTIONS ( ... ) at the end, without parentheses in it.
+  tokens.clear();
+  SqlScanner(*sql).AppendRest(&tokens);
+  const auto open = std::ranges::find(tokens | std::views::reverse, '(', &SqlToken::symbol).base();
+  if (open - tokens.begin() < 3 || tokens.back().symbol != ')' ||
+      AsciiLower(open[-2].In(*sql)) != "options") {
     return options;
   }
-  std::string_view list = Trim(std::string_view(lower).substr(at + 7));
-  if (list.size() < 2 || list.front() != '(' || list.find('(', 1) != std::string_view::npos)
-    return options;
-  list = list.substr(1, list.size() - 2);
+  const size_t at = open[-2].offset;
+  const std::string lower =
+      AsciiLower(sql->substr(open[-1].end(), tokens.back().offset - open[-1].end()));
+  std::string_view list = lower;
   while (!Trim(list).empty()) {
     const std::string_view entry = list.substr(0, list.find(','));
     list.remove_prefix(std::min(list.size(), entry.size() + 1));

@@ -53,6 +53,20 @@ std::string WhatStays(const std::vector<std::string>& statements, const client::
       done, statements.size());
 }
 
+Status RefusalOf(const Statement& statement, const client::SqlReply& reply) {
+  Status refusal = reply.ToStatus();
+  if (statement.writes && !statement.atomic && refusal.code() != ErrorCode::kUnauthorized) {
+    if (const auto statements = client::SplitStatements(statement.sql); statements.size() > 1) {
+      refusal = Status(refusal.code(),
+                       fmt::format("{}\n{}", refusal.message(), WhatStays(statements, reply)));
+    }
+  }
+  // The server has no code of its own for an unknown table, only these words (docs/http.md). They
+  // choose the error code of a resource and nothing else.
+  if (!refusal.message().starts_with(error_words::kUnknownTable)) return refusal;
+  return Status(ErrorCode::kTableNotFound, refusal.message());
+}
+
 }  // namespace
 
 // {"results":[{"schema":[{...}],"rows":[[...],[...
@@ -178,23 +192,13 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
   } else if (statement.writes) {
     KDB_RETURN_IF_ERROR(whole.status());
     KDB_ASSIGN_OR_RETURN(const client::SqlReply end, ParseEnd(whole->body));
-    if (!end.ok()) return end.ToStatus();
+    if (!end.ok()) return RefusalOf(statement, end);
   }
   if (answer.cut && response.body.empty()) return answer;
   KDB_ASSIGN_OR_RETURN(answer.reply,
                        client::ParseSqlReply(answer.cut ? 200 : response.status, response.body));
   if (answer.reply.ok()) return answer;
-  Status refusal = answer.reply.ToStatus();
-  if (statement.writes && !statement.atomic && refusal.code() != ErrorCode::kUnauthorized) {
-    if (const auto statements = client::SplitStatements(statement.sql); statements.size() > 1) {
-      refusal = Status(refusal.code(), fmt::format("{}\n{}", refusal.message(),
-                                                   WhatStays(statements, answer.reply)));
-    }
-  }
-  // The server has no code of its own for an unknown table, only these words (docs/http.md). They
-  // choose the error code of a resource and nothing else.
-  if (!refusal.message().starts_with(error_words::kUnknownTable)) return refusal;
-  return Status(ErrorCode::kTableNotFound, refusal.message());
+  return RefusalOf(statement, answer.reply);
 }
 
 }  // namespace kalamdb::mcp

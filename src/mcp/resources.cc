@@ -157,9 +157,10 @@ void Subscriptions::RemoveEnded() {
 void Subscriptions::Follow(const std::string& uri, Watch* watch) {
   const int stop = watch->stop->fd();
   for (;;) {
+    // Read first: the token may be replaced right after it was refused.
+    const std::string token = account_.token();
     const Result<std::optional<Step>> step = watch->table.Next(client::kNoDeadline);
     if (!step.ok() && watch->stop->raised()) return;
-    const std::string token = account_.token();
     const bool awaits_token = step.code() == ErrorCode::kUnauthorized && listen_id_.is_null();
     const bool ends = !step.ok() && !awaits_token;
     // Other sessions of the account must not wait for this one to remove the watch.

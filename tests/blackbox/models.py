@@ -35,7 +35,7 @@ def model():
 
 
 class Models(http.server.ThreadingHTTPServer):
-    """`chat(messages)` gives the text of an answer, or None for a failure. Use as a context manager."""
+    """`chat(messages)` gives the text of an answer, or None for a failure, or the status of a refusal. Use as a context manager."""
 
     def __init__(self, chat=None):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -57,7 +57,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, body = 200, {"object": "list", "data": [{"object": "embedding", "index": 0, "embedding": model().embed(asked["input"])}]}
         elif self.path == "/v1/chat/completions":
             text = self.server.chat(asked["messages"])
-            status, body = 500 if text is None else 200, {"choices": [{"message": {"role": "assistant", "content": text}}]}
+            status, body = 500 if text is None else text if isinstance(text, int) else 200, {"choices": [{"message": {"role": "assistant", "content": text}}]}
         else:
             status, body = 404, {"error": {"message": "no such model"}}
         data = json.dumps(body).encode()

@@ -67,6 +67,7 @@ class TestKalam(ServedCase):
         r = self.kalam("-c", "SELECT 1", "-f", "x.sql")
         self.assertEqual(r.returncode, 1)
         self.assertIn("Configuration error: Cannot specify both --file and --command", r.stderr)
+        self.assertIn("more than one mode", self.fails("--consume", "--topic", "t", "--subscribe", "SELECT 1"))
         r = self.kalam("-c", "  ")
         self.assertEqual((r.returncode, r.stderr), (1, "Error: Parse error: Empty command\n"))
 
@@ -489,6 +490,7 @@ class TestKalamSubscribe(ServedCase):
             self.assertEqual(p.wait(30), 0)
         for options, text in (("last_rows=x", "no number in OPTIONS"), ("rows=1", "unknown option of a live query: rows")):
             self.assertIn("Parse error: " + text, self.fails("-c", "\\live SELECT * FROM s.o OPTIONS (%s)" % options))
+        self.ok("--subscription-timeout", "0.1", "--subscribe", "SELECT * FROM s.o WHERE (id::text = 'two options (new)')")
         self.assertIn("\\subscribe requires", self.fails("-c", "\\live"))
 
     def test_no_row_can_ask_for_a_live_query(self):

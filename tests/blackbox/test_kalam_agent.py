@@ -93,6 +93,8 @@ class TestKalamAgentRuns(ServedCase):
 
         def chat(messages):
             asked.append([message["content"] for message in messages])
+            if 2 <= len(asked) <= 5:  # more often than a row is tried
+                return 429
             return None if asked[-1][1] == "poison" else asked[-1][1].upper()
 
         models = self.enterContext(Models(chat))
@@ -115,4 +117,4 @@ class TestKalamAgentRuns(ServedCase):
         rows = root.rows("SELECT content, summary FROM blog.blogs ORDER BY blog_id")
         self.assertEqual(rows, [["poison", None], ["late", "LATE"], [rows[2][0], rows[2][0].upper()]])
         self.assertEqual(root.rows("SELECT row_id, error FROM blog.blogs_agent_failures"), [["1", "Error: the model answered with status 500"]])
-        self.assertEqual(asked, [["Shout.", text] for text in (rows[2][0], "poison", "poison", "poison", "early", "late")])
+        self.assertEqual(asked, [["Shout.", text] for text in (rows[2][0], *["poison"] * 7, "early", "late")])

@@ -120,6 +120,9 @@ class TestCopy(ServedCase):
                         "BEGIN;\nINSERT INTO kept VALUES (2);\n\\copy kept FROM to.txt\nCOMMIT;\n")
         self.assertEqual(self.root.rows("SELECT id FROM kept"), [[1]])
 
+    def test_a_query_without_its_closing_parenthesis_does_not_run(self):
+        self.assertIn("Parse error", self.fails("-c", "\\copy (SELECT 100 TO stdout csv"))
+
     def test_a_file_that_cannot_be_used_is_named_with_the_reason(self):
         self.assertIn("nope.csv: No such file", self.fails("-c", "\\copy t FROM nope.csv"))
         self.assertIn("/: Is a directory", self.fails("-c", "\\copy t FROM / csv"))

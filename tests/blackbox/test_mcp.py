@@ -73,6 +73,8 @@ class TestMcpTools(McpCase):
                                   (add % 5 + "DELETE FROM app.absent WHERE id = 1", "may be committed", 4)):
             self.assertIn(words, pipe.refused("execute", sql=sql))
             self.assertEqual(len(self.ann.rows(NOTES)), count, sql)
+        long_answer = "INSERT INTO app.notes (id) SELECT generate_series FROM generate_series(10, 99) RETURNING repeat('x', 20000);"
+        self.assertIn("first 1 of the 2", pipe.refused("execute", sql=long_answer + add % 1))
 
     def test_results_are_bounded(self):
         insert(self.ann, range(500), '"],[\\' * 400)

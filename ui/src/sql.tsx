@@ -6,18 +6,23 @@ import {db, isAdmin, messageOf, visible, type Column, type Row, type Rows} from 
 
 const MOST_SHOWN = 1000;
 const KEPT = 50;
+const LONGEST_KEPT = 64 << 10;  // characters
 
 interface Outcome {
   results: Rows[];
   millis: number;
 }
 
-/** What the user has run in this tab of the browser. Statements with passwords are not kept. */
+/** What the user has run in this tab of the browser. Long statements and those with passwords are not kept. */
 const past = {
   read: (): string[] => JSON.parse(sessionStorage.getItem(`statements ${db.user?.id}`) ?? '[]'),
   add(text: string) {
-    if (/password|authorization|bearer |refresh_token|jwt_token|api_key|secret|credentials|access_key|sas_token/i.test(text)) return;
-    sessionStorage.setItem(`statements ${db.user?.id}`, JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
+    if (text.length > LONGEST_KEPT || /password|authorization|bearer |refresh_token|jwt_token|api_key|secret|credentials|access_key|sas_token|session_token|identified by/i.test(text)) return;
+    try {
+      sessionStorage.setItem(`statements ${db.user?.id}`, JSON.stringify([text, ...past.read().filter(each => each !== text)].slice(0, KEPT)));
+    } catch {
+      // The storage is full. The statement has run all the same.
+    }
   }
 };
 
@@ -84,7 +89,10 @@ export function Sql() {
     } catch (error) {
       return setProblem(messageOf(error));
     }
-    if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current ?? 'default', onError: error => setProblem(messageOf(error))});
+    if (!ended.is) stop.current = db.live(text, setFollowed, {namespace: namespace.current ?? 'default', onError: error => {
+      setFollowed(null);
+      setProblem(messageOf(error));
+    }});
   };
 
   // A layout effect, because it ends together with the view: the next one reads the draft while it renders.

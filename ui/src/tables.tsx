@@ -219,7 +219,7 @@ function RowDialog({full, row, close, ...shape}: {full: string; columns: Column[
             )}
           </div>
         ))}
-        {columns.filter(column => column.data_type === 'File').map(column => (
+        {columns.filter(column => editable && column.data_type === 'File').map(column => (
           <label key={column.name} class="field">Upload to {column.name}
             <input type="file" onChange={event => setFiles({...files, [column.name]: event.currentTarget.files?.[0]})} />
           </label>
