@@ -5,11 +5,11 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 dest=build/deps/duckdb
 case "$(uname -m)" in
-  x86_64) arch=x64; digest=1b9f82478539bb9a1d1df44bd103121a12ae52142c07158dc52b97d2ec1d69ff ;;
-  aarch64) arch=arm64; digest=3a45a6305b3235a781ed9de25aa795a3862acd042782d1f864e1bdb656de212b ;;
+  x86_64) arch=x64; digest=54e7d80e9a4ff43c1b630bba24b9c5a60720797bc1d7ea3d4aa1644ba090cd54 ;;
+  aarch64) arch=arm64; digest=b103a8c0baed832573e7dfb82f9fcd69c19230f4616f4153f6b508789cc044e2 ;;
   *) echo "no DuckDB library is known for $(uname -m)" >&2; exit 1 ;;
 esac
-bindings="@duckdb/node-bindings-linux-$arch@1.5.6-r.1"
+bindings="@duckdb/node-bindings-linux-$arch@2.0.1-r.2"
 header=duckdb@1.4.4  # the last package with the header; see docs/dependencies.md
 header_digest=5bb967dcbcd517670ba5f169f238fb9d6787e53752c60ebe24386169d76941ed
 stamp="$bindings $header"

@@ -211,7 +211,7 @@ Result<Fragment> SpellRegression(const AggregateCall& call) {
   return Fragment::Of(std::move(sql), DataType::Of(TypeKind::kDouble));
 }
 
-// For a NaN or infinity DuckDB gives an error or no value; the result must be NaN.
+// For a NaN or infinity the result must be NaN. An overflow must be an error, which DuckDB omits.
 Result<Fragment> SpellSpread(const AggregateCall& call) {
   const Fragment& value = call.args[0];
   if (!value.type || !IsFloating(value.type->kind)) return SpellUsual(call);
@@ -221,10 +221,12 @@ Result<Fragment> SpellSpread(const AggregateCall& call) {
       call.function.duckdb.ends_with("_samp")
           ? fmt::format(" AND count({}{}){} > 1", distinct, value.sql, call.behind)
           : "";
+  const std::string spread = fmt::format("{0}({1}CASE WHEN isfinite({2}) THEN {2} END){3}",
+                                         call.function.duckdb, distinct, value.sql, call.behind);
   return Fragment::Of(
-      fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{4} THEN CAST('NaN' AS DOUBLE) ELSE "
-                  "{2}({3}CASE WHEN isfinite({0}) THEN {0} END){1} END)",
-                  value.sql, call.behind, call.function.duckdb, distinct, several),
+      fmt::format("(CASE WHEN bool_or(NOT isfinite({0})){1}{2} THEN CAST('NaN' AS DOUBLE) "
+                  "WHEN NOT isfinite({3}) THEN error('value out of range: overflow') ELSE {3} END)",
+                  value.sql, call.behind, several, spread),
       DataType::Of(TypeKind::kDouble));
 }
 

@@ -266,8 +266,9 @@ class ColdTable {
 
 // A column of a Parquet file brings its dictionary along, which also has the values of the rows
 // that were left out. DuckDB computes some functions for all of them, and an error would then tell
-// of such a value. A function of two columns gives plain values. Files have no dictionaries of
-// floating numbers or of unique values. These stay bare, so that a join's filters still reach them.
+// of such a value. A function of several columns gives plain values. It gets three, because the
+// optimiser drops greatest() of exactly two equal ones. Files have no dictionaries of floating
+// numbers or of unique values. These stay bare, so that a join's filters still reach them.
 std::string WithoutDictionaries(const Schema& schema) {
   std::string list;
   for (const Column& column : schema.columns()) {
@@ -275,7 +276,7 @@ std::string WithoutDictionaries(const Schema& schema) {
     const bool plain = column.primary_key || column.is_system() || IsFloating(column.type.kind) ||
                        column.type.kind == TypeKind::kEmbedding;
     if (!list.empty()) list += ", ";
-    list += plain ? name : fmt::format("greatest({0}, {0}) AS {0}", name);
+    list += plain ? name : fmt::format("greatest({0}, {0}, {0}) AS {0}", name);
   }
   return list;
 }

@@ -5,6 +5,7 @@
 #include "analytics/duckdb_functions.h"
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
+#include "libduckdb/replaced_functions.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -33,6 +34,10 @@ class TextLengths {
   const uint64_t* validity_;
 };
 
+// How many rows each of the `given` ones stands for. The function behind a bound may have other
+// arguments that vary, and then reads a constant again for each row.
+uint64_t Repetitions(idx_t given) { return given == 1 ? std::max<uint64_t>(RowsOfCall(), 1) : 1; }
+
 Status Bounded(duckdb_data_chunk input, duckdb_vector output) {
   const DuckDbApi& api = CallbackApi();
   duckdb_vector texts = api.data_chunk_get_vector(input, 0);
@@ -40,7 +45,7 @@ Status Bounded(duckdb_data_chunk input, duckdb_vector output) {
   const idx_t n = api.data_chunk_get_size(input);
   uint64_t bytes = 0;
   for (idx_t i = 0; i < n; ++i) bytes += lengths[i];
-  if (bytes > kMaxVectorBytes) {
+  if (bytes * Repetitions(n) > kMaxVectorBytes) {
     return LimitExceeded(fmt::format(
         "this function reads at most {} MiB of text in one step of rows: filter the rows first, or "
         "give it shorter texts",
@@ -72,7 +77,7 @@ Status Steps(duckdb_data_chunk input, duckdb_vector output) {
   for (idx_t i = 0; i < n; ++i) {
     if (!IsNullRow(validity, i) && values[i] > 0) steps += values[i];
   }
-  if (steps > static_cast<double>(kMaxVectorSteps)) {
+  if (steps * static_cast<double>(Repetitions(n)) > static_cast<double>(kMaxVectorSteps)) {
     return LimitExceeded(
         fmt::format("generate_series makes at most {} instants in one step of rows, unless it "
                     "stands in FROM and names no column",
@@ -101,7 +106,7 @@ Status Few(duckdb_data_chunk input, duckdb_vector output) {
   for (idx_t i = 0; i < n; ++i) {
     if (!IsNullRow(validity, i)) elements += entries[i].length;
   }
-  if (elements > kMaxVectorElements / weight) {
+  if (elements * Repetitions(n) > kMaxVectorElements / weight) {
     return LimitExceeded(fmt::format(
         "this function takes at most {} elements of arrays in one step of rows: filter the rows "
         "first, or UNNEST the arrays",

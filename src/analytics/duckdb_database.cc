@@ -54,6 +54,8 @@ Status DuckDbDatabase::Configure(const DuckDbSettings& settings) {
        fmt::format("{}KiB", std::max<size_t>(settings.memory_limit_bytes >> 10, 1))},
       {"temp_directory", settings.temp_directory},
       {"threads", std::to_string(std::max(settings.threads, 1))},
+      // These would only read files ahead, and there would be four for each core.
+      {"async_threads", "0"},
       {"preserve_insertion_order", "true"},
       {"default_null_order", "nulls_last_on_asc_first_on_desc"},
       {"integer_division", "true"},
@@ -108,6 +110,9 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
   KDB_RETURN_IF_ERROR(RegisterScan(this, connection.get()));
   KDB_RETURN_IF_ERROR(RegisterFunctions(this, connection.get()));
   KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL TimeZone = 'UTC'"));
+  // A scan that waits for its prefetch lets the next one begin. All sides of a union would then
+  // hold their hash tables at once.
+  KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL disable_parquet_prefetching = true"));
   // Below so many rows on one side DuckDB would join by BETWEEN with a merge, which takes two or
   // three times as long as comparing all pairs.
   KDB_RETURN_IF_ERROR(Execute(connection.get(), "SET GLOBAL nested_loop_join_threshold = 1000"));
@@ -115,7 +120,13 @@ Status DuckDbDatabase::SetUp(const std::vector<std::string>& directories) {
   // row. For the others see docs/decisions/059-forms-that-duckdb-survives.md.
   KDB_RETURN_IF_ERROR(Execute(connection.get(),
                               "SET GLOBAL disabled_optimizers = 'deliminator, window_self_join, "
-                              "top_n_window_elimination, common_subplan, join_elimination'"));
+                              "top_n_window_elimination, common_subplan, join_elimination, "
+                              "self_join_aggregate, aggregate_reuse, distinct_aggregate_rewrite, "
+                              "partial_aggregate_pushdown, grouping_sets, projection_placement, "
+                              "projection_pullup, type_pushdown, scalar_fn_pushdown, "
+                              "partitioned_execution, outer_join_simplification, "
+                              "redundant_order_keys, window_rewriter, aggregate_function_rewriter, "
+                              "remote_pushdown'"));
   if (!directories.empty()) {
     std::string list;
     for (const std::string& directory : directories) {
@@ -169,8 +180,8 @@ DuckDbDatabase::Connection::~Connection() {
 }
 
 Status DuckDbDatabase::Connection::LimitReadAhead() {
-  // DuckDB counts 16 bytes for a text of any length, so its default of 1 MB holds 60 000 of them.
-  return database_->Execute(connection_, "SET streaming_buffer_size = '64KB'");
+  // DuckDB counts 16 bytes for a text of any length, so its default of 10 MiB holds 650 000 of them.
+  return database_->Execute(connection_, "SET max_streaming_buffer_size = '64KB'");
 }
 
 Status DuckDbDatabase::Connection::status() const {

@@ -12,6 +12,7 @@
 #include "base/process_memory.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
+#include "libduckdb/parser_memory.h"
 #include "libduckdb/planning_guard.h"
 
 namespace kalamdb::analytics {
@@ -56,19 +57,20 @@ size_t DuckDbEngine::memory_bytes() const {
 int64_t DuckDbEngine::ReleaseIfIdle(int64_t monotonic_micros) {
   const int64_t patience = impl_->options.idle_seconds * 1'000'000;
   std::lock_guard lock(impl_->mutex);
-  if (impl_->database == nullptr) {
-    // A worker that outlives the database returns its cached memory only when it ends.
-    if (impl_->library && impl_->library->memory() != nullptr)
-      impl_->library->memory()->ReturnFree();
-    return 0;
+  if (impl_->library == nullptr) return 0;
+  const bool was_awake = impl_->awake;
+  if (was_awake) {
+    if (impl_->active > 0) return std::max<int64_t>(patience, 1);
+    if (std::exchange(impl_->used, false)) impl_->idle_since_micros = monotonic_micros;
+    const int64_t left = impl_->idle_since_micros + patience - monotonic_micros;
+    if (left > 0) return left;
+    impl_->awake = false;
+    impl_->database.reset();
+    ReleaseGrammar();
   }
-  if (impl_->active > 0) return std::max<int64_t>(patience, 1);
-  if (std::exchange(impl_->used, false)) impl_->idle_since_micros = monotonic_micros;
-  const int64_t left = impl_->idle_since_micros + patience - monotonic_micros;
-  if (left > 0) return left;
-  impl_->database.reset();
+  // Also later: a worker that outlives the database returns its cached memory only when it ends.
   if (impl_->library->memory() != nullptr) impl_->library->memory()->ReturnFree();
-  ReturnFreeHeap();
+  if (was_awake) ReturnFreeHeap();
   impl_->library->ReleasePages();
   return 0;
 }
@@ -80,8 +82,10 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
   if (library == nullptr) {
     if (!std::exchange(load_tried, true)) dense.emplace();
     DuckDbMemory::Configure(options.threads);
-    KDB_ASSIGN_OR_RETURN(library, DuckDbLibrary::Load(options.library_path));
+    KDB_ASSIGN_OR_RETURN(library,
+                         DuckDbLibrary::Load(options.library_path, options.temp_directory));
   }
+  awake = true;
   if (database == nullptr) {
     DuckDbSettings settings;
     settings.memory_limit_bytes = options.memory_limit_bytes / 8 * 7;
@@ -94,8 +98,9 @@ Result<std::shared_ptr<DuckDbDatabase>> DuckDbEngine::Impl::Acquire() {
                       options.memory_limit_bytes + options.beside_limit_bytes / 4 * 5,
                       options.memory_elsewhere);
     // A broken database may still be at work, and each names its files in the same way.
-    if (!options.spill_prefix.empty()) {
-      settings.temp_directory = fmt::format("{}-{}", options.spill_prefix, ++databases_opened);
+    if (!options.temp_directory.empty()) {
+      settings.temp_directory =
+          fmt::format("{}/spill-{}", options.temp_directory, ++databases_opened);
     }
     settings.threads = options.threads;
     settings.directories = options.directories;

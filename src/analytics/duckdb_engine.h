@@ -19,7 +19,7 @@ struct AnalyticsOptions {
   std::string library_path;  // empty: libduckdb.so beside the executable, then the system's
   size_t memory_limit_bytes = 128 << 20;
   size_t beside_limit_bytes = 16 << 20;  // what DuckDB takes without counting it
-  std::string spill_prefix;  // each database spills to the directory <prefix>-<number>; empty: none
+  std::string temp_directory;            // each database spills to its spill-<number>; empty: none
   int threads = 2;
   int64_t idle_seconds = 20;  // unload after this long without a query
   // Returns the bytes that the rest of the process holds for temporary work; thread-safe, may be

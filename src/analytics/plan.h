@@ -75,6 +75,7 @@ struct DuckDbEngine::Impl {
   std::unique_ptr<DuckDbLibrary> library;    // stays once it is loaded
   std::shared_ptr<DuckDbDatabase> database;  // null while DuckDB is closed
   int active = 0;                            // runs under way
+  bool awake = false;                        // asked for since it was released
   bool used = false;                         // since ReleaseIfIdle last checked
   int64_t idle_since_micros = 0;
   uint64_t databases_opened = 0;

@@ -10,12 +10,18 @@
 namespace kalamdb::analytics {
 namespace {
 
+// Whether it is the type of a bare NULL, or of an array of them.
+bool HoldsOnlyNulls(const DataType& type) {
+  return (type.kind == TypeKind::kList ? type.element() : type).kind == TypeKind::kNull;
+}
+
 // The type for a column of type `kept` that also gets values of type `next`. Nothing: `kept` holds
 // them, at least as precisely as a NUMERIC without a scale.
 std::optional<DataType> WidenedFor(const DataType& kept, const DataType& next) {
   const DataType numeric = DataType::Decimal(kMaxDecimalPrecision, 10);
   if (kept.kind == TypeKind::kNull && next.kind != TypeKind::kNull && next.kind != TypeKind::kList)
     return next;
+  if (HoldsOnlyNulls(kept) && kept.kind == next.kind && !HoldsOnlyNulls(next)) return next;
   if (kept.kind == TypeKind::kDate && IsDateTimeKind(next.kind)) return next;
   if (kept.kind == TypeKind::kFloat && next.kind == TypeKind::kDouble) return next;
   const bool coarse =
@@ -121,6 +127,11 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
     if (const auto wider = widened_->find({number, i}); wider != widened_->end()) {
       value = Cast(value, wider->second, false);
       column.type = wider->second;
+      casts = true;
+    } else if (column.type && HoldsOnlyNulls(*column.type)) {
+      // DuckDB can cast no later value to the type of a bare NULL.
+      value.sql =
+          fmt::format("CAST({} AS INTEGER{})", value.sql, value.Is(TypeKind::kList) ? "[]" : "");
       casts = true;
     }
     outputs += fmt::format("{}{} AS {}", i > 0 ? ", " : "", value.sql, column.sql);

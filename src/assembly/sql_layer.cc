@@ -108,7 +108,7 @@ Status SqlLayer::OpenAnalytics() {
   analytics::AnalyticsOptions analytics_options;
   analytics_options.memory_limit_bytes = runtime_.config.datafusion.memory_limit;
   analytics_options.beside_limit_bytes = runtime_.config.memory.beside_analytics_bytes;
-  analytics_options.spill_prefix = runtime_.data.Path(storage::part::kTemporary, "spill");
+  analytics_options.temp_directory = runtime_.data.Path(storage::part::kTemporary);
   analytics_options.threads = static_cast<int>(runtime_.config.datafusion.query_parallelism);
   analytics_options.memory_elsewhere = [this] {
     return runtime_.statement_memory->taken() +

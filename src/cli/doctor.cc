@@ -379,7 +379,8 @@ void LookAtStorages(Server* server, Report* report) {
   if (!flushed || flushed->rows() == nullptr || flushed->rows()->empty()) return;
   if (!server->Ask("SELECT 1 UNION SELECT 2")) {
     report->Bad("The analytical engine does not answer, and flushed rows cannot be read without it",
-                "Is libduckdb.so beside the program? The server's log says more.");
+                "Is libduckdb.so beside the program, and does an x86-64 processor have AVX2? The "
+                "server's log says more.");
   }
 }
 

@@ -116,10 +116,10 @@ Status TranslateError(const char* text, std::string_view sql, bool* broken) {
     return InternalError("Analytical engine: " + message);
   }
   if (kind == "Binder") return InvalidSql(message, ReasonOf(message, kWordsOfBinder));
-  if (message.starts_with("Cannot perform non-inner join on subquery")) {
+  if (message.starts_with("Correlated subquery in a non-inner join condition")) {
     return NotImplemented(
-        "The ON of an outer join may have a subquery only for the side that can be missing; "
-        "compute its value in a subquery in FROM");
+        "A subquery in the ON of an outer join may concern only one of its sides; "
+        "use LEFT JOIN LATERAL, or compute its value in a subquery in FROM");
   }
   if (kind == "Catalog" || kind == "Not implemented") return NotImplemented(std::move(message));
   // Mistakes of the client that only DuckDB's parser finds. Its other errors are about our SQL.

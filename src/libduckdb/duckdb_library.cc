@@ -10,7 +10,9 @@
 #include <vector>
 
 #include "base/process_memory.h"
+#include "libduckdb/parser_memory.h"
 #include "libduckdb/planning_guard.h"
+#include "libduckdb/relocated_pages.h"
 #include "libduckdb/replaced_functions.h"
 
 namespace kalamdb::analytics {
@@ -18,7 +20,7 @@ namespace {
 
 constexpr const char* kFileName = "libduckdb.so";
 // Exactly this one: replaced_functions.cc and function_stability.cc rely on its private layout.
-constexpr std::string_view kVersion = "v1.5.6";
+constexpr std::string_view kVersion = "v2.0.1";
 
 std::vector<std::string> Candidates(const std::string& path) {
   if (!path.empty()) return {path};
@@ -43,6 +45,10 @@ DuckDbMemory*& MemoryStorage() {
   static DuckDbMemory* memory = nullptr;
   return memory;
 }
+RelocatedPages& PagesStorage() {
+  static RelocatedPages pages;
+  return pages;
+}
 
 // What a C++ runtime keeps for each thread (Itanium C++ ABI, 2.2.2).
 struct ExceptionGlobals {
@@ -57,13 +63,15 @@ ExceptionGlobals* (*&CallbackExceptions())() {
 
 // Connects the library with our callbacks and replacements, once per process. False: it lacks a
 // function that these need, or is linked so that its planning could not be ended.
-bool Install(void* library, const DuckDbApi& api) {
-  if (!FindReplacedFunctions(library)) return false;
+bool Install(void* library, const DuckDbApi& api, const std::string& scratch_directory) {
+  if (!FindReplacedFunctions(library) || !PrepareParser(library)) return false;
   CallbackStorage() = api;
   MemoryStorage() = DuckDbMemory::Install(library);
   if (!PlanningGuard::Install(library)) return false;
   CallbackExceptions() =
       reinterpret_cast<ExceptionGlobals* (*)()>(dlsym(library, "__cxa_get_globals"));
+  // Last: the guard above has written into these pages.
+  PagesStorage() = RelocatedPages(library, scratch_directory);
   return true;
 }
 
@@ -95,7 +103,16 @@ void ThrowDuckDbFailure() {
 
 const DuckDbApi& CallbackApi() { return CallbackStorage(); }
 
-Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& path) {
+Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& path,
+                                                           const std::string& scratch_directory) {
+#ifdef __x86_64__
+  // An older processor would end the process at the library's first instruction that it lacks.
+  if (!__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("bmi2") ||
+      !__builtin_cpu_supports("fma")) {
+    return NotImplemented(
+        "The analytical engine is not available: it needs a processor with AVX2 (x86-64-v3)");
+  }
+#endif
   void* library = nullptr;
   std::string reason;
   for (const std::string& candidate : Candidates(path)) {
@@ -120,7 +137,7 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
     return NotImplemented(fmt::format(
         "The analytical engine is not available: DuckDB {} instead of {}", version, kVersion));
   }
-  static const bool installed = Install(library, loaded->api_);
+  static const bool installed = Install(library, loaded->api_, scratch_directory);
   if (!installed) {
     return NotImplemented(
         "The analytical engine is not available: its library hides its functions");
@@ -132,6 +149,7 @@ Result<std::unique_ptr<DuckDbLibrary>> DuckDbLibrary::Load(const std::string& pa
 void DuckDbLibrary::ReleasePages() const {
   const decltype(&duckdb_connect) inside = api_.connect;
   DropCodePages(reinterpret_cast<const void*>(inside));
+  PagesStorage().Drop();
 }
 
 }  // namespace kalamdb::analytics

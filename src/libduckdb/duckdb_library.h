@@ -132,9 +132,10 @@ const DuckDbApi& CallbackApi();
 class DuckDbLibrary {
  public:
   // `path` empty: libduckdb.so beside the executable, then wherever the system finds it.
-  // kNotImplemented if the library is missing or is not version 1.5.6. The SQL that we write
-  // depends on the behaviour of that version.
-  static Result<std::unique_ptr<DuckDbLibrary>> Load(const std::string& path);
+  // kNotImplemented if the library is missing or is not version 2.0.1. The SQL that we write
+  // depends on the behaviour of that version. `scratch_directory` is for RelocatedPages; empty: none.
+  static Result<std::unique_ptr<DuckDbLibrary>> Load(const std::string& path,
+                                                     const std::string& scratch_directory = "");
 
   [[nodiscard]] const DuckDbApi& api() const { return api_; }
   // Null where the library's allocator cannot be bounded.

@@ -5,10 +5,10 @@
 #include <link.h>
 
 #include <algorithm>
-#include <span>
 #include <string_view>
 #include <utility>
 
+#include "libduckdb/dynamic_section.h"
 #include "libduckdb/unwinding.h"
 
 namespace kalamdb::analytics {
@@ -43,21 +43,12 @@ bool MayRefuse() {
 
 // The entry of the library's global offset table through which it calls `name`; null: none.
 void** FindJumpSlot(const link_map& map, std::string_view name) {
-  // glibc has relocated these addresses.
-  const auto entry = [&map](ElfW(Sxword) tag) -> uintptr_t {
-    for (const ElfW(Dyn)* d = map.l_ld; d->d_tag != DT_NULL; ++d) {
-      if (d->d_tag == tag) return d->d_un.d_ptr;
-    }
-    return 0;
-  };
-  if (entry(DT_PLTREL) != DT_RELA || entry(DT_JMPREL) < map.l_addr) return nullptr;
+  const auto entry = [&map](ElfW(Sxword) tag) { return DynamicEntry(map, tag); };
   // With immediate binding the table is read-only.
   if ((entry(DT_FLAGS) & DF_BIND_NOW) != 0 || (entry(DT_FLAGS_1) & DF_1_NOW) != 0) return nullptr;
   const auto* symbols = reinterpret_cast<const ElfW(Sym)*>(entry(DT_SYMTAB));
   const auto* names = reinterpret_cast<const char*>(entry(DT_STRTAB));
-  const std::span relocations(reinterpret_cast<const ElfW(Rela)*>(entry(DT_JMPREL)),
-                              entry(DT_PLTRELSZ) / sizeof(ElfW(Rela)));
-  for (const ElfW(Rela) & relocation : relocations) {
+  for (const ElfW(Rela) & relocation : JumpRelocations(map)) {
     if (name == names + symbols[ELF64_R_SYM(relocation.r_info)].st_name) {
       return reinterpret_cast<void**>(map.l_addr + relocation.r_offset);
     }

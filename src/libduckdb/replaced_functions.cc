@@ -1,32 +1,30 @@
 // See replaced_functions.h.
 #include "libduckdb/replaced_functions.h"
 
-#include <dlfcn.h>
-
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <filesystem>
 #include <string>
+#include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "libduckdb/duckdb_library.h"
 #include "libduckdb/planning_guard.h"
 #include "libduckdb/unwinding.h"
 
-// Declares a member function of DuckDB by its mangled name, with the object as first parameter.
-#define KDB_REPLACES(name) asm(name) __attribute__((visibility("default")))
 #define KDB_NEW_OPERATOR "_ZN6duckdb20TemporaryMemoryStateC1ERNS_22TemporaryMemoryManagerEm"
 #define KDB_END_OPERATOR \
   "_ZN6duckdb22TemporaryMemoryManager10UnregisterERNS_20TemporaryMemoryStateE"
 #define KDB_RESERVATION \
   "_ZNK6duckdb22TemporaryMemoryManager18ComputeReservationERKNS_20TemporaryMemoryStateE"
-#define KDB_NEW_VECTOR "_ZN6duckdb6VectorC1ENS_11LogicalTypeEm"
 #define KDB_PUSH_FILTERS                                                     \
   "_ZN6duckdb14FilterPushdown7RewriteENS_10unique_ptrINS_15LogicalOperatorE" \
   "St14default_deleteIS2_ELb1EEE"
-#define KDB_EVICT                                                                         \
-  "_ZN6duckdb10BufferPool11EvictBlocksENS_9MemoryTagEmmPNS_10unique_ptrINS_10FileBufferE" \
-  "St14default_deleteIS3_ELb1EEE"
+#define KDB_EVICT                                                          \
+  "_ZN6duckdb10BufferPool11EvictBlocksENS_12QueryContextENS_9MemoryTagEmm" \
+  "PNS_10unique_ptrINS_10FileBufferESt14default_deleteIS4_ELb1EEE"
 #define KDB_PROBE                                                                       \
   "_ZNK6duckdb23CachingPhysicalOperator7ExecuteERNS_16ExecutionContextERNS_9DataChunkE" \
   "S4_RNS_19GlobalOperatorStateERNS_13OperatorStateE"
@@ -34,20 +32,38 @@
   "15GetDataInternalERNS_16ExecutionContextERNS_9DataChunkERNS_19OperatorSourceInputE"
 #define KDB_HASH_JOIN_ROWS "_ZNK6duckdb16PhysicalHashJoin" KDB_GET_DATA
 #define KDB_IE_JOIN_ROWS "_ZNK6duckdb14PhysicalIEJoin" KDB_GET_DATA
-#define KDB_MATCH_CHAIN                                                         \
-  "_ZN6duckdb13JoinHashTable13ScanStructure17ResolvePredicatesERNS_9DataChunkE" \
-  "RNS_15SelectionVectorEPS4_"
-#define KDB_MATCH_RANGE                                                              \
-  "_ZN6duckdb17PhysicalRangeJoin14SelectJoinTailERKNS_14ExpressionTypeERNS_6VectorE" \
-  "S5_PKNS_15SelectionVectorEmPS6_"
-#define KDB_INSERT_HASHES                                                           \
-  "_ZN6duckdb13JoinHashTable12InsertHashesERNS_6VectorEmRNS_19TupleDataChunkStateE" \
+#define KDB_MATCH_ROWS                                                                   \
+  "_ZN6duckdb10RowMatcher5MatchERNS_9DataChunkERKNS_6vectorINS_21TupleDataVectorFormatE" \
+  "Lb1ESaIS4_EEERNS_15SelectionVectorEmRNS_6VectorEPS9_Rm"
+#define KDB_SLICE_RANGE                                                                        \
+  "_ZN6duckdb17PhysicalRangeJoin18SliceSortedPayloadERNS_9DataChunkERNS0_17GlobalSortedTableE" \
+  "RNS_18BlockIteratorStateILNS_22BlockIteratorStateTypeE1EEERNS_19TupleDataChunkStateEm"      \
+  "RKNS_6vectorImLb0ESaImEEERNS_18SortedRunScanStateE"
+#define KDB_SELECT_ROWS                                              \
+  "_ZN6duckdb18ExpressionExecutor16SelectExpressionERNS_9DataChunkE" \
+  "NS_12optional_ptrINS_15SelectionVectorELb1EEES5_S5_m"
+#define KDB_REPEAT_ROW "_ZN6duckdb14ConstantVector9ReferenceERNS_6VectorENS_7count_tERKS1_mm"
+#define KDB_REWRITE_CHILD                                                                 \
+  "_ZN6duckdb20ColumnBindingRewrite12RewriteChildERNS_10unique_ptrINS_15LogicalOperatorE" \
+  "St14default_deleteIS2_ELb1EEEmRKSt8functionIFvS6_RNS_23BindingReplacementGraphEEE"
+#define KDB_PLAN_FOR_PAIRS                                                                       \
+  "_ZN6duckdb29RecursiveDependentJoinPlanner36TryRewritePairDependentJoinConditionERNS_6BinderE" \
+  "RNS_10unique_ptrINS_15LogicalOperatorESt14default_deleteIS4_ELb1EEERNS_"                      \
+  "23BindingReplacementGraphE"
+#define KDB_INSERT_HASHES                                                          \
+  "_ZN6duckdb13JoinHashTable12InsertHashesERNS_6VectorERNS_19TupleDataChunkStateE" \
   "RNS0_11InsertStateEb"
 #define KDB_NEXT_CHUNK \
   "_ZNK6duckdb20ColumnDataCollection4ScanERNS_19ColumnDataScanStateERNS_9DataChunkE"
 #define KDB_MAY_ACCESS                                                                        \
   "_ZN6duckdb8DBConfig13CanAccessFileERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE" \
-  "NS_8FileTypeE"
+  "NS_8FileTypeENS_12optional_ptrINS_10FileOpenerELb1EEE"
+#define KDB_BIND_WINDOW \
+  "_ZN6duckdb16BaseSelectBinder20BindWindowExpressionERNS_16WindowExpressionEm"
+#define KDB_IS_VOLATILE "_ZNK6duckdb23BoundFunctionExpression10IsVolatileEv"
+#define KDB_CALL_FUNCTION                                                                        \
+  "_ZN6duckdb18ExpressionExecutor7ExecuteERKNS_23BoundFunctionExpressionEPNS_15ExpressionStateE" \
+  "PKNS_15SelectionVectorEmRNS_6VectorE"
 
 namespace kalamdb::analytics::replaced {
 
@@ -59,25 +75,25 @@ struct Eviction {
   uint64_t reservation[4];  // table of virtual functions, tag, size, pool
 };
 
-// A unique_ptr to a plan, which this file only passes on. It travels in memory too.
-struct PlanPointer {
-  ~PlanPointer() {}  // NOLINT(modernize-use-equals-default)
-  void* plan;
+// A result of any size that this file only passes on. It travels in memory too, and is never copied.
+struct Opaque {
+  Opaque(const Opaque&) = delete;
+  ~Opaque() {}  // NOLINT(modernize-use-equals-default)
+  void* first_word;
 };
 
 // The beginning of DuckDB's ExecutionContext, and of its JoinHashTable.
 struct OfClient {
-  const char* client;  // ClientContext
+  const void* client;  // ClientContext
 };
 
-PlanPointer PushFilters(void* pushdown, void* plan) KDB_REPLACES(KDB_PUSH_FILTERS);
+Opaque PushFilters(void* pushdown, void* plan) KDB_REPLACES(KDB_PUSH_FILTERS);
 uint64_t WindowThreads(void* state)
     KDB_REPLACES("_ZN6duckdb23WindowGlobalSourceState10MaxThreadsEv");
 void NewOperator(void* state, void* manager, uint64_t minimum) KDB_REPLACES(KDB_NEW_OPERATOR);
 void EndOperator(void* manager, void* state) KDB_REPLACES(KDB_END_OPERATOR);
 uint64_t Reservation(const void* manager, const void* state) KDB_REPLACES(KDB_RESERVATION);
-void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) KDB_REPLACES(KDB_NEW_VECTOR);
-Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
+Eviction Evict(void* pool, void* query, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer)
     KDB_REPLACES(KDB_EVICT);
 uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) KDB_REPLACES(KDB_PROBE);
@@ -85,21 +101,31 @@ uint8_t HashJoinRows(const void* join, OfClient* context, void* output, void* st
     KDB_REPLACES(KDB_HASH_JOIN_ROWS);
 uint8_t IeJoinRows(const void* join, OfClient* context, void* output, void* states)
     KDB_REPLACES(KDB_IE_JOIN_ROWS);
-uint64_t MatchChain(void* scan, void* keys, void* matches, void* others)
-    KDB_REPLACES(KDB_MATCH_CHAIN);
-uint64_t MatchRange(const void* comparison, void* left, void* right, const void* chosen,
-                    uint64_t count, void* matches) KDB_REPLACES(KDB_MATCH_RANGE);
+uint64_t MatchRows(void* matcher, void* keys, const void* formats, void* chosen, uint64_t count,
+                   void* rows, void* others, void* other_count) KDB_REPLACES(KDB_MATCH_ROWS);
+void SliceRange(void* chunk, void* table, void* blocks, void* chunk_state, uint64_t number,
+                const void* rows, void* scan) KDB_REPLACES(KDB_SLICE_RANGE);
+uint64_t SelectRows(void* executor, void* input, void* passed, void* failed, void* chosen,
+                    uint64_t count) KDB_REPLACES(KDB_SELECT_ROWS);
+void RepeatRow(void* vector, uint64_t times, const void* source, uint64_t row, uint64_t rows)
+    KDB_REPLACES(KDB_REPEAT_ROW);
+void RewriteChild(void** parent, uint64_t child, const void* rewrite)
+    KDB_REPLACES(KDB_REWRITE_CHILD);
+bool PlanForPairs(void* binder, void* join, void* replacements) KDB_REPLACES(KDB_PLAN_FOR_PAIRS);
 bool NextChunk(const void* rows, void* state, void* chunk) KDB_REPLACES(KDB_NEXT_CHUNK);
-void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, void* state,
-                  bool parallel) KDB_REPLACES(KDB_INSERT_HASHES);
-bool MayAccess(void* config, const std::string& path, int type) KDB_REPLACES(KDB_MAY_ACCESS);
+void InsertHashes(OfClient* table, void* hashes, void* chunk, void* state, bool parallel)
+    KDB_REPLACES(KDB_INSERT_HASHES);
+bool MayAccess(void* config, const std::string& path, int type, void* opener)
+    KDB_REPLACES(KDB_MAY_ACCESS);
+Opaque BindWindow(void* binder, void* window, uint64_t depth) KDB_REPLACES(KDB_BIND_WINDOW);
+bool IsVolatile(const void* call) KDB_REPLACES(KDB_IS_VOLATILE);
+void CallFunction(void* executor, const void* call, void* state, const void* chosen, uint64_t rows,
+                  void* result) KDB_REPLACES(KDB_CALL_FUNCTION);
 
 namespace {
 
 // With more, each gets hardly more than its minimum anyway.
 constexpr int kMostOperatorsToWeigh = 15;
-// LogicalTypeId::POINTER. A LogicalType begins with its id.
-constexpr uint8_t kPointerType = 51;
 // FileType::FILE_TYPE_DIR.
 constexpr int kDirectoryType = 1;
 
@@ -111,58 +137,58 @@ struct Originals {
   decltype(&Reservation) reservation = nullptr;
   decltype(&PushFilters) push_filters = nullptr;
   decltype(&Evict) evict = nullptr;
-  decltype(&NewVector) new_vector = nullptr;
   decltype(&Probe) probe = nullptr;
   decltype(&HashJoinRows) hash_join_rows = nullptr, ie_join_rows = nullptr;
-  decltype(&MatchChain) match_chain = nullptr;
-  decltype(&MatchRange) match_range = nullptr;
+  decltype(&MatchRows) match_rows = nullptr;
+  decltype(&SliceRange) slice_range = nullptr;
+  decltype(&SelectRows) select_rows = nullptr;
+  decltype(&RepeatRow) repeat_row = nullptr;
+  decltype(&RewriteChild) rewrite_child = nullptr;
+  // The columns of a child that an operator passes on; empty: all. Null: it cannot choose.
+  std::vector<uint64_t>* (*projection_map)(void* parent, uint64_t child) = nullptr;
   decltype(&NextChunk) next_chunk = nullptr;
   decltype(&InsertHashes) insert_hashes = nullptr;
   decltype(&MayAccess) may_access = nullptr;
-  size_t interrupted_at = 0;  // the offset of that flag in a ClientContext
-  decltype(&duckdb_vector_get_data) vector_data = nullptr;
+  decltype(&BindWindow) bind_window = nullptr;
+  decltype(&IsVolatile) is_volatile = nullptr;
+  decltype(&CallFunction) call_function = nullptr;
+  bool (*is_interrupted)(const void* client) = nullptr;
   Getter wanted = nullptr, minimum = nullptr, reserved = nullptr;
   Unwinding unwinding;
 };
 constinit Originals originals;
 // The joins, groupings and sorts that share DuckDB's memory, in all databases of the process.
 constinit std::atomic<int> operators{0};
-// An aggregate's state of all zeros owns nothing, so it can be destroyed any number of times.
-alignas(16) constinit char empty_state[256] = {};
-// Of the query whose join this thread computes; null: none.
-constinit thread_local const std::atomic<bool>* join_interrupted = nullptr;
+// The ClientContext of the query whose join this thread computes; null: none.
+constinit thread_local const void* joining_client = nullptr;
+constinit thread_local bool binds_window = false;
+constinit thread_local uint64_t rows_of_call = 0;
 
-// Lives while a join is called. The join may run a query of its own, through a function of ours.
-class JoinCall {
+// Gives a variable a value until the end of a call. Calls nest: DuckDB may run a query of its own,
+// through a function of ours.
+template <typename T>
+class ScopedValue {
  public:
-  explicit JoinCall(const OfClient& context)
-      : outer_(std::exchange(join_interrupted, reinterpret_cast<const std::atomic<bool>*>(
-                                                   context.client + originals.interrupted_at))) {}
-  ~JoinCall() { join_interrupted = outer_; }
-  JoinCall(const JoinCall&) = delete;
+  ScopedValue(T* variable, std::type_identity_t<T> value)
+      : variable_(variable), outer_(std::exchange(*variable, value)) {}
+  ~ScopedValue() { *variable_ = outer_; }
+  ScopedValue(const ScopedValue&) = delete;
 
  private:
-  const std::atomic<bool>* const outer_;
+  T* const variable_;
+  const T outer_;
 };
 
 void EndJoinIfInterrupted() {
-  if (join_interrupted != nullptr && join_interrupted->load(std::memory_order_relaxed)) [[unlikely]]
+  if (joining_client != nullptr && originals.is_interrupted(joining_client)) [[unlikely]]
     PlanningGuard::ThrowIfSafe();
-}
-
-// ClientContext::Interrupt only sets the flag, so a call on zeros shows where that is.
-bool FindInterruptFlag(void (*interrupt)(void* client), size_t* offset) {
-  alignas(16) char client[4096] = {};
-  interrupt(client);
-  *offset = static_cast<size_t>(std::ranges::find(client, 1) - client);
-  return std::ranges::count(client, 1) == 1;
 }
 
 }  // namespace
 
 // The original visits the input of each grouping twice, so nested groupings take exponential time,
 // and it allocates nothing meanwhile.
-PlanPointer PushFilters(void* pushdown, void* plan) {
+Opaque PushFilters(void* pushdown, void* plan) {
   PlanningGuard::Step();
   return originals.push_filters(pushdown, plan);
 }
@@ -191,55 +217,57 @@ uint64_t Reservation(const void* manager, const void* state) {
 
 // The destructor of a grouping reads its spilled blocks again, one after the other. It may exceed
 // the limit if the pool has no room for them, or the disk has none for what it would evict.
-Eviction Evict(void* pool, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer) {
+Eviction Evict(void* pool, void* query, uint8_t tag, uint64_t bytes, uint64_t limit, void* buffer) {
   try {
-    const Eviction eviction = originals.evict(pool, tag, bytes, limit, buffer);
+    const Eviction eviction = originals.evict(pool, query, tag, bytes, limit, buffer);
     if (eviction.success || originals.unwinding.IsSafe()) return eviction;
   } catch (...) {
     if (originals.unwinding.IsSafe()) throw;
     CountCaught();
   }
-  return originals.evict(pool, tag, bytes, UINT64_MAX, buffer);
-}
-
-// The aggregates over lists fill a vector with the addresses of their states, one row after the
-// other. After a failure they destroy the states of all rows, also of those that they have not
-// reached.
-void NewVector(duckdb_vector vector, uint8_t* type, uint64_t rows) {
-  const bool holds_pointers = *type == kPointerType;
-  originals.new_vector(vector, type, rows);
-  if (holds_pointers)
-    std::fill_n(static_cast<void**>(originals.vector_data(vector)), rows, &empty_state[0]);
+  return originals.evict(pool, query, tag, bytes, UINT64_MAX, buffer);
 }
 
 // DuckDB looks for an interrupt only between two calls of an operator, and a join returns only when
-// it has found a pair. The next three functions are the calls of joins, and the three after them
-// are the steps of their loops.
+// it has found a pair. The next three functions are the calls of joins, and the five after them
+// are the steps of their loops. A step must be one that the compiler has not inlined there.
 uint8_t Probe(const void* join, OfClient* context, void* input, void* output, void* shared,
               void* state) {
-  const JoinCall call(*context);
+  const ScopedValue call(&joining_client, context->client);
   return originals.probe(join, context, input, output, shared, state);
 }
 
 uint8_t HashJoinRows(const void* join, OfClient* context, void* output, void* states) {
-  const JoinCall call(*context);
+  const ScopedValue call(&joining_client, context->client);
   return originals.hash_join_rows(join, context, output, states);
 }
 
 uint8_t IeJoinRows(const void* join, OfClient* context, void* output, void* states) {
-  const JoinCall call(*context);
+  const ScopedValue call(&joining_client, context->client);
   return originals.ie_join_rows(join, context, output, states);
 }
 
-uint64_t MatchChain(void* scan, void* keys, void* matches, void* others) {
+uint64_t MatchRows(void* matcher, void* keys, const void* formats, void* chosen, uint64_t count,
+                   void* rows, void* others, void* other_count) {
   EndJoinIfInterrupted();
-  return originals.match_chain(scan, keys, matches, others);
+  return originals.match_rows(matcher, keys, formats, chosen, count, rows, others, other_count);
 }
 
-uint64_t MatchRange(const void* comparison, void* left, void* right, const void* chosen,
-                    uint64_t count, void* matches) {
+void SliceRange(void* chunk, void* table, void* blocks, void* chunk_state, uint64_t number,
+                const void* rows, void* scan) {
   EndJoinIfInterrupted();
-  return originals.match_range(comparison, left, right, chosen, count, matches);
+  originals.slice_range(chunk, table, blocks, chunk_state, number, rows, scan);
+}
+
+uint64_t SelectRows(void* executor, void* input, void* passed, void* failed, void* chosen,
+                    uint64_t count) {
+  EndJoinIfInterrupted();
+  return originals.select_rows(executor, input, passed, failed, chosen, count);
+}
+
+void RepeatRow(void* vector, uint64_t times, const void* source, uint64_t row, uint64_t rows) {
+  EndJoinIfInterrupted();
+  originals.repeat_row(vector, times, source, row, rows);
 }
 
 bool NextChunk(const void* rows, void* state, void* chunk) {
@@ -248,46 +276,88 @@ bool NextChunk(const void* rows, void* state, void* chunk) {
 }
 
 // A client can choose keys with one hash. Building the table then takes quadratic time.
-void InsertHashes(OfClient* table, void* hashes, uint64_t count, void* chunk, void* state,
-                  bool parallel) {
-  const JoinCall call(*table);
+void InsertHashes(OfClient* table, void* hashes, void* chunk, void* state, bool parallel) {
+  const ScopedValue call(&joining_client, table->client);
   EndJoinIfInterrupted();
-  originals.insert_hashes(table, hashes, count, chunk, state, parallel);
+  originals.insert_hashes(table, hashes, chunk, state, parallel);
 }
+
+// A subquery in ON adds columns to its join. The original tells the parent to leave them out, but a
+// nested-loop join ignores that, and then takes one column for another. Passing them on is harmless:
+// a projection follows every FROM.
+void RewriteChild(void** parent, uint64_t child, const void* rewrite) {
+  std::vector<uint64_t>* const chosen = originals.projection_map(*parent, child);
+  const bool passes_all = chosen != nullptr && chosen->empty();
+  originals.rewrite_child(parent, child, rewrite);
+  if (passes_all) chosen->clear();
+}
+
+// For a subquery in ON that needs both sides of an outer join, the original makes plans that take
+// one column for another. Without them, DuckDB refuses such a join.
+bool PlanForPairs(void*, void*, void*) { return false; }
 
 // The original resolves links before it compares a path with the allowed directories, and that list
 // is fixed while a database is open. But storages come and go, and the server reaches them through
 // links in an allowed directory. So whatever is named below such a directory is allowed too.
-bool MayAccess(void* config, const std::string& path, int type) {
-  if (originals.may_access(config, path, type)) return true;
-  for (std::string above = path; above.contains('/') && !above.ends_with("/..");) {
-    above.resize(above.rfind('/'));
-    if (!above.empty() && originals.may_access(config, above, kDirectoryType)) return true;
+bool MayAccess(void* config, const std::string& path, int type, void* opener) {
+  std::string named = path;
+  // The original would take `link/..` for the directory that holds the link.
+  if (const size_t up = (path + '/').rfind("/../"); up != std::string::npos) {
+    std::error_code missing;
+    named.replace(0, up + 3, std::filesystem::canonical(path.substr(0, up + 3), missing).string());
+    if (missing) return false;
+  }
+  if (originals.may_access(config, named, type, opener)) return true;
+  while (named.contains('/')) {
+    named.resize(named.rfind('/'));
+    if (!named.empty() && originals.may_access(config, named, kDirectoryType, opener)) return true;
   }
   return false;
+}
+
+// The original refuses volatile keys, although it can compute them. PostgreSQL allows
+// `OVER (ORDER BY random())`, and write_window.cc adds such keys.
+Opaque BindWindow(void* binder, void* window, uint64_t depth) {
+  const ScopedValue binding(&binds_window, true);
+  return originals.bind_window(binder, window, depth);
+}
+
+bool IsVolatile(const void* call) { return !binds_window && originals.is_volatile(call); }
+
+// A function in the condition of a join is a step of its loop too.
+void CallFunction(void* executor, const void* call, void* state, const void* chosen, uint64_t rows,
+                  void* result) {
+  EndJoinIfInterrupted();
+  const ScopedValue calling(&rows_of_call, rows);
+  originals.call_function(executor, call, state, chosen, rows, result);
 }
 
 }  // namespace kalamdb::analytics::replaced
 
 namespace kalamdb::analytics {
 
+uint64_t RowsOfCall() { return replaced::rows_of_call; }
+
 bool FindReplacedFunctions(void* library) {
-  const auto find = [library]<typename F>(F* function, const char* name) {
-    *function = reinterpret_cast<F>(dlsym(library, name));
-    return *function != nullptr;
+  const auto find = [library](auto* function, const char* name) {
+    return FindFunction(library, function, name);
   };
   replaced::Originals& o = replaced::originals;
   o.unwinding = Unwinding(library);
-  void (*interrupt)(void*) = nullptr;
-  return find(&interrupt, "_ZN6duckdb13ClientContext9InterruptEv") &&
-         replaced::FindInterruptFlag(interrupt, &o.interrupted_at) && find(&o.probe, KDB_PROBE) &&
-         find(&o.hash_join_rows, KDB_HASH_JOIN_ROWS) && find(&o.ie_join_rows, KDB_IE_JOIN_ROWS) &&
-         find(&o.match_chain, KDB_MATCH_CHAIN) && find(&o.match_range, KDB_MATCH_RANGE) &&
+  return o.unwinding.IsComplete() &&
+         find(&o.is_interrupted, "_ZNK6duckdb13ClientContext13IsInterruptedEv") &&
+         find(&o.probe, KDB_PROBE) && find(&o.hash_join_rows, KDB_HASH_JOIN_ROWS) &&
+         find(&o.ie_join_rows, KDB_IE_JOIN_ROWS) && find(&o.match_rows, KDB_MATCH_ROWS) &&
+         find(&o.slice_range, KDB_SLICE_RANGE) && find(&o.select_rows, KDB_SELECT_ROWS) &&
+         find(&o.repeat_row, KDB_REPEAT_ROW) && find(&o.rewrite_child, KDB_REWRITE_CHILD) &&
+         find(&o.projection_map,
+              "_ZN6duckdb22LogicalOperatorVisitor16GetProjectionMapERNS_15LogicalOperatorEm") &&
          find(&o.next_chunk, KDB_NEXT_CHUNK) && find(&o.insert_hashes, KDB_INSERT_HASHES) &&
          find(&o.new_operator, KDB_NEW_OPERATOR) && find(&o.end_operator, KDB_END_OPERATOR) &&
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
-         find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.new_vector, KDB_NEW_VECTOR) &&
-         find(&o.may_access, KDB_MAY_ACCESS) && find(&o.vector_data, "duckdb_vector_get_data") &&
+         find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.may_access, KDB_MAY_ACCESS) &&
+         find(&o.bind_window, KDB_BIND_WINDOW) && find(&o.is_volatile, KDB_IS_VOLATILE) &&
+         find(&o.call_function, KDB_CALL_FUNCTION) &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&
          find(&o.reserved, "_ZNK6duckdb20TemporaryMemoryState14GetReservationEv");

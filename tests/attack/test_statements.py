@@ -138,19 +138,35 @@ class TestStatements(AttackTest):
 
     def test_a_join_that_finds_no_pair_ends_with_its_time(self):
         """Each kind of join: by hash, by sorting both sides or one, and by comparing all pairs."""
-        side = "(SELECT i, i %% 1 AS k, %s AS j FROM generate_series(1, %d) s(i))"
+        # The planner cannot tell that k is always 0.
+        side = "(SELECT i, (i %% 2) * ((i + 1) %% 2) AS k, %s AS j FROM generate_series(1, %d) s(i))"
         long_text = "repeat('x', 2000) || (i % 7)"
-        for on, value, left, right in (("a.k = b.k AND a.j < b.j AND a.j > b.j", long_text, 2000, 10000),
+        never, slowly_never = "(a.i + b.i) % 2 = (a.i + b.i + 1) % 2", "md5(repeat('x', 1000) || (a.i + b.i)) = 'a'"
+        for on, value, left, right in (("a.k = b.k AND a.j < b.j AND a.j > b.j", long_text, 10000, 10000),
+                                       ("a.k = b.k AND a.j <> b.j", "repeat('x', 100) || (i % 2) * ((i + 1) % 2)", 300000, 300000),
+                                       ("a.k = b.k AND " + never, "i", 300000, 300000),
+                                       ("a.i < b.i AND a.j > -b.j AND " + never, "i", 300000, 300000),
+                                       ("a.i < b.i AND " + slowly_never, "i", 3000, 3000),
+                                       ("a.i <> b.i AND " + slowly_never, "i", 30000, 30000),
                                        ("a.j = b.j", "i::decimal(38, 0) * 18446744073709551617", 100000, 100000),
                                        ("a.i < b.i AND a.j < b.j AND a.k > b.k", "i + 1", 300000, 300000),
-                                       ("a.i > -b.i AND a.j <> b.j", "repeat('x', 2000) || (i % 1)", 10000, 10000),
-                                       ("a.j <> b.j", "repeat('x', 200) || (i % 1)", 100000, 100000),
+                                       ("a.i > -b.i AND a.j <> b.j", "repeat('x', 2000) || (i % 2) * ((i + 1) % 2)", 10000, 10000),
+                                       ("a.j <> b.j", "repeat('x', 200) || (i % 2) * ((i + 1) % 2)", 100000, 100000),
                                        ("a.k + b.k + length(md5((a.i * b.i)::text)) = 0", "i", 100000, 100000)):
             begun = time.monotonic()
-            error = self.mallory.error("SELECT count(*) FROM %s a JOIN %s b ON %s" % (side % (value, left), side % (value, right), on))
+            error = self.mallory.error("SELECT count(*) FROM %s a %s %s b ON %s" % (side % (value, left), "LEFT JOIN" if "md5(repeat" in on else "JOIN", side % (value, right), on))
             self.assertIn("handler_timeout_seconds", error.message, on)
             if time.monotonic() - begun > SECONDS + GRACE_SECONDS:
                 raise TookLong(on)
+
+    def test_a_comparison_with_any_of_many_arrays_ends_with_its_time(self):
+        array = "string_to_array(repeat('a,', 200) || (%s * 0), ',')"
+        one = ("SELECT count(*) FROM generate_series(1, 2048) g(i) WHERE (%s <> ANY (SELECT %s FROM generate_series(1, 2048) h(j))) IS NULL"
+               % (array % "i", array % "j"))
+        begun = time.monotonic()
+        self.assertIn("handler_timeout_seconds", self.mallory.error(" UNION ALL ".join([one] * 3)).message)
+        if time.monotonic() - begun > SECONDS + GRACE_SECONDS:
+            raise TookLong("ANY")
 
     def test_the_planner_gets_no_long_text_to_copy(self):
         """EXPLAIN does what the record of a slow statement does."""

@@ -141,7 +141,7 @@ class TestReturns(ClusterTest):
         """The answer to a batch whose leader steps down once the query `witness` has a row."""
         leader, follower, _ = self.serve()
         answers = []
-        batch = first_statement + "; SELECT count(*) FROM generate_series(1, 30000000000) g(i) WHERE i % 7 = 9"
+        batch = first_statement + "; SELECT count(*) FROM generate_series(1, 30000000000) g(i) WHERE i % 2 + (i + 1) % 2 = 0"
         sender = threading.Thread(target=lambda: answers.append(self.at(leader).post({"sql": batch}, retry=False)))
         sender.start()
         until(lambda: self.root.rows(witness), "the batch is under way")

@@ -96,7 +96,7 @@ class TestExplain(unittest.TestCase):
         self.assertIn("Scan n.t (shared), key range: id < 10", plans["physical_plan"])
         self.assertIn("Scan n.own (user), key look-up", plans["physical_plan"])
         self.assertIn("KDB_SCAN", plans["duckdb_plan"])
-        self.assertIn("JOIN", plans["duckdb_plan"])
+        self.assertIn("Join", plans["duckdb_plan"])
 
     def test_rows_in_segments_are_for_the_analytical_engine_unless_they_are_few(self):
         self.root.sql("CREATE TABLE n.old (id INT PRIMARY KEY, n INT) WITH (TYPE = 'SHARED'); INSERT INTO n.old VALUES (1, 1), (2, 2)")

@@ -83,7 +83,7 @@ class TestMetrics(unittest.TestCase):
         self.assertEqual(server.request("POST", path + "/start", b"")[0], 204)
         root.sql("CREATE NAMESPACE n; CREATE TABLE n.t (id BIGINT PRIMARY KEY, v TEXT) WITH (TYPE = 'USER')")
         root.sql("INSERT INTO n.t SELECT i, REPEAT('x', 1000) FROM generate_series(1, 5000) g(i)")
-        self.assertGreater(recorded(), 500_000)
+        self.assertGreater(recorded(), 100_000)  # the sum of samples, one for each 8 KiB
         self.assertEqual(server.request("POST", path + "/stop", b"")[0], 204)
         self.assertGreater(json.loads(server.request("GET", "/metrics/memory")[2])["allocator"]["allocated"], 500_000)
         with open("/proc/%d/comm" % server.process.pid) as f:

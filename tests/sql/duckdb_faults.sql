@@ -1,4 +1,4 @@
-# Forms for which DuckDB 1.4 gives wrong rows (docs/decisions/059-forms-that-duckdb-survives.md). The answers are PostgreSQL's.
+# Forms for which DuckDB gives or gave wrong rows (docs/decisions/059-forms-that-duckdb-survives.md). The answers are PostgreSQL's.
 
 statement ok
 CREATE TABLE a (id INT PRIMARY KEY, x INT, y INT)
@@ -253,3 +253,32 @@ SELECT (SELECT count(*) FROM unknowns WHERE n IS DISTINCT FROM 5 OR n <> 5),
 FROM generate_series(1, 1) x, generate_series(1, 1) y
 ----
 2|2|2|2|1
+
+# A subquery in the ON of an outer join, and then a join without an equality.
+query
+SELECT a.id, c.id FROM a LEFT JOIN a b ON b.id = (SELECT max(id) - 3 FROM a) LEFT JOIN a c ON b.y < c.x WHERE a.id < 3 ORDER BY 1
+----
+1|NULL
+2|NULL
+
+query
+SELECT a.id, c.id FROM a LEFT JOIN a b ON b.id = (SELECT 1) JOIN a c ON a.y < c.x ORDER BY 1, 2
+----
+1|2
+1|3
+1|5
+2|3
+
+statement error out of range
+SELECT stddev(x) FROM (VALUES (1e308::float8), (-1e308)) v(x)
+
+query
+WITH RECURSIVE r(i, n) AS (SELECT 1, ARRAY[] UNION ALL SELECT i + 1, n || i FROM r WHERE i < 2) SELECT n FROM r ORDER BY i
+----
+[]
+[1]
+
+query
+WITH RECURSIVE r(i, n) AS (SELECT 1, ARRAY[] UNION ALL SELECT i + 1, ARRAY['a'] FROM r WHERE i < 2) SELECT n FROM r WHERE i = 2
+----
+[a]

@@ -456,8 +456,28 @@ SELECT sum(id) WITHIN GROUP (ORDER BY id) FROM t
 statement error takes no DISTINCT
 SELECT * FROM unnest(DISTINCT ARRAY[1, 1])
 
-statement error side that can be missing
-SELECT t.id FROM t LEFT JOIN meeting m ON m.id = t.id AND t.a IN (SELECT id FROM meeting)
+# A subquery in the ON of an outer join may concern either side, but not both.
+query
+SELECT t.id, m.id FROM t LEFT JOIN meeting m ON t.a IN (SELECT id * 30 FROM meeting) WHERE t.id < 3 ORDER BY 1
+----
+1|NULL
+2|1
+
+statement error only one of its sides
+SELECT t.id FROM t FULL JOIN meeting m ON EXISTS (SELECT 1 FROM t u WHERE u.id = m.id AND u.a = t.a)
+
+# An outer column in the ON of an outer join.
+query
+SELECT t.id, (SELECT count(m.id) FROM t u LEFT JOIN meeting m ON m.id = t.id WHERE u.id < 3) FROM t WHERE t.id < 3 ORDER BY 1
+----
+1|2
+2|0
+
+query
+SELECT count(DISTINCT r), min(r), max(r), sum(n) FROM (SELECT row_number() OVER (ORDER BY random()) r, count(*) OVER (PARTITION BY random() < 2) n
+  FROM generate_series(1, 3000) g(i)) q
+----
+3000|1|3000|9000000
 
 statement error unnest takes an array
 SELECT unnest((true, 1))

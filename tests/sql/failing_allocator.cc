@@ -34,19 +34,23 @@ bool IsRefused() {
 
 }  // namespace
 
+// Allocator::DefaultAllocate and DefaultReallocate, into which jemalloc's functions are inlined.
+#define KDB_ALLOCATE "_ZN6duckdb9Allocator15DefaultAllocateEPNS_20PrivateAllocatorDataEm"
+#define KDB_REALLOCATE "_ZN6duckdb9Allocator17DefaultReallocateEPNS_20PrivateAllocatorDataEPhmm"
+
 #pragma GCC visibility push(default)
-extern "C" void* duckdb_je_malloc(size_t bytes);
-extern "C" void* duckdb_je_realloc(void* p, size_t bytes);
+void* Allocate(void* data, size_t bytes) asm(KDB_ALLOCATE);
+void* Reallocate(void* data, void* p, size_t old_bytes, size_t bytes) asm(KDB_REALLOCATE);
 #pragma GCC visibility pop
 
-void* duckdb_je_malloc(size_t bytes) {
+void* Allocate(void* data, size_t bytes) {
   static auto* const allocate =
-      reinterpret_cast<decltype(&duckdb_je_malloc)>(dlsym(DuckDb(), __func__));
-  return IsRefused() ? nullptr : allocate(bytes);
+      reinterpret_cast<decltype(&Allocate)>(dlsym(DuckDb(), KDB_ALLOCATE));
+  return IsRefused() ? nullptr : allocate(data, bytes);
 }
 
-void* duckdb_je_realloc(void* p, size_t bytes) {
+void* Reallocate(void* data, void* p, size_t old_bytes, size_t bytes) {
   static auto* const reallocate =
-      reinterpret_cast<decltype(&duckdb_je_realloc)>(dlsym(DuckDb(), __func__));
-  return IsRefused() ? nullptr : reallocate(p, bytes);
+      reinterpret_cast<decltype(&Reallocate)>(dlsym(DuckDb(), KDB_REALLOCATE));
+  return IsRefused() ? nullptr : reallocate(data, p, old_bytes, bytes);
 }

@@ -12,7 +12,7 @@ class AnalyticalQueryTest : public QueryTest {
   explicit AnalyticalQueryTest(int64_t idle_seconds = analytics::AnalyticsOptions().idle_seconds) {
     analytics::AnalyticsOptions options;
     options.library_path = KDB_DUCKDB_LIBRARY;
-    options.spill_prefix = path_ + "/spill";
+    options.temp_directory = path_;
     options.idle_seconds = idle_seconds;
     engine_ = std::make_unique<analytics::DuckDbEngine>(sources_, options);
   }

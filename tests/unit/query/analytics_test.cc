@@ -480,8 +480,7 @@ TEST_F(AnalyticsTest, ReadsVirtualTablesWithTheirRights) {
   PlanetTables tables;
   sources_.virtual_tables = &tables;
   engine_ = std::make_unique<analytics::DuckDbEngine>(
-      sources_,
-      analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 64 << 20, 16 << 20, path_ + "/spill", 2, 5});
+      sources_, analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 64 << 20, 16 << 20, path_, 2, 5});
   EXPECT_EQ(Refused("SELECT count(*) FROM system.planets p, rooms r").code(),
             ErrorCode::kPermissionDenied);
   role_ = Role::kSystem;
@@ -503,8 +502,7 @@ TEST_F(AnalyticsTest, SpillsWhatDoesNotFitIntoMemory) {
       sources_, analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, "", 1, 5});
   EXPECT_FALSE(Refused(std::string(kSort)).ok());
   engine_ = std::make_unique<analytics::DuckDbEngine>(
-      sources_,
-      analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, path_ + "/spill", 1, 5});
+      sources_, analytics::AnalyticsOptions{KDB_DUCKDB_LIBRARY, 24 << 20, 16 << 20, path_, 1, 5});
   EXPECT_EQ(One(std::string(kSort)), R"("999990" "row number 999999")");
   EXPECT_TRUE(std::filesystem::exists(path_ + "/spill-1"));
 
