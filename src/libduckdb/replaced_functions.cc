@@ -60,6 +60,13 @@
   "NS_8FileTypeENS_12optional_ptrINS_10FileOpenerELb1EEE"
 #define KDB_BIND_WINDOW \
   "_ZN6duckdb16BaseSelectBinder20BindWindowExpressionERNS_16WindowExpressionEm"
+#define KDB_PLAN_SUBQUERY                                          \
+  "_ZN6duckdb6Binder12PlanSubqueryERNS_23BoundSubqueryExpressionE" \
+  "RNS_10unique_ptrINS_15LogicalOperatorESt14default_deleteIS4_ELb1EEE"
+#define KDB_PLAN_LATERAL                                                                           \
+  "_ZN6duckdb6Binder15PlanLateralJoinENS_10unique_ptrINS_15LogicalOperatorESt14default_deleteIS2_" \
+  "E"                                                                                              \
+  "Lb1EEES5_RNS_17CorrelatedColumnsENS_8JoinTypeENS1_INS_10ExpressionES3_IS9_ELb1EEE"
 #define KDB_IS_VOLATILE "_ZNK6duckdb23BoundFunctionExpression10IsVolatileEv"
 #define KDB_CALL_FUNCTION                                                                        \
   "_ZN6duckdb18ExpressionExecutor7ExecuteERKNS_23BoundFunctionExpressionEPNS_15ExpressionStateE" \
@@ -118,6 +125,9 @@ void InsertHashes(OfClient* table, void* hashes, void* chunk, void* state, bool 
 bool MayAccess(void* config, const std::string& path, int type, void* opener)
     KDB_REPLACES(KDB_MAY_ACCESS);
 Opaque BindWindow(void* binder, void* window, uint64_t depth) KDB_REPLACES(KDB_BIND_WINDOW);
+Opaque PlanSubquery(void* binder, void* subquery, void* root) KDB_REPLACES(KDB_PLAN_SUBQUERY);
+Opaque PlanLateral(void* binder, void* left, void* right, void* columns, uint8_t type, void* on)
+    KDB_REPLACES(KDB_PLAN_LATERAL);
 bool IsVolatile(const void* call) KDB_REPLACES(KDB_IS_VOLATILE);
 void CallFunction(void* executor, const void* call, void* state, const void* chosen, uint64_t rows,
                   void* result) KDB_REPLACES(KDB_CALL_FUNCTION);
@@ -150,6 +160,8 @@ struct Originals {
   decltype(&InsertHashes) insert_hashes = nullptr;
   decltype(&MayAccess) may_access = nullptr;
   decltype(&BindWindow) bind_window = nullptr;
+  decltype(&PlanSubquery) plan_subquery = nullptr;
+  decltype(&PlanLateral) plan_lateral = nullptr;
   decltype(&IsVolatile) is_volatile = nullptr;
   decltype(&CallFunction) call_function = nullptr;
   bool (*is_interrupted)(const void* client) = nullptr;
@@ -161,7 +173,7 @@ constinit Originals originals;
 constinit std::atomic<int> operators{0};
 // The ClientContext of the query whose join this thread computes; null: none.
 constinit thread_local const void* joining_client = nullptr;
-constinit thread_local bool binds_window = false;
+constinit thread_local bool hides_volatility = false;
 constinit thread_local uint64_t rows_of_call = 0;
 
 // Gives a variable a value until the end of a call. Calls nest: DuckDB may run a query of its own,
@@ -318,11 +330,23 @@ bool MayAccess(void* config, const std::string& path, int type, void* opener) {
 // The original refuses volatile keys, although it can compute them. PostgreSQL allows
 // `OVER (ORDER BY random())`, and write_window.cc adds such keys.
 Opaque BindWindow(void* binder, void* window, uint64_t depth) {
-  const ScopedValue binding(&binds_window, true);
+  const ScopedValue binding(&hides_volatility, true);
   return originals.bind_window(binder, window, depth);
 }
 
-bool IsVolatile(const void* call) { return !binds_window && originals.is_volatile(call); }
+// With a volatile function anywhere in a correlated subquery, the original of the next two pairs each
+// outer row with each inner one. Several of our own functions are volatile.
+Opaque PlanSubquery(void* binder, void* subquery, void* root) {
+  const ScopedValue planning(&hides_volatility, true);
+  return originals.plan_subquery(binder, subquery, root);
+}
+
+Opaque PlanLateral(void* binder, void* left, void* right, void* columns, uint8_t type, void* on) {
+  const ScopedValue planning(&hides_volatility, true);
+  return originals.plan_lateral(binder, left, right, columns, type, on);
+}
+
+bool IsVolatile(const void* call) { return !hides_volatility && originals.is_volatile(call); }
 
 // A function in the condition of a join is a step of its loop too.
 void CallFunction(void* executor, const void* call, void* state, const void* chosen, uint64_t rows,
@@ -357,6 +381,7 @@ bool FindReplacedFunctions(void* library) {
          find(&o.reservation, KDB_RESERVATION) && find(&o.evict, KDB_EVICT) &&
          find(&o.push_filters, KDB_PUSH_FILTERS) && find(&o.may_access, KDB_MAY_ACCESS) &&
          find(&o.bind_window, KDB_BIND_WINDOW) && find(&o.is_volatile, KDB_IS_VOLATILE) &&
+         find(&o.plan_subquery, KDB_PLAN_SUBQUERY) && find(&o.plan_lateral, KDB_PLAN_LATERAL) &&
          find(&o.call_function, KDB_CALL_FUNCTION) &&
          find(&o.wanted, "_ZNK6duckdb20TemporaryMemoryState16GetRemainingSizeEv") &&
          find(&o.minimum, "_ZNK6duckdb20TemporaryMemoryState21GetMinimumReservationEv") &&

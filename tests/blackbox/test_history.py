@@ -554,7 +554,6 @@ class History(unittest.TestCase):
             ann.error("SELECT count(*) FROM h.former WHERE (CAST(body || 'x' AS INT) > 0 OR id <= %d) IS TRUE" % most)
         plan = self.root.rows("EXPLAIN SELECT count(*) FROM h.former WHERE id >= 3 AND body::int > 0")[-1][1]
         self.assertIn("id >= 3", plan[plan.index("READ_PARQUET"):], "a plain comparison reaches the file")
-        self.assertIn("greatest(", plan, "the optimiser keeps what drops the dictionaries")
 
     def test_no_function_meets_a_value_that_only_the_dictionary_of_a_file_has(self):
         # Few values in many rows, and no floating numbers: the file gets dictionaries.

@@ -29,7 +29,7 @@ class RangeJoins(unittest.TestCase):
 
     def test_a_large_join_by_a_range_sorts_its_sides(self):
         self.start()
-        self.assertIn("Ie Join", plan(self.root, BY_RANGE))
+        self.assertIn("IE Join", plan(self.root, BY_RANGE))
         self.assertIn("Nested Loop Join", plan(self.root, BY_RANGE + " WHERE s.id <= 900"))
         self.assertEqual(self.root.rows(BY_RANGE), [["2400", 2000]])
         self.assertIn(70, sizes(self.root, BY_RANGE + " WHERE s.id <= 350"))

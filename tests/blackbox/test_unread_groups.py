@@ -33,7 +33,7 @@ class UnreadGroups(unittest.TestCase):
         with Server() as server:
             root = server.login()
             for aggregate in ("median", "mode"):
-                error = root.error("SELECT max(length(m)) FROM (SELECT %s(repeat('x', 1000) || i) m FROM generate_series(1, 38000) s(i) "
+                error = root.error("SELECT max(length(m)) FROM (SELECT %s(repeat('x', 1000) || i) m FROM generate_series(1, 56000) s(i) "
                                    "GROUP BY i %% 100) g" % aggregate)
                 self.assertIn("memory limit", error.message)
 
