@@ -10,12 +10,16 @@ import os
 import shutil
 import signal
 import statistics
+import sys
 import tempfile
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import ROOT, Server, commit, free_port, kload, mib, options, save, table, thousands
+
+sys.path.append(os.path.join(ROOT, "tests", "blackbox"))
+from distance import Distance  # noqa: E402
 
 INSERT = json.dumps({"sql": "INSERT INTO bench.messages (id, owner, body) VALUES ($1, $2, $3)",
                      "params": ["{i}", "user-7", "a message of ordinary length"]}).replace('"{i}"', "{i}")
@@ -29,10 +33,11 @@ SECTION = '\n[cluster]\ncluster_id = "bench"\nnode_id = %d\n'
 PEER = '[[cluster.peers]]\nnode_id = %d\napi_addr = "http://127.0.0.1:%d"\n'
 
 
-def start_node(i, ports):
-    """`ports`: of the first nodes, which every configuration names."""
+def start_node(i, ports, behind=None):
+    """`ports`: of the first nodes, which every configuration names. `behind`: where this one listens, if its port leads there."""
     peers = "".join(PEER % (j + 1, port) for j, port in enumerate(ports) if j != i)
-    return Server(port=ports[i] if i < len(ports) else None, extra=SECTION % (i + 1) + peers, options=["--first-node"] if i == 0 else [])
+    own = 'api_addr = "http://127.0.0.1:%d"\n' % ports[i] if behind else ""
+    return Server(port=behind or (ports[i] if i < len(ports) else None), extra=SECTION % (i + 1) + own + peers, options=["--first-node"] if i == 0 else [])
 
 
 def start_cluster():
@@ -258,6 +263,27 @@ def growth(sizes, rounds):
     return rows
 
 
+def distant(round_trips, rounds):
+    """Rows of a table: how long writes take when the nodes are so many milliseconds apart."""
+    rows = []
+    for millis in round_trips:
+        with contextlib.ExitStack() as opened:
+            ports = [free_port() for _ in range(NODES)]
+            ways = [opened.enter_context(Distance("127.0.0.1", free_port(), port, millis)).port for port in ports]
+            nodes = []
+            for i, port in enumerate(ports):
+                nodes.append(start_node(i, ways, port))
+                opened.callback(nodes[-1].stop)
+            load = Load(leader_of(nodes), nodes)
+            fill(load.server)
+
+            def median(figure, *how):
+                return statistics.median(load.send("insert", *how)[figure] for _ in range(rounds))
+            rows.append(["%d ms" % millis, "%.1f ms" % median("p50_ms", 1, 40), "%.1f ms" % median("p50_ms", 200, 1500, "--rate", 1000),
+                         thousands(median("per_second", 64, 100_000 // millis))])
+    return rows
+
+
 def main():
     chosen = options(__doc__, 7)
     rounds, requests = (1, 5_000) if chosen.quick else (chosen.rounds, 40_000)
@@ -297,6 +323,7 @@ def main():
         for server in [alone, *nodes]:
             server.stop()
     grown = growth((3, 5) if chosen.quick else (3, 10, 30), min(rounds, 3))
+    far = distant((20,) if chosen.quick else (4, 20, 60), min(rounds, 3))
     text = """# What a cluster costs
 
 `bench/cluster.py`, %s, commit %s, %d cores. Three nodes on one machine beside a server without a cluster; medians of %d alternating rounds.
@@ -320,6 +347,11 @@ what the other machines of a cluster would notice.
 
 Three nodes vote, and the others are standbys. All of them share this machine, so the rates say little about separate machines; the leader's
 processor time does. [cluster.md](cluster.md#how-far-it-grows) draws the conclusions.
+
+%s
+
+A process in front of each node delays its traffic, and adds one or two milliseconds of its own. Times are medians. A write takes little more than one
+round trip, however many others are [in flight](decisions/092-records-in-flight.md).
 """ % (time.strftime("%Y-%m-%d"), commit(), os.cpu_count(), rounds,
        table(["per second", "alone", "cluster", "of it", "of it per second of processor time, all nodes together"], rows),
        table(["a node without requests", "RSS", "of it anonymous", "of a core"],
@@ -329,7 +361,8 @@ processor time does. [cluster.md](cluster.md#how-far-it-grows) draws the conclus
               for how, name in ((None, "goes on"), (signal.SIGTERM, "is stopped"), (signal.SIGKILL, "is killed"))]),
        table(["a node returns", "its core and disk", "current after", "p99 of others meanwhile", "afterwards", "ratio"],
              [[name, where, "%.1f s" % took, "%.1f ms" % during, "%.1f ms" % after, "%.1f" % (during / after)] for name, where, took, during, after in returns]),
-       table(["nodes", "the idle leader, of a core", "inserts a second, 1 in flight", "the leader's time for one", "64 in flight", "the leader's time for one"], grown))
+       table(["nodes", "the idle leader, of a core", "inserts a second, 1 in flight", "the leader's time for one", "64 in flight", "the leader's time for one"], grown),
+       table(["round trip between nodes", "an insert alone", "among 1 000 a second", "inserts a second, 64 in flight"], far))
     print(text)
     if not chosen.only_print:
         save({os.path.join(ROOT, "docs", "benchmarks-cluster.md"): text})

@@ -14,7 +14,10 @@ Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view key
                             const storage::Snapshot* snapshot) {
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool found, store.Get(storage::Family::kMeta, key, snapshot, &value));
-  if (!found) return int64_t{0};
+  return found ? DecodeCounter(value) : int64_t{0};
+}
+
+Result<int64_t> DecodeCounter(std::string_view value) {
   if (value.size() != sizeof(int64_t)) return Corruption("a stored counter is damaged");
   return LoadFixed<int64_t>(value.data());
 }

@@ -11,6 +11,7 @@
 namespace kalamdb::catalog {
 
 std::string EncodeCounter(int64_t value);
+Result<int64_t> DecodeCounter(std::string_view value);
 // 0: there is no such record. `snapshot` null: the newest value.
 Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view key,
                             const storage::Snapshot* snapshot = nullptr);

@@ -9,13 +9,13 @@
 namespace kalamdb::client {
 namespace {
 
-// A shorter body leaves together with the head.
-constexpr size_t kSmallBodyBytes = 16u << 10;
 constexpr size_t kPieceBytes = 64u << 10;
 // Between two looks at HttpRequest::client_ended.
 constexpr std::chrono::milliseconds kLookAtClient{200};
 
-std::string Head(const Endpoint& endpoint, const HttpRequest& request) {
+}  // namespace
+
+std::string RequestHead(const Endpoint& endpoint, const HttpRequest& request) {
   std::string out =
       fmt::format("{} {}{} HTTP/1.1\r\nHost: {}\r\nAccept: application/json\r\n", request.method,
                   endpoint.prefix, request.path, endpoint.Authority());
@@ -31,7 +31,21 @@ std::string Head(const Endpoint& endpoint, const HttpRequest& request) {
   return out;
 }
 
-}  // namespace
+Result<bool> EnsureConnection(const Endpoint& endpoint, const Timeouts& timeouts, int interrupt_fd,
+                              Socket* socket) {
+  if (socket->IsOpen() && !socket->IsStale()) return true;
+  socket->Close();
+  KDB_ASSIGN_OR_RETURN(
+      *socket,
+      Socket::Connect(endpoint, std::min(timeouts.connect, timeouts.request), interrupt_fd));
+  if (timeouts.delivery.count() != 0) socket->LimitDelivery(timeouts.delivery);
+  return false;
+}
+
+Status NoAnswerWithin(std::chrono::milliseconds time) {
+  return {ErrorCode::kTimeout,
+          fmt::format("Request timeout: no answer within {} s", time.count() / 1000.0)};
+}
 
 Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
   // A token or path with a line end would become headers of its own.
@@ -42,14 +56,8 @@ Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
   reached_ = false;
   const Deadline deadline = In(timeouts_.request + request.extra_wait);
   for (int attempt = 0;; ++attempt) {
-    if (socket_.IsOpen() && socket_.IsStale()) socket_.Close();
-    const bool reused = socket_.IsOpen();
-    if (!reused) {
-      KDB_ASSIGN_OR_RETURN(
-          socket_, Socket::Connect(endpoint_, std::min(timeouts_.connect, timeouts_.request),
-                                   interrupt_fd_));
-      if (timeouts_.delivery.count() != 0) socket_.LimitDelivery(timeouts_.delivery);
-    }
+    KDB_ASSIGN_OR_RETURN(const bool reused,
+                         EnsureConnection(endpoint_, timeouts_, interrupt_fd_, &socket_));
     bool unanswered = false;
     Result<HttpResponse> response = Exchange(request, deadline, &unanswered);
     if (response.ok()) {
@@ -62,7 +70,7 @@ Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
 }
 
 Status HttpClient::Write(const HttpRequest& request, Deadline deadline) {
-  std::string head = Head(endpoint_, request);
+  std::string head = RequestHead(endpoint_, request);
   std::string_view body;
   if (request.method != "GET") body = request.body;
   const bool has_file = request.file && request.file->bytes != 0;
@@ -141,9 +149,7 @@ Result<HttpResponse> HttpClient::Exchange(const HttpRequest& request, Deadline d
         continue;
       }
       *unanswered = false;
-      const auto& waited = silence < deadline ? timeouts_.receive : timeouts_.request;
-      return Status(ErrorCode::kTimeout,
-                    fmt::format("Request timeout: no answer within {} s", waited.count() / 1000.0));
+      return NoAnswerWithin(silence < deadline ? timeouts_.receive : timeouts_.request);
     }
     if (arrival->kind != Socket::Arrival::Kind::kData) {
       if (!sent.ok() && parser.untouched()) return sent;

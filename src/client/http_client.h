@@ -43,6 +43,15 @@ struct HttpRequest {
   bool idempotent = false;
 };
 
+// --- shared with HttpPipeline
+// A shorter body leaves together with the head.
+inline constexpr size_t kSmallBodyBytes = 16u << 10;
+std::string RequestHead(const Endpoint& endpoint, const HttpRequest& request);
+// Connects `socket`, unless it can take another request. True: it was kept.
+Result<bool> EnsureConnection(const Endpoint& endpoint, const Timeouts& timeouts, int interrupt_fd,
+                              Socket* socket);
+Status NoAnswerWithin(std::chrono::milliseconds time);
+
 // One request at a time; not for two threads at once.
 class HttpClient {
  public:

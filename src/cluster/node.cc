@@ -210,7 +210,7 @@ void Node::Publish() {
   status.leader = replica_->leader();
   status.last = replica_->last();
   status.committed = committed_;
-  // A leader applies each record before it decides on the next one.
+  // A leader applies each record as soon as it is committed.
   status.applied = duties_.duty() == Duty::kLead ? committed_ : applied_;
   status.base = log_->state().base.index;
   status.leads = Leads() && duties_.MayAdmit(status.term, committed_);

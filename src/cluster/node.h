@@ -1,6 +1,6 @@
 // This server as a member of a cluster: the thread of its replica, and what it is to do.
 //
-//   commands -> ShardWriter -> Agree -> the log of a majority -> applied on every node
+//   commands -> ShardWriter -> Propose -> the log of a majority -> applied on every node
 //
 // One group orders all writes. Its log begins with the data that the first node had; others begin
 // with a copy (store_copy.h).
@@ -77,7 +77,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   void WhenAllApplied(std::function<void()> done);
   // What became of a forwarded request that got no answer. It takes mutex_.
   [[nodiscard]] TicketOutcome Outcome(const LeaderWatch::Attempt& attempt);
-  // On the leader: as Agree, for an entry of file_entry.h.
+  // On the leader: as Propose and AwaitAgreement, for an entry of file_entry.h.
   Status AgreeOnFiles(std::string entry);
   // Frees the entries that are kept in memory; for the quiet step. Blocks.
   void ReleaseMemory();
@@ -116,7 +116,9 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   Result<bool> WipeLog(uint64_t upto, std::atomic<bool>* stopped);
 
   // --- shard::RecordLog
-  Status Agree(shard::CommitRecord* record) override;
+  Result<Proposal> Propose(shard::CommitRecord* record) override;
+  Status AwaitAgreement(const Proposal& proposal,
+                        std::chrono::steady_clock::time_point until) override;
   Result<std::string> Next(uint64_t* position) override;
   void Interrupt() override;
   void SetBusy(bool busy) override;
@@ -162,8 +164,12 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   std::unique_ptr<PeerLink> OpenLink(uint64_t id, client::Endpoint endpoint);
 
   // --- node_records.cc
-  // Appends an entry and waits until it is committed; errors as of Agree.
-  Status Commit(std::string data, std::unique_lock<std::mutex>* lock);
+  // Errors as of Propose.
+  Result<Proposal> Append(std::string data);
+  // Whether the entry is committed, or this server will not learn of that any more.
+  [[nodiscard]] bool HasOutcome(const Proposal& proposal) const;
+  // After HasOutcome; errors as of AwaitAgreement.
+  [[nodiscard]] Status OutcomeOfProposal(const Proposal& proposal) const;
   // Whether the entry that this node proposed as `index` in `term` is committed. Another leader may
   // have put its own entry there.
   [[nodiscard]] bool IsCommitted(uint64_t index, uint64_t term) const;

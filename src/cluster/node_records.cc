@@ -62,14 +62,18 @@ Status Node::WriteWhileLeading(storage::HotStore* store, const shard::CommitReco
   }
 }
 
-Status Node::Agree(shard::CommitRecord* record) {
-  SetBusy(false);
-  std::unique_lock lock(mutex_);
+Result<Node::Proposal> Node::Propose(shard::CommitRecord* record) {
+  const std::lock_guard lock(mutex_);
   PutPosition(replica_->last() + 1, record);
   gate_.MarkTickets(record);
-  const Status agreed = Commit(record->Serialize(), &lock);
-  SetBusy(true);
-  return agreed;
+  return Append(record->Serialize());
+}
+
+Status Node::AwaitAgreement(const Proposal& proposal, std::chrono::steady_clock::time_point until) {
+  std::unique_lock lock(mutex_);
+  if (!changed_.wait_until(lock, until, [&] { return HasOutcome(proposal); }))
+    return {ErrorCode::kPostponed, ""};
+  return OutcomeOfProposal(proposal);
 }
 
 Status Node::AgreeOnFiles(std::string entry) {
@@ -84,7 +88,9 @@ Status Node::AgreeOnFiles(std::string entry) {
     return InvalidOperation(
         fmt::format("node {} is too old to take files from the log: upgrade it", old));
   }
-  return Commit(std::move(entry), &lock);
+  KDB_ASSIGN_OR_RETURN(const Proposal proposal, Append(std::move(entry)));
+  changed_.wait(lock, [&] { return HasOutcome(proposal); });
+  return OutcomeOfProposal(proposal);
 }
 
 bool Node::IsCommitted(uint64_t index, uint64_t term) const {
@@ -94,21 +100,27 @@ bool Node::IsCommitted(uint64_t index, uint64_t term) const {
   return entry.ok() && entry->term == term;
 }
 
-Status Node::Commit(std::string data, std::unique_lock<std::mutex>* lock) {
+Result<Node::Proposal> Node::Append(std::string data) {
   const uint64_t term = replica_->term();
   if (!duties_.MayPropose(term)) {
-    return {ErrorCode::kUnavailable, "another node of the cluster leads; retry"};
+    return Status(ErrorCode::kUnavailable, "another node of the cluster leads; retry");
   }
   proposed_bytes_ += data.size();
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());
   if (index.code() == ErrorCode::kUnavailable) return index.status();
   if (!KeepRunningAfter(index.status())) {
-    return {ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node"};
+    return Status(ErrorCode::kOutcomeUnknown, "the log of the cluster failed on this node");
   }
-  changed_.wait(*lock, [&] {
-    return committed_ >= *index || !duties_.Serves(Duty::kLead) || replica_->term() != term;
-  });
-  if (IsCommitted(*index, term)) return {};
+  return Proposal{*index, term};
+}
+
+bool Node::HasOutcome(const Proposal& proposal) const {
+  return committed_ >= proposal.index || !duties_.Serves(Duty::kLead) ||
+         replica_->term() != proposal.term;
+}
+
+Status Node::OutcomeOfProposal(const Proposal& proposal) const {
+  if (IsCommitted(proposal.index, proposal.term)) return {};
   return {ErrorCode::kOutcomeUnknown,
           "this node lost the lead of the cluster: the write may have been done"};
 }

@@ -8,8 +8,6 @@
 #include <set>
 #include <utility>
 
-#include "client/http_client.h"
-
 namespace kalamdb::cluster {
 namespace {
 
@@ -34,15 +32,16 @@ constexpr size_t kFullRequestMessages = 32;
 client::Timeouts LinkTimeouts() {
   client::Timeouts t;
   t.connect = milliseconds(1000);
-  t.request = t.receive = milliseconds(5000);
+  t.request = milliseconds(5000);
   t.delivery = milliseconds(1500);
-  t.send = std::chrono::hours(1);  // the time of the whole request bounds it
   return t;
 }
 
+}  // namespace
+
 // Logs why a node is not reached. A later reason may be the one that lasts: a node that starts
 // first refuses connections, and then shows a certificate that is not trusted.
-class ProblemLog {
+class PeerLink::ProblemLog {
  public:
   ProblemLog(std::string url, Logger* log) : url_(std::move(url)), log_(log) {}
 
@@ -65,8 +64,6 @@ class ProblemLog {
   Logger* const log_;
   std::set<std::string> logged_;  // since the node was last reached
 };
-
-}  // namespace
 
 std::string WithHistory(std::string_view path, uint64_t history) {
   const char separator = path.contains('?') ? '&' : '?';
@@ -134,7 +131,7 @@ bool PeerLink::IsUnreached() {
 bool PeerLink::IsHeldUp(milliseconds time) {
   const std::lock_guard lock(mutex_);
   return large_failures_ < kMostLargeFailures && sent_bytes_ >= kLargeBytes &&
-         std::chrono::steady_clock::now() >= sent_at_ + time;
+         client::Clock::now() >= sent_.front().at + time;
 }
 
 void PeerLink::SetPause(milliseconds pause) {
@@ -153,49 +150,90 @@ void PeerLink::SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed) {
 
 void PeerLink::Run() {
   pthread_setname_np(pthread_self(), "kdb-peer");
-  client::HttpClient http(endpoint_, LinkTimeouts());
-  http.SetInterrupt(interrupt_);
+  client::HttpPipeline http(endpoint_, LinkTimeouts(), interrupt_);
   ProblemLog problems(endpoint_.Url(), log_);
-  std::chrono::microseconds pause{0};
-  for (;;) {
-    std::vector<std::string> messages;
-    {
-      std::unique_lock lock(mutex_);
-      if (!reachable_) pause = kPause;
-      if (pause.count() != 0) wake_.wait_for(lock, pause, [this] { return stopping_; });
-      wake_.wait_for(lock, gathers_for_, [this] { return stopping_ || !Gathers(); });
-      idle_ = waiting_.empty();
-      wake_.wait(lock, [this] { return stopping_ || !idle_; });
-      if (stopping_) return;
-      messages.swap(waiting_);
-      sent_bytes_ = std::exchange(waiting_bytes_, 0);
-      sent_at_ = std::chrono::steady_clock::now();
+  while (http.unanswered() != 0 || AwaitMessages()) {
+    if (const Status sent = SendWaiting(&http); !sent.ok()) {
+      OnResponse(sent, &problems);
+      continue;
     }
-    client::HttpRequest request;
-    request.method = "POST";
-    request.path = path_;
-    request.bearer = key_;
-    request.content_type = "application/octet-stream";
-    request.body = wrap_(std::move(messages));
-    request.extra_wait = milliseconds(request.body.size() / kBytesPerMilli);
-    const Result<client::HttpResponse> response = http.Send(request);
-    const bool arrived = response.ok() && response->status == 200;
-    {
-      const std::lock_guard lock(mutex_);
-      if (!arrived)
-        pace_.SetRate(0);  // or all that is written during its absence would pass freely
-      pause = pace_.Spend(sent_bytes_, std::chrono::steady_clock::now());
-      if (std::exchange(sent_bytes_, 0) >= kLargeBytes) {
-        large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
+    // The answers that arrive meanwhile must not make the next request leave sooner.
+    const client::Deadline next =
+        trips_.is_far() ? client::Clock::now() + trips_.serial_spacing() : client::kNoDeadline;
+    while (http.unanswered() != 0) {
+      Result<std::optional<client::HttpResponse>> received = http.Receive(next);
+      if (!received.ok()) {
+        OnResponse(received.status(), &problems);
+      } else if (received->has_value()) {
+        OnResponse(std::move(**received), &problems);
+      } else {
+        break;
       }
-      reachable_ = arrived;
     }
-    if (arrived) {
-      const std::string* const traits = response->Header(kTraitsHeader);
-      on_answer_(traits == nullptr ? "" : *traits, response->body);
-    }
-    problems.Note(response);
   }
+}
+
+bool PeerLink::AwaitMessages() {
+  std::unique_lock lock(mutex_);
+  if (!reachable_) pause_ = kPause;
+  if (pause_.count() != 0) wake_.wait_for(lock, pause_, [this] { return stopping_; });
+  wake_.wait_for(lock, gathers_for_, [this] { return stopping_ || !Gathers(); });
+  idle_ = waiting_.empty();
+  wake_.wait(lock, [this] { return stopping_ || !idle_; });
+  return !stopping_;
+}
+
+bool PeerLink::MaySendAhead() const {
+  return !waiting_.empty() && reachable_ && pause_.count() == 0 && gathers_for_.count() == 0 &&
+         sent_.size() < RoundTrips::kMostInFlight;
+}
+
+Status PeerLink::SendWaiting(client::HttpPipeline* http) {
+  std::vector<std::string> messages;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!sent_.empty() && !MaySendAhead()) return {};
+    messages.swap(waiting_);
+    sent_bytes_ += waiting_bytes_;
+    sent_.push_back({std::exchange(waiting_bytes_, 0), client::Clock::now()});
+  }
+  client::HttpRequest request;
+  request.method = "POST";
+  request.path = path_;
+  request.bearer = key_;
+  request.content_type = "application/octet-stream";
+  request.body = wrap_(std::move(messages));
+  request.extra_wait = milliseconds(request.body.size() / kBytesPerMilli);
+  return http->Send(request);
+}
+
+void PeerLink::OnResponse(const Result<client::HttpResponse>& response, ProblemLog* problems) {
+  const bool arrived = response.ok() && response->status == 200;
+  const client::Deadline now = client::Clock::now();
+  {
+    const std::lock_guard lock(mutex_);
+    const Sent sent = sent_.front();
+    // An error of the connection ends all requests.
+    const size_t bytes = response.ok() ? sent.bytes : sent_bytes_;
+    response.ok() ? sent_.pop_front() : sent_.clear();
+    sent_bytes_ -= bytes;
+    if (arrived) {
+      trips_.Note(std::chrono::duration_cast<RoundTrips::Micros>(now - sent.at));
+    } else {
+      trips_ = {};       // the next connection may take another way
+      pace_.SetRate(0);  // or all that is written during its absence would pass freely
+    }
+    pause_ = pace_.Spend(bytes, now);
+    if (bytes >= kLargeBytes) {
+      large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
+    }
+    reachable_ = arrived;
+  }
+  if (arrived) {
+    const std::string* const traits = response->Header(kTraitsHeader);
+    on_answer_(traits == nullptr ? "" : *traits, response->body);
+  }
+  problems->Note(response);
 }
 
 }  // namespace kalamdb::cluster

@@ -1,9 +1,11 @@
-// The way to one other node: messages over a connection that is kept, in their order.
+// The way to one other node: messages over a connection that is kept, in their order. To a distant
+// node, requests leave before the earlier ones are answered (docs/decisions/092).
 #pragma once
 
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <deque>
 #include <functional>
 #include <mutex>
 #include <string>
@@ -11,7 +13,9 @@
 #include <vector>
 
 #include "base/logging.h"
+#include "base/round_trips.h"
 #include "client/endpoint.h"
+#include "client/http_pipeline.h"
 #include "cluster/catch_up_pace.h"
 
 namespace kalamdb::cluster {
@@ -62,9 +66,24 @@ class PeerLink {
   void SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed);
 
  private:
+  class ProblemLog;
+  // A request that is not answered yet.
+  struct Sent {
+    size_t bytes;  // of its messages
+    client::Deadline at;
+  };
+
   void Run();
-  // Whether the next request waits for further messages. The caller holds mutex_.
+  // Call it when all requests are answered. False: the link stops.
+  bool AwaitMessages();
+  // Makes a request of the waiting messages, unless they have to wait for earlier answers.
+  Status SendWaiting(client::HttpPipeline* http);
+  // For the oldest request.
+  void OnResponse(const Result<client::HttpResponse>& response, ProblemLog* problems);
+  // The callers of these two hold mutex_.
+  // Whether the next request waits for further messages.
   [[nodiscard]] bool Gathers() const;
+  [[nodiscard]] bool MaySendAhead() const;
 
   const client::Endpoint endpoint_;
   const std::string key_;
@@ -75,14 +94,16 @@ class PeerLink {
   // An eventfd that ends the request in flight. Without one (-1), Stop waits for its timeout.
   const int interrupt_;
   std::atomic<bool> ended_ = false;
+  RoundTrips trips_;  // only for thread_
   std::mutex mutex_;
   std::condition_variable wake_;
   // --- under mutex_
   std::vector<std::string> waiting_;
   size_t waiting_bytes_ = 0;
-  size_t sent_bytes_ = 0;  // of the request that is not answered yet
-  std::chrono::steady_clock::time_point sent_at_;
+  std::deque<Sent> sent_;  // the oldest first
+  size_t sent_bytes_ = 0;  // of all in sent_
   CatchUpPace pace_;
+  std::chrono::microseconds pause_{0};        // before the next request, to keep the pace
   uint64_t proposed_ = 0;                     // as of the last SetCatchUpRate
   int large_failures_ = 0;                    // of requests, in a row
   bool reachable_ = true;                     // the last request was answered

@@ -159,6 +159,15 @@ bool CommandQueue::Take(Turn* turn) {
       }
     }
   }
+  return FillTurn(turn);
+}
+
+bool CommandQueue::TakeIfAny(Turn* turn) {
+  const std::lock_guard lock(mutex_);
+  return FillTurn(turn);
+}
+
+bool CommandQueue::FillTurn(Turn* turn) {
   turn->short_ones.swap(short_ones_);
   if (!long_ones_.empty()) {
     turn->long_one.push_back(std::move(long_ones_.front()));

@@ -65,6 +65,8 @@ class CommandQueue {
 
   // Waits for work, and puts it into the empty `turn`. False: the queue is stopped and empty.
   bool Take(Turn* turn);
+  // The same without waiting. False: there is no work.
+  bool TakeIfAny(Turn* turn);
   // Whether `p` is a barrier, and a command that was submitted before it still waits.
   [[nodiscard]] bool WaitsForEarlier(const PendingCommand& p) const;
   // The commands of a batch no longer count, except those with kPostponed, which wait again.
@@ -76,7 +78,8 @@ class CommandQueue {
   }
 
  private:
-  // These four need the lock.
+  // These five need the lock.
+  bool FillTurn(Turn* turn);
   [[nodiscard]] bool IsIdle() const {
     return short_ones_.empty() && long_ones_.empty() && refused_.empty() && !stopping_;
   }

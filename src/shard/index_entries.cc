@@ -131,7 +131,7 @@ Status IndexEntries::Remove(const catalog::TableInfo& table, const catalog::Inde
 Result<std::string> IndexEntries::Holder(const std::string& entry) const {
   if (const std::string_view* key = overlay_->Find(entry)) return std::string(*key);
   std::string key;
-  KDB_RETURN_IF_ERROR(store_->Get(Family::kSeqs, entry, nullptr, &key).status());
+  KDB_RETURN_IF_ERROR(state_->Get(Family::kSeqs, entry, &key).status());
   return key;
 }
 
@@ -141,9 +141,10 @@ void IndexEntries::Note(const catalog::TableInfo& table, const catalog::IndexInf
       std::any_of(table.references.begin(), table.references.end(),
                   [&](const catalog::ReferenceInfo& r) { return r.entries == index.number; });
   if (!needed) return;
-  const auto [known, is_new] = noted_.emplace(entry, is_there);
+  const Noted now{is_there, batch_};
+  const auto [known, is_new] = noted_.emplace(entry, now);
   changed_.emplace_back(entry, is_new ? std::nullopt : std::optional(known->second));
-  known->second = is_there;
+  known->second = now;
 }
 
 void IndexEntries::Rollback(size_t mark) {
@@ -160,29 +161,34 @@ void IndexEntries::Rollback(size_t mark) {
 
 void IndexEntries::Clear() {
   for (EntryWatcher* const watcher : watchers_) {
-    for (const auto& [entry, is_there] : noted_) {
-      if (is_there) watcher->OnEntryAdded(entry);
+    for (const auto& [entry, noted] : noted_) {
+      if (noted.is_there && noted.batch == batch_) watcher->OnEntryAdded(entry);
     }
   }
   numbers_.Clear();
   kept_.clear();
-  noted_.clear();
   changed_.clear();
+  ++batch_;
+}
+
+void IndexEntries::ForgetOldestBatch() {
+  std::erase_if(noted_, [this](const auto& entry) { return entry.second.batch == oldest_batch_; });
+  ++oldest_batch_;
 }
 
 IndexEntries::Unwritten IndexEntries::UnwrittenWith(const std::string& prefix) const {
   Unwritten unwritten;
   for (auto it = noted_.lower_bound(prefix);
        it != noted_.end() && it->first.starts_with(prefix) && !unwritten.any_added; ++it) {
-    unwritten.any_added = it->second;
-    unwritten.removed += it->second ? 0 : 1;
+    unwritten.any_added = it->second.is_there;
+    unwritten.removed += it->second.is_there ? 0 : 1;
   }
   return unwritten;
 }
 
 bool IndexEntries::IsRemoved(std::string_view entry) const {
   const auto noted = noted_.find(entry);
-  return noted != noted_.end() && !noted->second;
+  return noted != noted_.end() && !noted->second.is_there;
 }
 
 Status IndexEntries::CheckAtEnd() {

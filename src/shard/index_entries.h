@@ -19,8 +19,8 @@
 #include "catalog/postings.h"
 #include "catalog/stored_row.h"
 #include "shard/batch_overlay.h"
+#include "shard/decided_state.h"
 #include "shard/row_numbers.h"
-#include "storage/hot_store.h"
 #include "storage/write_batch.h"
 
 namespace kalamdb::shard {
@@ -54,8 +54,8 @@ class EntryWatcher {
 class IndexEntries {
  public:
   // Both outlive it. The overlay holds the entries of the batch as well as its rows.
-  IndexEntries(const storage::HotStore* store, BatchOverlay* overlay)
-      : store_(store), overlay_(overlay), numbers_(store, overlay) {}
+  IndexEntries(const DecidedState* state, BatchOverlay* overlay)
+      : state_(state), overlay_(overlay), numbers_(state, overlay) {}
 
   // Adds what follows from a change to `writes`.
   Status Change(const catalog::TableInfo& table, const IndexedRow& row,
@@ -70,8 +70,10 @@ class IndexEntries {
   void Rollback(size_t mark);
   // Call it when the overlay is cleared.
   void Clear();
+  // Call it once for each Clear, when that batch is applied or dropped.
+  void ForgetOldestBatch();
 
-  // For indexes that FOREIGN KEYs need: what the batch changes, and the store does not show yet.
+  // For indexes that FOREIGN KEYs need: what this batch and those in flight change, and the store does not show yet.
   struct Unwritten {
     bool any_added = false;
     size_t removed = 0;  // complete only if none was added
@@ -88,6 +90,11 @@ class IndexEntries {
     Status violation;
   };
 
+  struct Noted {
+    bool is_there;
+    uint64_t batch;  // the last one that has changed the entry
+  };
+
   Status Claim(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                const IndexedRow& row, const catalog::StoredRow& values, const std::string& entry);
   Status Remove(const catalog::TableInfo& table, const catalog::IndexInfo& index,
@@ -97,13 +104,15 @@ class IndexEntries {
   void Note(const catalog::TableInfo& table, const catalog::IndexInfo& index,
             const std::string& entry, bool is_there);
 
-  const storage::HotStore* const store_;
+  const DecidedState* const state_;
   BatchOverlay* const overlay_;
   RowNumbers numbers_;
   std::unordered_multimap<std::string, Dispute> disputes_;  // by entry
-  // Entries of indexes that FOREIGN KEYs need, as the batch leaves them, and what each was before.
-  std::map<std::string, bool, std::less<>> noted_;
-  std::vector<std::pair<std::string, std::optional<bool>>> changed_;
+  // Entries of indexes that FOREIGN KEYs need, as the batches leave them, and what each was
+  // before this batch changed it.
+  std::map<std::string, Noted, std::less<>> noted_;
+  std::vector<std::pair<std::string, std::optional<Noted>>> changed_;
+  uint64_t batch_ = 0, oldest_batch_ = 0;  // they count the calls of Clear and ForgetOldestBatch
   std::vector<EntryWatcher*> watchers_;
   std::deque<std::string> kept_;  // keys that the overlay points at and no command holds
 };

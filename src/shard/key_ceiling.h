@@ -26,7 +26,8 @@ class KeyCeiling {
   }
   // A look-up of `key`, which begins with `scope`, found no row. May throw std::bad_alloc.
   void NoteMiss(const storage::HotStore& store, std::string_view scope, std::string_view key);
-  // Call it for each batch that may have reached the store, before the next MayHold.
+  // Call it for each batch that may have reached the store, before the next MayHold. It knows
+  // nothing of batches in flight.
   void Raise(const storage::WriteBatch& written) noexcept;
 
  private:

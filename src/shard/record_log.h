@@ -2,6 +2,7 @@
 // it.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -23,10 +24,19 @@ class RecordLog {
   virtual ~RecordLog() = default;
 
   // --- the node that leads
-  // Adds the record's position to it, and waits until it is agreed on.
+  struct Proposal {
+    uint64_t index = 0, term = 0;
+  };
+  // Adds the record's position to it, and appends it to the log. It is agreed on only if all that
+  // were proposed before it are.
   //   kUnavailable     it is not in the log: another node leads
-  //   kOutcomeUnknown  it may get there yet; this node does not lead any more
-  virtual Status Agree(CommitRecord* record) = 0;
+  //   kOutcomeUnknown  it may be there; the log has failed
+  virtual Result<Proposal> Propose(CommitRecord* record) = 0;
+  // Waits until a majority has the record.
+  //   kPostponed       `until` came first
+  //   kOutcomeUnknown  it may get there yet; this log takes no further proposals
+  virtual Status AwaitAgreement(const Proposal& proposal,
+                                std::chrono::steady_clock::time_point until) = 0;
 
   // --- a node that follows
   // The first record behind *position, as CommitRecord::Serialize gave it, and its position. Waits
@@ -37,14 +47,14 @@ class RecordLog {
 
   // --- both
   // The commit thread begins or ends a step that needs the store. A step that does not end shows
-  // that the store hangs. The wait in Agree does not count.
+  // that the store hangs. Calls of the log lie between the steps.
   virtual void SetBusy(bool busy) = 0;
   // The store has everything up to `position` on its disk.
   virtual void OnDurable(uint64_t position) = 0;
   // Whether much of the log is waiting for OnDurable.
   [[nodiscard]] virtual bool WantsSync() const = 0;
   // A record that was agreed on cannot be applied: this store is behind. The node must not lead
-  // with it, and a follower replaces it with a copy.
+  // with it, so the log takes no further proposals. A follower replaces it with a copy.
   virtual void OnBehind() = 0;
 };
 

@@ -196,7 +196,7 @@ Result<References::Version> References::VersionOf(const std::string& key, KnownR
   if (const std::string_view* const written = overlay_->Find(key)) return of(*written);
   if (const auto at = known->find(key); at != known->end()) return at->second;
   std::string row;
-  KDB_RETURN_IF_ERROR(store_->Get(Family::kRows, key, nullptr, &row).status());
+  KDB_RETURN_IF_ERROR(state_->Get(Family::kRows, key, &row).status());
   KDB_RETURN_IF_ERROR(reads->Charge(row.size()));
   KDB_ASSIGN_OR_RETURN(const Version version, of(row));
   known->emplace(key, version);
@@ -231,7 +231,8 @@ Status References::CheckAtEnd(ReadAllowance* reads, std::unique_ptr<ReferrerSear
     KDB_ASSIGN_OR_RETURN(const bool is_there, IsThere(demand, &known, reads));
     if (is_there) continue;
     if (!demand.referrers.empty()) {
-      if (*search == nullptr) *search = std::make_unique<ReferrerSearch>(store_, entries_);
+      if (*search == nullptr)
+        *search = std::make_unique<ReferrerSearch>(&state_->store(), entries_);
       KDB_ASSIGN_OR_RETURN(const ReferrerSearch::Found found, (*search)->Find(demand.referrers));
       unknown |= found == ReferrerSearch::Found::kUnknown;
       if (found != ReferrerSearch::Found::kYes) continue;

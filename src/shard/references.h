@@ -9,6 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "shard/decided_state.h"
 #include "shard/index_entries.h"
 #include "shard/read_allowance.h"
 #include "shard/referrer_search.h"
@@ -39,8 +40,8 @@ Status MissingParent(std::string_view table, const std::string& constraint);
 class References {
  public:
   // All outlive it.
-  References(const storage::HotStore* store, const BatchOverlay* overlay, IndexEntries* entries)
-      : store_(store), overlay_(overlay), entries_(entries) {}
+  References(const DecidedState* state, const BatchOverlay* overlay, IndexEntries* entries)
+      : state_(state), overlay_(overlay), entries_(entries) {}
 
   struct ChangeOptions {
     std::optional<int64_t> judged_at;  // as in RowCommand
@@ -85,7 +86,7 @@ class References {
   // `table` has a row of `seq` whose key another row may have had, or that had another key.
   void NoteKeyTaken(TableId table, int64_t seq);
 
-  const storage::HotStore* const store_;
+  const DecidedState* const state_;
   const BatchOverlay* const overlay_;
   IndexEntries* const entries_;
   std::vector<Demand> demands_;

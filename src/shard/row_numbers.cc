@@ -35,7 +35,7 @@ Result<std::string> RowNumbers::Change(std::string_view prefix, std::string_view
 Result<std::string> RowNumbers::Read(const std::string& entry) const {
   if (const std::string_view* number = overlay_->Find(entry)) return std::string(*number);
   std::string number;
-  KDB_ASSIGN_OR_RETURN(const bool found, store_->Get(Family::kPostings, entry, nullptr, &number));
+  KDB_ASSIGN_OR_RETURN(const bool found, state_->Get(Family::kPostings, entry, &number));
   if (found && number.size() != sizeof(uint64_t)) {
     return Corruption("a number in a full-text index is damaged");
   }

@@ -8,7 +8,7 @@
 
 #include "catalog/postings.h"
 #include "shard/batch_overlay.h"
-#include "storage/hot_store.h"
+#include "shard/decided_state.h"
 #include "storage/write_batch.h"
 
 namespace kalamdb::shard {
@@ -17,8 +17,7 @@ namespace kalamdb::shard {
 class RowNumbers {
  public:
   // Both outlive it.
-  RowNumbers(const storage::HotStore* store, BatchOverlay* overlay)
-      : store_(store), overlay_(overlay) {}
+  RowNumbers(const DecidedState* state, BatchOverlay* overlay) : state_(state), overlay_(overlay) {}
 
   // As catalog::NumberRow. `prefix` is storage::IndexPrefix, `key` the primary key part.
   Result<std::string> Change(std::string_view prefix, std::string_view key,
@@ -30,7 +29,7 @@ class RowNumbers {
   // The number under a key; empty: there is none.
   Result<std::string> Read(const std::string& entry) const;
 
-  const storage::HotStore* const store_;
+  const DecidedState* const state_;
   BatchOverlay* const overlay_;
   std::deque<std::string> kept_;  // numbers that the overlay points at
 };

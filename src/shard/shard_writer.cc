@@ -104,13 +104,14 @@ Status ShardWriter::Add(Command* command, std::unique_ptr<ReferrerSearch>* searc
 }
 
 Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search) {
-  const CommitRecord::Mark mark = record_.mark();
+  const CommitRecord::Mark mark = batch_.record.mark();
   const size_t overlay_mark = overlay_.size(), entries_mark = index_entries_.mark();
-  const size_t first_change = record_.changes();
+  const size_t first_change = batch_.record.changes();
   const size_t horizons_mark = horizons_.size();
   const TopicWriter::Mark topics_mark = topics_.BeginCommand();
   Status status;
   try {
+    state_.Index();
     if (*search != nullptr) {
       KDB_ASSIGN_OR_RETURN(const bool finished, (*search)->Advance());
       if (!finished) return {ErrorCode::kPostponed, ""};
@@ -121,7 +122,7 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
     if (status.ok()) status = references_.CheckAtEnd(&reads_, search);
     if (status.code() == ErrorCode::kPostponed) status = Postpone(command, search->get());
     if (status.ok() && command->most_changed_bytes != 0 &&
-        BytesOfChanges(record_, first_change) > command->most_changed_bytes) {
+        BytesOfChanges(batch_.record, first_change) > command->most_changed_bytes) {
       status = Status(ErrorCode::kNeedsWorker, "");
     }
   } catch (const std::exception& e) {
@@ -130,8 +131,8 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
   if (!status.ok()) {
     // A shard stays marked as written: its counter may then be stored without a row of it, which is
     // harmless.
-    record_.Rollback(mark);
-    origins_.resize(record_.changes());
+    batch_.record.Rollback(mark);
+    batch_.origins.resize(batch_.record.changes());
     overlay_.Rollback(overlay_mark);
     index_entries_.Rollback(entries_mark);
     horizons_.Rollback(horizons_mark);
@@ -143,7 +144,7 @@ Status ShardWriter::AddOrRollBack(Command* command, std::unique_ptr<ReferrerSear
 
 Status ShardWriter::AddAll(Command* command) {
   added_bytes_ = replaced_bytes_ = 0;
-  command_start_ = record_.mark();
+  command_start_ = batch_.record.mark();
   limits_ = command->is_background ? Limits() : client_limits_;
   reads_.Reset();
   references_.Begin(shards_.back().seq.last());  // the last shard is that of SHARED tables
@@ -160,14 +161,14 @@ Status ShardWriter::AddMeta(const catalog::MetaChange& change) {
   const int64_t newest =
       change.resume_millis == 0 ? -1 : std::max(SnowflakeMillis(last_seq()), clock_->WallMillis());
   if (newest < change.resume_millis) {
-    record_.writes().Append(change.batch);
+    batch_.record.writes().Append(change.batch);
   } else {
     KDB_ASSIGN_OR_RETURN(const storage::WriteBatch late,
                          catalog::WithLaterResumeTime(change, newest + 1));
-    record_.writes().Append(late);
+    batch_.record.writes().Append(late);
   }
-  record_.NoteMetaChange();
-  if (change.durable) record_.RequireSync();
+  batch_.record.NoteMetaChange();
+  if (change.durable) batch_.record.RequireSync();
   return {};
 }
 
@@ -226,9 +227,11 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (ceiling_.MayHold(row_key_) &&
       (w->op != WriteOp::kInsertGenerated || given_keys_.MayHold(w->key))) {
     KDB_ASSIGN_OR_RETURN(stored, Newest());
-    if (stored.empty()) ceiling_.NoteMiss(*store_, to.scope, row_key_);
+    if (stored.empty()) ceiling_.NoteMiss(state_.store(), to.scope, row_key_);
   } else if (const std::string_view* row = overlay_.Find(row_key_)) {
     stored = *row;
+  } else if (const storage::BatchedWrite* write = state_.FindInFlight(Family::kRows, row_key_)) {
+    stored = write->value;
   }
   RowView view;
   const RowView* newest = nullptr;
@@ -240,7 +243,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
   if (w->op == WriteOp::kMoveToSegment) return MoveToSegment(to, w, newest);
   if (w->op == WriteOp::kEnterIndexes) return EnterIndexes(to, *w, newest);
   // A stored row can always be changed or deleted, so the first one counts only with its growth.
-  const bool is_first = record_.changes() == command_start_.changes;
+  const bool is_first = batch_.record.changes() == command_start_.changes;
   const size_t brought = std::max(w->row.size(), is_first ? stored.size() : 0);
   KDB_ASSIGN_OR_RETURN(const Mutation::Action action, DecideWrite(*to.table, w, newest));
   added_bytes_ += std::max(brought, w->row.size()) - brought;
@@ -267,7 +270,7 @@ Status ShardWriter::AddWrite(const Target& to, RowWrite* w, uint32_t index, int6
 Status ShardWriter::CheckRecordSize() const {
   // The limits of statements and transactions miss some index entries. This one counts the rows
   // and entries so far, and leaves room for the largest UPDATE with its old rows.
-  const CommitRecord::Mark now = record_.mark();
+  const CommitRecord::Mark now = batch_.record.mark();
   const size_t bytes = now.writes - command_start_.writes + now.old_rows - command_start_.old_rows;
   if (bytes <= limits_.replicated_bytes) return {};
   return InvalidOperation(
@@ -299,7 +302,8 @@ Status ShardWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowV
   }
   if (!is_newest) return {};
   return index_entries_.Change(*to.table, {to.owner, w.key, {}, w.row, 0, w.words},
-                               {.building = true, .number = to.entered_index}, &record_.writes());
+                               {.building = true, .number = to.entered_index},
+                               &batch_.record.writes());
 }
 
 Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
@@ -310,7 +314,7 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   PatchRowVersion(w->row.data(), seq, newest != nullptr ? newest->insert_seq() : seq, removed);
 
   if (newest == nullptr && w->op != WriteOp::kInsertGenerated) given_keys_.Add(w->key);
-  storage::WriteBatch& writes = record_.writes();
+  storage::WriteBatch& writes = batch_.record.writes();
   if (newest != nullptr) writes.Delete(Family::kSeqs, SeqKey(to, newest->seq()));
   if (newest != nullptr && newest->cold()) AddSuperseded(to, newest->seq());
   const size_t write = writes.bytes();
@@ -320,10 +324,10 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   if (removed) {
     const int64_t purge_millis = PurgeDue(rules_, *to.table, seq);
     QueuePurge(purge_millis, to.scope, w->key, seq, &writes);
-    due_.purge_millis = std::min(due_.purge_millis, purge_millis);
+    batch_.due.purge_millis = std::min(batch_.due.purge_millis, purge_millis);
   }
-  due_.flush_millis =
-      std::min(due_.flush_millis, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
+  batch_.due.flush_millis =
+      std::min(batch_.due.flush_millis, FlushDue(rules_, *to.table, SnowflakeMillis(seq)));
   if (!to.table->indexes.empty() || !to.table->referrers.empty()) {
     KDB_RETURN_IF_ERROR(ChangeIndexes(to, *w, removed, newest));
   }
@@ -331,7 +335,7 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
     const IndexedRow row{to.owner, w->key, RowBefore(*w, newest),
                          removed ? std::string_view() : std::string_view(w->row)};
     KDB_ASSIGN_OR_RETURN(const bool released, ChangeFileReferences(*to.table, row, seq, &writes));
-    due_.releases_files |= released;
+    batch_.due.releases_files |= released;
   }
   if (!to.table->routes.empty()) {
     KDB_RETURN_IF_ERROR(topics_.Note({to.table, to.owner, OperationOf(kind), w->key, w->row},
@@ -339,7 +343,7 @@ Status ShardWriter::Put(const Target& to, RowWrite* w, uint32_t index, RowChange
   }
   overlay_.Set(row_key_, w->row);
   AddChange(to, index, kind, seq, write, old_row);
-  record_.RequireSync();
+  batch_.record.RequireSync();
   return Status::Ok();
 }
 
@@ -370,14 +374,14 @@ Status ShardWriter::ChangeIndexes(const Target& to, const RowWrite& w, bool remo
                          {.judged_at = to.judged_at,
                           .all_references = to.proves_references || w.proves_references,
                           .changed_keys = w.changed_keys}));
-  return index_entries_.Change(*to.table, row, {}, &record_.writes());
+  return index_entries_.Change(*to.table, row, {}, &batch_.record.writes());
 }
 
 void ShardWriter::AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq,
                             size_t write, std::string_view old_row) {
   if (IsTombstone(old_row)) old_row = old_row.substr(0, kRowHeaderBytes);
-  record_.AddChange(kind, seq, write, to.scope.size(), old_row);
-  origins_.push_back({to.row_command, index});
+  batch_.record.AddChange(kind, seq, write, to.scope.size(), old_row);
+  batch_.origins.push_back({to.row_command, index});
   to.shard->written = true;
 }
 
@@ -385,9 +389,9 @@ void ShardWriter::AddChange(const Target& to, uint32_t index, RowChange::Kind ki
 Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
                           const RowView* newest, int64_t* horizon) {
   if (newest == nullptr || newest->seq() != w.expected_seq) return Status::Ok();
-  const size_t write = record_.writes().bytes();
-  record_.writes().Delete(Family::kRows, row_key_);
-  record_.writes().Delete(Family::kSeqs, SeqKey(to, newest->seq()));
+  const size_t write = batch_.record.writes().bytes();
+  batch_.record.writes().Delete(Family::kRows, row_key_);
+  batch_.record.writes().Delete(Family::kSeqs, SeqKey(to, newest->seq()));
   if (newest->cold()) AddSuperseded(to, newest->seq());
   // Without `replaced`, the postings and all index entries of a cold row stay here. OwnerEraser then
   // deletes all entries of the owner at once.
@@ -396,7 +400,7 @@ Status ShardWriter::Erase(const Target& to, const RowWrite& w, uint32_t index,
   if (!to.table->indexes.empty() && !newest->deleted() && !IsColdHeader(before)) {
     KDB_RETURN_IF_ERROR(index_entries_.Change(
         *to.table, {to.owner, w.key, before, {}, newest->seq(), w.words, with_owner}, {},
-        &record_.writes()));
+        &batch_.record.writes()));
   }
   // A client that saw the tombstone knows of the deletion. No client knows that a live row is gone.
   const int64_t seq = to.shard->seq.Next();
@@ -415,21 +419,28 @@ Status ShardWriter::MoveToSegment(const Target& to, RowWrite* w, const RowView* 
   }
   if (newest->deleted() || newest->cold()) return {};
   w->row = ColdHeader(*newest);
-  record_.writes().Put(Family::kRows, row_key_, w->row);
+  batch_.record.writes().Put(Family::kRows, row_key_, w->row);
   overlay_.Set(row_key_, w->row);
   return {};
 }
 
 void ShardWriter::AddSuperseded(const Target& to, int64_t replaced) {
-  record_.writes().Put(Family::kMeta, catalog::SupersededKey(to.scope, replaced), {});
+  batch_.record.writes().Put(Family::kMeta, catalog::SupersededKey(to.scope, replaced), {});
+}
+
+Result<int64_t> ShardWriter::HorizonOf(std::string_view scope) const {
+  if (const std::optional<int64_t> raised = horizons_.Find(scope)) return *raised;
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(const bool found,
+                       state_.Get(Family::kMeta, catalog::HorizonKey(scope), &value));
+  return found ? catalog::DecodeCounter(value) : int64_t{0};
 }
 
 Status ShardWriter::RaiseHorizon(const Target& to, int64_t seq) {
-  const std::optional<int64_t> raised = horizons_.Find(to.scope);
-  KDB_ASSIGN_OR_RETURN(const int64_t horizon,
-                       raised ? Result<int64_t>(*raised) : Horizon(*store_, nullptr, to.scope));
+  KDB_ASSIGN_OR_RETURN(const int64_t horizon, HorizonOf(to.scope));
   if (seq <= horizon) return Status::Ok();
-  record_.writes().Put(Family::kMeta, catalog::HorizonKey(to.scope), horizons_.Set(to.scope, seq));
+  batch_.record.writes().Put(Family::kMeta, catalog::HorizonKey(to.scope),
+                             horizons_.Set(to.scope, seq));
   return Status::Ok();
 }
 
@@ -443,8 +454,8 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
     if (event.empty()) return Status::Ok();  // evicted, or removed by another statement
     // A change of its own in the order of commits, which comes after the snapshots that hold the
     // event.
-    const size_t write = record_.writes().bytes();
-    record_.writes().Delete(Family::kRows, row_key_);
+    const size_t write = batch_.record.writes().bytes();
+    batch_.record.writes().Delete(Family::kRows, row_key_);
     const bool told = w->op == WriteOp::kStreamDelete;
     if (told) {
       KDB_RETURN_IF_ERROR(CountReplaced(event.size()));
@@ -464,12 +475,13 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
   // back.
   const int64_t now_millis = clock_->WallMillis();
   PatchRowVersion(w->row.data(), seq, SnowflakeFloor(now_millis), false);
-  due_.eviction_millis = std::min(due_.eviction_millis, EvictionDue(rules_, *to.table, now_millis));
+  batch_.due.eviction_millis =
+      std::min(batch_.due.eviction_millis, EvictionDue(rules_, *to.table, now_millis));
   w->key.clear();
   storage::AppendSeqKey(&w->key, seq);
   BuildKey(to, w->key);
-  const size_t write = record_.writes().bytes();
-  record_.writes().Put(Family::kRows, row_key_, w->row);
+  const size_t write = batch_.record.writes().bytes();
+  batch_.record.writes().Put(Family::kRows, row_key_, w->row);
   AddChange(to, index, RowChange::Kind::kInsert, seq, write, {});
   if (to.table->routes.empty()) return Status::Ok();
   return topics_.Note({to.table, to.owner, catalog::Operation::kInsert, w->key, w->row}, {});
@@ -477,9 +489,8 @@ Status ShardWriter::AddStreamWrite(const Target& to, RowWrite* w, uint32_t index
 
 Result<std::string_view> ShardWriter::Newest() {
   if (const std::string_view* row = overlay_.Find(row_key_)) return *row;
-  KDB_ASSIGN_OR_RETURN(const bool found,
-                       store_->Get(Family::kRows, row_key_, nullptr, &read_buffer_));
-  return found ? std::string_view(read_buffer_) : std::string_view();
+  KDB_RETURN_IF_ERROR(state_.Get(Family::kRows, row_key_, &read_buffer_).status());
+  return std::string_view(read_buffer_);
 }
 
 void ShardWriter::BuildKey(const Target& to, std::string_view key) {
@@ -499,9 +510,9 @@ Status ShardWriter::Finish() {
       if (!shard.written) continue;
       char last[sizeof(int64_t)];
       StoreFixed<int64_t>(last, shard.seq.last());
-      record_.writes().Put(Family::kMeta, shard.counter_key, {last, sizeof(last)});
+      batch_.record.writes().Put(Family::kMeta, shard.counter_key, {last, sizeof(last)});
     }
-    given_keys_.AddTo(&record_.writes());
+    given_keys_.AddTo(&batch_.record.writes());
     topics_.Finish();
   } catch (const std::exception& e) {
     return StatusOf(e);
@@ -510,23 +521,51 @@ Status ShardWriter::Finish() {
 }
 
 void ShardWriter::Clear(bool applied) {
-  if (applied && !record_.writes().empty()) given_keys_.Stored();
+  EndBatch();
+  AfterRecord(batch_.record, applied);
+  batch_.record.Clear();
+  batch_.origins.clear();
+  batch_.due = {};
+  batch_.topic_events.clear();
+}
+
+void ShardWriter::Detach(DecidedBatch* in_flight) {
+  EndBatch();
+  *in_flight = std::exchange(batch_, {});
+  state_.Push(&in_flight->record.writes());
+}
+
+void ShardWriter::Retire(const DecidedBatch& oldest, bool applied) {
+  state_.Pop();
+  AfterRecord(oldest.record, applied);
+}
+
+void ShardWriter::EndBatch() {
   for (Shard& shard : shards_) shard.written = false;
-  ceiling_.Raise(record_.writes());
-  record_.Clear();
-  origins_.clear();
   overlay_.Clear();
   index_entries_.Clear();
   horizons_.Clear();
-  topics_.Clear(applied);
-  due_ = {};
+  topics_.Clear();
+}
+
+void ShardWriter::AfterRecord(const CommitRecord& record, bool applied) {
+  ceiling_.Raise(record.writes());
+  index_entries_.ForgetOldestBatch();
+  // Later records may have added to what follows.
+  if (state_.has_records_in_flight()) return;
+  if (applied && !record.writes().empty()) given_keys_.Stored();
+  if (!applied || topics_.HasManyTails()) topics_.ForgetTails();
 }
 
 void ShardWriter::Shrink(size_t max_bytes) {
   overlay_.Shrink(max_bytes);
-  record_.Shrink(max_bytes);
+  batch_.record.Shrink(max_bytes);
   topics_.Shrink(max_bytes);
-  if (origins_.capacity() * sizeof(Origin) > max_bytes) std::vector<Origin>().swap(origins_);
+  if (batch_.origins.capacity() * sizeof(DecidedBatch::Origin) > max_bytes)
+    decltype(batch_.origins)().swap(batch_.origins);
+  if (batch_.topic_events.capacity() * sizeof(TopicEvent) > max_bytes)
+    decltype(batch_.topic_events)().swap(batch_.topic_events);
+  state_.Shrink(max_bytes);
   horizons_.Shrink(max_bytes);
   if (read_buffer_.capacity() > max_bytes) std::string().swap(read_buffer_);
 }

@@ -9,7 +9,8 @@
 #include "base/snowflake.h"
 #include "shard/batch_overlay.h"
 #include "shard/command.h"
-#include "shard/commit_record.h"
+#include "shard/decided_batch.h"
+#include "shard/decided_state.h"
 #include "shard/given_keys.h"
 #include "shard/index_entries.h"
 #include "shard/key_ceiling.h"
@@ -22,7 +23,9 @@
 
 namespace kalamdb::shard {
 
-// Belongs to the commit thread: Add, Add, ..., Finish; the record is applied; Clear.
+// Belongs to the commit thread: Add, Add, ..., Finish; the record is applied; Clear. In a
+// cluster Detach follows Finish, and Retire follows when the record is applied. Further batches may
+// be decided between these two.
 //
 // The rows of an added command are completed in place (versions patched, tombstones made, keys of
 // events set) and are looked at by the commands behind it: they must stay where they are until
@@ -42,28 +45,25 @@ class ShardWriter {
   // Call it after Finish. If the record was not `applied`, the writer forgets its commands
   // entirely.
   void Clear(bool applied);
-  // Returns buffers that grew large. After Clear.
+  // Moves the finished batch to `in_flight`, which must stay there until Retire. Later decisions see
+  // its writes.
+  void Detach(DecidedBatch* in_flight);
+  // If the batch was not `applied`, all later ones must be retired likewise before the next Add.
+  void Retire(const DecidedBatch& oldest, bool applied);
+  // Whether the writer's caches are so large that all batches have to be retired before the next.
+  [[nodiscard]] bool IsFull() const { return topics_.HasManyTails(); }
+  // Returns buffers that grew large. Only when no batch is open or in flight.
   void Shrink(size_t max_bytes);
 
-  // Of all commands since Clear.
-  [[nodiscard]] const CommitRecord& record() const { return record_; }
+  // Of all commands since Clear or Detach.
+  [[nodiscard]] const DecidedBatch& batch() const { return batch_; }
   // The size of the record with its old rows, without some counters; 0: no command changed
   // anything.
   [[nodiscard]] size_t bytes() const {
-    return record_.writes().bytes() + record_.mark().old_rows + topics_.bytes();
+    return batch_.record.writes().bytes() + batch_.record.mark().old_rows + topics_.bytes();
   }
   // The record after Finish, for a caller that has to add to it.
-  [[nodiscard]] CommitRecord* finished() { return &record_; }
-  // The write of a command that caused a change in the record.
-  struct Origin {
-    uint32_t row_command;  // index into Command::rows
-    uint32_t write;        // index into its writes
-  };
-  [[nodiscard]] const Origin& origin(size_t change) const { return origins_[change]; }
-  // The background work that the record causes.
-  [[nodiscard]] const DueWork& due() const { return due_; }
-  // After Finish.
-  [[nodiscard]] std::span<const TopicEvent> topic_events() const { return topics_.events(); }
+  [[nodiscard]] CommitRecord* finished() { return &batch_.record; }
   // The newest version of all shards.
   [[nodiscard]] int64_t last_seq() const;
 
@@ -93,14 +93,14 @@ class ShardWriter {
   };
 
   ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
-      : store_(store),
+      : state_(store),
         clock_(clock),
         rules_(options.retention),
         client_limits_{options.max_added_bytes,
                        options.record_log != nullptr ? options.max_replicated_bytes : SIZE_MAX},
-        index_entries_(store, &overlay_),
-        references_(store, &overlay_, &index_entries_),
-        topics_(store, clock, &record_) {}
+        index_entries_(&state_, &overlay_),
+        references_(&state_, &overlay_, &index_entries_),
+        topics_(&state_, clock, &batch_.record, &batch_.topic_events) {}
 
   Status AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search);
   Status AddAll(Command* command);
@@ -136,12 +136,18 @@ class ShardWriter {
                int64_t* horizon);
   void AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq, size_t write,
                  std::string_view old_row);
+  // As shard::Horizon, with what is decided and not stored yet.
+  Result<int64_t> HorizonOf(std::string_view scope) const;
   // Remembers that tombstones up to `seq` may be gone.
   Status RaiseHorizon(const Target& to, int64_t seq);
   void BuildKey(const Target& to, std::string_view key);
   std::string_view SeqKey(const Target& to, int64_t seq);
+  // Forgets what points into the commands of the batch.
+  void EndBatch();
+  // The oldest record has reached the store, or never will through this writer.
+  void AfterRecord(const CommitRecord& record, bool applied);
 
-  storage::HotStore* store_;
+  DecidedState state_;
   const Clock* clock_;
   RetentionRules rules_;
   const Limits client_limits_;
@@ -154,14 +160,12 @@ class ShardWriter {
   std::vector<std::weak_ptr<const std::string>> fenced_owners_;  // Command::fenced_owner
   GivenKeys given_keys_;
   KeyCeiling ceiling_;
-  CommitRecord record_;
-  std::vector<Origin> origins_;  // of the record's changes
+  DecidedBatch batch_;
   BatchOverlay overlay_;
   RaisedHorizons horizons_;
   IndexEntries index_entries_;
   References references_;
   TopicWriter topics_;
-  DueWork due_;
   std::string row_key_, seq_key_, read_buffer_;
 };
 

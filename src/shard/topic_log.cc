@@ -25,13 +25,6 @@ std::string FirstKey(PartitionId id) {
   return key;
 }
 
-std::string OffsetKey(PartitionId id, std::string_view group) {
-  std::string key = TopicPrefix(id.topic, 'G');
-  AppendEscaped(group, &key);
-  AppendBigEndian32(&key, id.partition);
-  return key;
-}
-
 int64_t OffsetOfKey(std::string_view message_key) {
   return static_cast<int64_t>(LoadBigEndian64(message_key.data() + message_key.size() - 8));
 }
@@ -53,6 +46,19 @@ Status DecodeMark(std::string_view value, int64_t* first, int64_t* second) {
 }
 
 }  // namespace
+
+std::string TopicLog::OffsetKey(PartitionId id, std::string_view group) {
+  std::string key = TopicPrefix(id.topic, 'G');
+  AppendEscaped(group, &key);
+  AppendBigEndian32(&key, id.partition);
+  return key;
+}
+
+Result<int64_t> TopicLog::DecodeOffset(std::string_view value) {
+  GroupOffset offset;
+  KDB_RETURN_IF_ERROR(DecodeMark(value, &offset.next, &offset.updated_millis));
+  return offset.next;
+}
 
 void TopicLog::AppendMessageKey(PartitionId id, int64_t offset, std::string* key) {
   AppendBigEndian32(key, id.topic);
@@ -101,9 +107,8 @@ Result<std::optional<int64_t>> TopicLog::OffsetOf(PartitionId id, std::string_vi
   KDB_ASSIGN_OR_RETURN(const bool found,
                        store_->Get(kTopicFamily, OffsetKey(id, group), nullptr, &value));
   if (!found) return std::optional<int64_t>();
-  GroupOffset offset;
-  KDB_RETURN_IF_ERROR(DecodeMark(value, &offset.next, &offset.updated_millis));
-  return std::optional(offset.next);
+  KDB_ASSIGN_OR_RETURN(const int64_t next, DecodeOffset(value));
+  return std::optional(next);
 }
 
 Result<bool> TopicLog::HasGroup(TableId topic, std::string_view group) const {

@@ -71,6 +71,9 @@ class TopicLog {
   Status ForEachOffset(TableId topic, const std::function<bool(const GroupOffset&)>& visit) const;
 
   static void AppendMessageKey(PartitionId id, int64_t offset, std::string* key);
+  static std::string OffsetKey(PartitionId id, std::string_view group);
+  // The first offset that the group has not acknowledged, from the value under OffsetKey.
+  static Result<int64_t> DecodeOffset(std::string_view value);
   static void PutOffset(TableId topic, const GroupOffset& offset, storage::WriteBatch* batch);
   static void DeleteOffset(PartitionId id, std::string_view group, storage::WriteBatch* batch);
   // Deletes the messages from `begin`, the partition's first, up to `kept`.

@@ -27,7 +27,7 @@ TopicWriter::Mark TopicWriter::BeginCommand() {
   has_commit_seq_ = false;
   changes_.clear();
   left_keys_.clear();
-  return {appended_.size(), events_.size()};
+  return {appended_.size(), events_->size()};
 }
 
 Status TopicWriter::PlaceOf(const Change& change, const catalog::StoredRow& row,
@@ -164,9 +164,8 @@ Status TopicWriter::Append(PartitionId id, TopicMessage message) {
 Status TopicWriter::Add(const TopicWrite& write) {
   // A change of the record has a batch of its own, so the store tells how it is now.
   std::string record;
-  KDB_ASSIGN_OR_RETURN(
-      const bool found,
-      store_->Get(storage::Family::kMeta, catalog::TopicKey(write.topic), nullptr, &record));
+  KDB_ASSIGN_OR_RETURN(const bool found, state_->Get(storage::Family::kMeta,
+                                                     catalog::TopicKey(write.topic), &record));
   if (!found) return catalog::NoSuchTopic(write.topic);
   KDB_ASSIGN_OR_RETURN(const catalog::TopicInfo topic, catalog::DecodeTopic(write.topic, record));
   if (write.op == TopicWrite::Op::kAppend) {
@@ -179,12 +178,19 @@ Status TopicWriter::Add(const TopicWrite& write) {
 
 Result<std::optional<int64_t>> TopicWriter::OffsetOf(PartitionId id,
                                                      const std::string& group) const {
-  const auto in_batch = std::find_if(events_.rbegin(), events_.rend(), [&](const TopicEvent& e) {
+  const auto in_batch = std::find_if(events_->rbegin(), events_->rend(), [&](const TopicEvent& e) {
     return e.id == id && e.group == group;
   });
-  if (in_batch == events_.rend()) return log_.OffsetOf(id, group);
-  if (in_batch->kind == TopicEvent::Kind::kGroupDropped) return std::optional<int64_t>();
-  return std::optional(in_batch->next);
+  if (in_batch != events_->rend()) {
+    if (in_batch->kind == TopicEvent::Kind::kGroupDropped) return std::optional<int64_t>();
+    return std::optional(in_batch->next);
+  }
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(const bool found,
+                       state_->Get(storage::Family::kSeqs, TopicLog::OffsetKey(id, group), &value));
+  if (!found) return std::optional<int64_t>();
+  KDB_ASSIGN_OR_RETURN(const int64_t next, TopicLog::DecodeOffset(value));
+  return std::optional(next);
 }
 
 Status TopicWriter::MoveOffset(const TopicWrite& write) {
@@ -212,7 +218,7 @@ Status TopicWriter::MoveOffset(const TopicWrite& write) {
                         &record_->writes());
   }
   record_->RequireSync();
-  events_.push_back({kind, id, write.next, write.group});
+  events_->push_back({kind, id, write.next, write.group});
   return {};
 }
 
@@ -221,7 +227,7 @@ void TopicWriter::Rollback(const Mark& mark) {
     appended_.back().tail->second.end = appended_.back().before;
     messages_.Rollback(appended_.back().write);
   }
-  events_.resize(mark.events);
+  events_->resize(mark.events);
 }
 
 void TopicWriter::Finish() {
@@ -234,16 +240,16 @@ void TopicWriter::Finish() {
     record_->writes().Put(message.family, message.key, message.value);
     auto& [id, tail] = *appended.tail;
     if (std::exchange(tail.told, tail.end.offset) == tail.end.offset) continue;
-    events_.push_back({TopicEvent::Kind::kPublished, id, tail.end.offset, {}});
+    events_->push_back({TopicEvent::Kind::kPublished, id, tail.end.offset, {}});
   }
 }
 
-void TopicWriter::Clear(bool applied) {
+void TopicWriter::Clear() {
   appended_.clear();
   messages_.Clear();
-  events_.clear();
-  if (!applied || tails_.size() > kMaxCachedTails) tails_.clear();
 }
+
+bool TopicWriter::HasManyTails() const { return tails_.size() > kMaxCachedTails; }
 
 void TopicWriter::Shrink(size_t max_bytes) {
   if (max_bytes == 0) tails_.clear();
@@ -251,7 +257,6 @@ void TopicWriter::Shrink(size_t max_bytes) {
   decltype(left_keys_)().swap(left_keys_);
   if (changes_.capacity() * sizeof(Change) > max_bytes) std::vector<Change>().swap(changes_);
   if (appended_.capacity() * sizeof(Appended) > max_bytes) std::vector<Appended>().swap(appended_);
-  if (events_.capacity() * sizeof(TopicEvent) > max_bytes) std::vector<TopicEvent>().swap(events_);
   for (std::string* buffer : {&key_, &place_, &fields_, &stored_key_, &stored_}) {
     if (buffer->capacity() > max_bytes) std::string().swap(*buffer);
   }

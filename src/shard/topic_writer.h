@@ -3,13 +3,13 @@
 #pragma once
 
 #include <map>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "base/clock.h"
 #include "shard/command.h"
 #include "shard/commit_record.h"
+#include "shard/decided_state.h"
 #include "shard/topic_log.h"
 #include "shard/topic_message.h"
 
@@ -27,8 +27,9 @@ struct TopicEvent {
 // Belongs to the commit thread, and follows ShardWriter through a batch.
 class TopicWriter {
  public:
-  TopicWriter(const storage::HotStore* store, const Clock* clock, CommitRecord* record)
-      : store_(store), log_(store), clock_(clock), record_(record) {}
+  TopicWriter(const DecidedState* state, const Clock* clock, CommitRecord* record,
+              std::vector<TopicEvent>* events)
+      : state_(state), log_(&state->store()), clock_(clock), record_(record), events_(events) {}
 
   // A row of a table with routes has changed. All views but `before` last until EndCommand.
   struct Change {
@@ -53,10 +54,13 @@ class TopicWriter {
   void Rollback(const Mark& mark);
   // The size of the messages that Finish will add to the record.
   [[nodiscard]] size_t bytes() const { return messages_.bytes(); }
-  // Completes the record and events().
+  // Completes the record and the events.
   void Finish();
-  [[nodiscard]] std::span<const TopicEvent> events() const { return events_; }
-  void Clear(bool applied);
+  void Clear();
+  // The ends of partitions are cached. They may be forgotten when the store has them all, and must
+  // be when a record is dropped.
+  [[nodiscard]] bool HasManyTails() const;
+  void ForgetTails() { tails_.clear(); }
   void Shrink(size_t max_bytes);
 
  private:
@@ -82,11 +86,12 @@ class TopicWriter {
   Result<std::optional<int64_t>> OffsetOf(PartitionId id, const std::string& group) const;
   Status MoveOffset(const TopicWrite& write);
 
-  const storage::HotStore* const store_;
+  const DecidedState* const state_;
   const TopicLog log_;
   const Clock* const clock_;
   CommitRecord* const record_;
-  Tails tails_;  // a cache of the store between two batches
+  std::vector<TopicEvent>* const events_;
+  Tails tails_;
   // `_commit_seq`: the _seq of a command's first published row, or more, so that it rises over all
   // shards.
   int64_t commit_seq_ = 0;
@@ -97,7 +102,6 @@ class TopicWriter {
   std::vector<std::pair<Change, std::string>> left_keys_;
   storage::WriteBatch messages_;
   std::vector<Appended> appended_;
-  std::vector<TopicEvent> events_;
   std::string key_, place_, fields_, stored_key_, stored_;  // buffers
 };
 

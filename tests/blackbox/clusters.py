@@ -1,10 +1,12 @@
 """A cluster of real servers on this machine."""
+import contextlib
 import glob
 import json
 import pathlib
 import time
 
-from kalamdb import GENEROUS, Server
+from distance import Distance
+from kalamdb import GENEROUS, Server, free_port
 
 PATIENCE = 30  # seconds, on a busy machine
 # For nodes in a Network: a server that is not on this host has to name origins, and looks at how much an address asks.
@@ -41,20 +43,26 @@ def log_of(node):
 
 class Cluster:
     """`with Cluster(3) as c`: c.nodes are Servers, all of them members. `network`: each on a host of its own there.
-    `settings`: more lines of [cluster], for each node. `server`: the class of the nodes, which gets the further arguments."""
+    `settings`: more lines of [cluster], for each node. `server`: the class of the nodes, which gets the further arguments.
+    `distance`: the milliseconds of a round trip between two nodes."""
 
-    def __init__(self, count=3, extra=GENEROUS, network=None, settings=None, server=Server, **more):
+    def __init__(self, count=3, extra=GENEROUS, network=None, settings=None, server=Server, distance=0, **more):
         self.nodes = [server(extra, under=network.enter(i), host=network.address(i)) if network else server(extra, **more) for i in range(count)]
+        self.ways = [Distance(node.host, free_port(), node.port, distance, node.under) for node in self.nodes if distance]
+        self.opened = contextlib.ExitStack()
+        ports = [way.port for way in self.ways or self.nodes]
         for i, node in enumerate(self.nodes):
             peers = [(j, other) for j, other in enumerate(self.nodes) if j != i]
-            node.extra += SECTION % (i + 1, node.host, node.port) + (settings[i] if settings else "")
-            node.extra += "".join(PEER % (j + 1, other.host, other.port) for j, other in peers)
+            node.extra += SECTION % (i + 1, node.host, ports[i]) + (settings[i] if settings else "")
+            node.extra += "".join(PEER % (j + 1, other.host, ports[j]) for j, other in peers)
             if more.get("tls"):
                 node.extra = node.extra.replace('api_addr = "http:', 'api_addr = "https:')
 
     def __enter__(self):
         self.nodes[0].options = ["--first-node"]
         try:
+            for way in self.ways:
+                self.opened.enter_context(way)
             for node in self.nodes:
                 node.start()
                 node.options = []
@@ -66,6 +74,7 @@ class Cluster:
     def __exit__(self, *_):
         for node in self.nodes:
             node.__exit__()
+        self.opened.close()
 
     def number(self, node):
         return self.nodes.index(node) + 1

@@ -31,6 +31,7 @@ from resumes import Client as Subscriber, difference  # noqa: E402
 from wsloop import Loop, Socket, seeded  # noqa: E402
 
 NODES = 3
+DISTANCES = (0, 10)  # milliseconds of a round trip, by turns; between distant nodes several records are in flight
 REGISTERS = 5
 KINDS = ("read", "read", "read", "write", "swap", "append", "exchange")
 CLIENTS = 6
@@ -213,7 +214,7 @@ def judge(history):
 
 def play(seed, seconds):
     loop, over = Loop(), threading.Event()
-    with Network(NODES) as network, Cluster(NODES, REACHED, network) as cluster:
+    with Network(NODES) as network, Cluster(NODES, REACHED, network, distance=DISTANCES[seed % len(DISTANCES)]) as cluster:
         root = cluster.nodes[0].login()
         root.sql("CREATE NAMESPACE soak; CREATE TABLE soak.registers (id INT PRIMARY KEY, v BIGINT) WITH (TYPE = 'SHARED')")
         root.sql("INSERT INTO soak.registers VALUES " + ", ".join("(%d, 0)" % i for i in range(REGISTERS)))

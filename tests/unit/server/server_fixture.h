@@ -36,9 +36,8 @@ class FakeSql final : public engine::SqlService {
     answer->Start(engine::Pace::kStreamed, nullptr);
     const std::string text(100'000, 'x');
     const Datum cell = Datum::Text(text);
-    if (!answer->Begin({{"t", DataType::Of(TypeKind::kText)}}).ok() ||
-        !answer->Row({&cell, 1}).ok())
-      return;
+    if (!answer->Begin({{"t", DataType::Of(TypeKind::kText)}}).ok()) return;
+    if (!answer->Row({&cell, 1}).ok()) return;
     if (ends_rows) answer->EndRows("", false);
     answer->Fail({.status = InternalError("no memory"), .running = true}, {});
   }

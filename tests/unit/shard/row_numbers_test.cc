@@ -35,7 +35,8 @@ class RowNumbersTest : public ::testing::Test {
   std::unique_ptr<storage::HotStore> store_ = storage::HotStore::Open(dir_.path(), {}).Take();
   BatchOverlay overlay_;
   storage::WriteBatch writes_;
-  RowNumbers numbers_{store_.get(), &overlay_};
+  DecidedState state_{store_.get()};
+  RowNumbers numbers_{&state_, &overlay_};
 };
 
 TEST_F(RowNumbersTest, RowsKeepTheirNumbersAndEachOwnerCounts) {
