@@ -206,6 +206,13 @@ bool ParseDateDays(std::string_view text, int32_t* out) {
   return *out == t.days;
 }
 
+bool ParseTimeOfTimestamp(std::string_view text, int64_t* out) {
+  LocalTime t;
+  if (!ParseLocalTime(text, &t)) return false;
+  *out = t.micros % kMicrosPerDay;
+  return true;
+}
+
 bool IsUtcOffset(std::string_view text) {
   Scanner in(Trim(text));
   int64_t micros = 0;

@@ -240,11 +240,8 @@ Result<Datum> ToDate(const Conversion& c) {
 Result<Datum> ToTime(const Conversion& c) {
   int64_t v = 0;
   if (IsTextual(c.from.kind)) {
-    int64_t moment = 0;
-    if (!ParseTimeMicros(c.from.text(), &v)) {
-      if (!ParseTimestampMicros(c.from.text(), &moment)) return c.Malformed();
-      v = (moment % kMicrosPerDay + kMicrosPerDay) % kMicrosPerDay;
-    }
+    if (!ParseTimeMicros(c.from.text(), &v) && !ParseTimeOfTimestamp(c.from.text(), &v))
+      return c.Malformed();
   } else if (IsDateTimeKind(c.from.kind)) {
     v = c.from.i % kMicrosPerDay;
     if (v < 0) v += kMicrosPerDay;

@@ -39,6 +39,8 @@ bool ParseBool(std::string_view text,
 bool ParseTimestampMicros(std::string_view text, int64_t* out);
 bool ParseDateDays(std::string_view text, int32_t* out);
 bool ParseTimeMicros(std::string_view text, int64_t* out);
+// The time of day as a timestamp writes it, whatever its offset.
+bool ParseTimeOfTimestamp(std::string_view text, int64_t* out);
 // Whether it can end a timestamp, as +05:30 does.
 bool IsUtcOffset(std::string_view text);
 // Removes a trailing " BC", which marks dates before the year 1. False: there is none.

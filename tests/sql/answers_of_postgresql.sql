@@ -251,6 +251,11 @@ SELECT to_char(timestamp '2024-02-29', 'J TMMonth "Y" Y,YYY'), '1969-12-31 23:59
 ----
 2460370 February Y 2,024|23:59:59.5
 
+query
+SELECT '2024-01-01 23:00+02'::time::text, '2024-01-01 00:30:15-05'::time::text
+----
+23:00:00|00:30:15
+
 statement error date out of range
 SELECT date '2024-02-29' - 2147483647
 
