@@ -182,7 +182,7 @@ Result<Answer> Account::RunWith(const std::string& token, const Statement& state
     // Giving up the connection ends the statement in the server, so a write is read to its end.
     return !answer.cut || statement.writes;
   };
-  Result<client::HttpResponse> whole = service_.Send(request, stop);
+  Result<client::HttpResponse> whole = service_.Send(request, stop, Service::OverRate::kWait);
   if (overlong) {
     return ExecutionError(
         "The answer is an error that is too long to read. A write may have taken effect.");

@@ -273,7 +273,7 @@ class Connection {
     ask.path = "/v1/api/auth/me";
     ask.bearer = token_;
     ask.idempotent = true;
-    return shared_.service.Send(ask, shared_.stop);
+    return shared_.service.Send(ask, shared_.stop, Service::OverRate::kAnswer);
   }
 
   // Sends events until the database refuses the token of this request. It asks again when the

@@ -8,7 +8,8 @@
 
 namespace kalamdb::mcp {
 
-Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, int stop) {
+Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, int stop,
+                                           OverRate over_rate) {
   client::HttpClient http(settings_.endpoint, settings_.timeouts);
   {
     const std::lock_guard lock(mutex_);
@@ -18,7 +19,9 @@ Result<client::HttpResponse> Service::Send(const client::HttpRequest& request, i
     }
   }
   http.SetInterrupt(stop);
-  Result<client::HttpResponse> response = client::NoteLostWrite(http, request, http.Send(request));
+  Result<client::HttpResponse> response = client::NoteLostWrite(
+      http, request,
+      over_rate == OverRate::kWait ? client::SendWithinRate(&http, request) : http.Send(request));
   if (client::IsNetworkError(response.code())) {
     return Status(ErrorCode::kUnavailable,
                   fmt::format("No answer from the database at {}: {}.", settings_.endpoint.Url(),

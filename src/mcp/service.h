@@ -40,7 +40,10 @@ class Service {
   [[nodiscard]] const Settings& settings() const { return settings_; }
   Quota* watches() { return &watches_; }
   // Sends a request to the database. Gives up once `stop` is readable.
-  Result<client::HttpResponse> Send(const client::HttpRequest& request, int stop);
+  // `OverRate::kWait`: as client::SendWithinRate, for callers whose account is known.
+  enum class OverRate : uint8_t { kAnswer, kWait };
+  Result<client::HttpResponse> Send(const client::HttpRequest& request, int stop,
+                                    OverRate over_rate);
 
  private:
   static constexpr size_t kIdleConnections = 4;

@@ -40,6 +40,15 @@ class TestMcpTools(McpCase):
         self.assertIn("read-only", root.refused("query", sql="DELETE FROM app.notes WHERE id = $1", params=[1]))
         self.assertEqual(self.root.rows("SELECT id, nextval('app.numbers') FROM app.notes"), [[1, "1"]])
 
+    def test_a_tool_waits_for_the_next_second_of_a_rate_limit(self):
+        with Server(extra="[rate_limit]\nmax_queries_per_sec = 2\n") as server:
+            root = server.login()
+            root.sql("CREATE USER 'eve' WITH PASSWORD 'a long password of eve' ROLE user")
+            token = server.login("eve", "a long password of eve").token
+            pipe = self.pipe(command=self.command("mcp", "--token", token, login=False, url="http://127.0.0.1:%d" % server.port))
+            for _ in range(6):
+                pipe.tool("query", sql="SELECT 1")
+
     def test_an_error_of_any_length_is_not_held_in_memory(self):
         def serve(connection, _):
             read_head(connection)
