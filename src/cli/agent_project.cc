@@ -12,16 +12,13 @@
 #include "cli/agent_templates.h"
 #include "cli/output.h"
 #include "cli/terminal.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace fs = std::filesystem;
 namespace {
 
 constexpr size_t kMaxProjectNameBytes = 100;
-
-Status ConfigurationError(std::string text) {
-  return {ErrorCode::kInvalidInput, "Configuration error: " + std::move(text)};
-}
 
 bool IsIdentifier(std::string_view text) {
   return !text.empty() && text.size() <= kMaxProjectNameBytes &&
@@ -73,7 +70,7 @@ Status WriteTemplate(const fs::path& root, const AgentTemplate& file, const std:
   out << text;
   out.close();
   if (!out) {
-    return {ErrorCode::kInvalidInput, fmt::format("File error: Failed to write {}", path.string())};
+    return client::FileError(fmt::format("Failed to write {}", path.string()));
   }
   if (file.executable) {
     fs::permissions(path, fs::perms::owner_exec | fs::perms::group_exec | fs::perms::others_exec,
@@ -94,7 +91,7 @@ void Ask(const char* what, std::string fallback, std::string* value) {
 Status CompleteAgentOptions(AgentOptions* options) {
   SetDefault(&options->table, "blog.blogs");
   if (!IsQualified(options->table)) {
-    return ConfigurationError(
+    return client::ConfigurationError(
         fmt::format("agent-table must be namespace.table, in lower case letters, digits and '_': "
                     "{}",
                     options->table));
@@ -108,25 +105,26 @@ Status CompleteAgentOptions(AgentOptions* options) {
   SetDefault(&options->output_column, "summary");
   SetDefault(&options->system_prompt, "Write a short summary of the text that follows.");
   if (!IsProjectName(options->name)) {
-    return ConfigurationError(fmt::format(
+    return client::ConfigurationError(fmt::format(
         "agent-name must be of lower case letters, digits, '_', '.' and '-': {}", options->name));
   }
   if (!IsProjectName(options->group)) {
-    return ConfigurationError(fmt::format("agent-group is no name of a group: {}", options->group));
+    return client::ConfigurationError(
+        fmt::format("agent-group is no name of a group: {}", options->group));
   }
   if (!IsQualified(options->topic)) {
-    return ConfigurationError(
+    return client::ConfigurationError(
         fmt::format("agent-topic must be namespace.topic: {}", options->topic));
   }
   for (const std::string* column :
        {&options->id_column, &options->input_column, &options->output_column}) {
     if (!IsIdentifier(*column)) {
-      return ConfigurationError(fmt::format("'{}' is no name of a column", *column));
+      return client::ConfigurationError(fmt::format("'{}' is no name of a column", *column));
     }
   }
   if (options->id_column == options->input_column || options->id_column == options->output_column ||
       options->input_column == options->output_column) {
-    return ConfigurationError("the three columns of an agent must differ");
+    return client::ConfigurationError("the three columns of an agent must differ");
   }
   return Status::Ok();
 }
@@ -142,13 +140,11 @@ Status WriteAgentProject(AgentOptions options, bool interactive) {
   KDB_RETURN_IF_ERROR(CompleteAgentOptions(&options));
   std::error_code error;
   if (!fs::is_directory(options.output, error)) {
-    return {ErrorCode::kInvalidInput,
-            fmt::format("File error: {} is no directory", options.output)};
+    return client::FileError(fmt::format("{} is no directory", options.output));
   }
   const fs::path root = fs::path(options.output) / options.name;
   if (fs::exists(root, error) && (!fs::is_directory(root, error) || !fs::is_empty(root, error))) {
-    return {ErrorCode::kInvalidInput,
-            fmt::format("File error: {} exists and is not empty", root.string())};
+    return client::FileError(fmt::format("{} exists and is not empty", root.string()));
   }
   std::string prompt;
   AppendJsonString(&prompt, options.system_prompt);

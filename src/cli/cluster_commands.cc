@@ -11,6 +11,7 @@
 #include <span>
 
 #include "cli/command_words.h"
+#include "client/mistakes.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
@@ -313,15 +314,15 @@ Status CheckClusterChanges(const client::SqlReply& reply) {
 
 Status RunClusterCommand(Context* context, std::string_view arguments) {
   arguments = client::WithoutSemicolon(arguments);
-  if (arguments.empty()) return ParseError("\\cluster requires a subcommand; see \\help");
+  if (arguments.empty()) return client::ParseError("\\cluster requires a subcommand; see \\help");
   const std::vector<std::string_view> words = SplitWords(arguments);
   std::span<const std::string_view> rest = words;
   const Subcommand* subcommand = TakeSubcommand(&rest);
   if (subcommand == nullptr || (subcommand->arguments.count == 0 && !rest.empty()))
-    return ParseError(fmt::format("Unknown cluster subcommand: {}; see \\help", arguments));
+    return client::ParseError(fmt::format("Unknown cluster subcommand: {}; see \\help", arguments));
   if (rest.size() != subcommand->arguments.count || (!rest.empty() && !IsNumber(rest[0]))) {
-    return ParseError(fmt::format("\\cluster {} requires {}, and nothing else", subcommand->name,
-                                  subcommand->arguments.meaning));
+    return client::ParseError(fmt::format("\\cluster {} requires {}, and nothing else",
+                                          subcommand->name, subcommand->arguments.meaning));
   }
   std::string sql(subcommand->sql);
   if (sql == kNodesQuery || sql == kGroupsQuery) return List(context, sql == kGroupsQuery);

@@ -1,18 +1,12 @@
 // What the parsers of backslash commands share.
 #pragma once
 
-#include <string>
 #include <string_view>
 #include <vector>
 
-#include "base/status.h"
 #include "client/text.h"
 
 namespace kalamdb::cli {
-
-inline Status ParseError(const std::string& text) {
-  return {ErrorCode::kInvalidInput, "Parse error: " + text};
-}
 
 // Removes the first word from `rest` and returns it.
 inline std::string_view TakeWord(std::string_view* rest) {

@@ -8,6 +8,7 @@
 #include "base/ip_address.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -15,9 +16,9 @@ namespace {
 constexpr std::string_view kProbe = "SELECT name FROM system.namespaces LIMIT 1";
 constexpr const char* kPasswordVariable = "KALAMDB_PASSWORD";
 
-Status ConfigurationError(const Status& status) {
+Status BlameCredentials(const Status& status) {
   if (status.code() == ErrorCode::kUnauthorized) {
-    return {status.code(), fmt::format("Configuration error: {}", status.message())};
+    return client::ConfigurationError(status.message(), status.code());
   }
   return status;
 }
@@ -72,7 +73,7 @@ Status LogInWithOptions(Context* context, bool may_ask) {
     if (may_ask) return RunSetupWizard(context);
     return {ErrorCode::kUnauthorized, fmt::format("Server setup required: {}", status.message())};
   }
-  if (!status.ok()) return ConfigurationError(WithDiagnostics(*context, status));
+  if (!status.ok()) return BlameCredentials(WithDiagnostics(*context, status));
   return options.save_credentials ? context->login->Save() : Status::Ok();
 }
 
@@ -142,11 +143,11 @@ Status AskForLogin(Context* context) {
   for (int attempt = 1;; ++attempt) {
     const std::optional<std::string> user = AskLine("User: ");
     const std::optional<std::string> password = user ? AskPassword("Password: ") : std::nullopt;
-    if (!password) return {ErrorCode::kUnauthorized, "Configuration error: login cancelled"};
+    if (!password) return client::ConfigurationError("login cancelled", ErrorCode::kUnauthorized);
     const Status status = LogInOnce(context, *user, *password);
     if (status.ok()) break;
     if (!AsksAgain(session, status, attempt))
-      return ConfigurationError(WithDiagnostics(*context, status));
+      return BlameCredentials(WithDiagnostics(*context, status));
   }
   const std::optional<std::string> save = AskLine("Save credentials for future use? (y/N): ");
   return save && AsciiLower(*save).rfind('y', 0) == 0 ? SaveLogin(context) : Status::Ok();
@@ -163,7 +164,7 @@ Result<std::string> PasswordOf(const Options& options, bool may_ask) {
   if (const char* const given = std::getenv(kPasswordVariable)) return std::string(given);
   const std::optional<std::string> typed = may_ask ? AskPassword("Password: ") : std::string();
   if (typed) return *typed;
-  return Status(ErrorCode::kInvalidInput, "Configuration error: no password was given");
+  return client::ConfigurationError("no password was given");
 }
 
 Result<client::Endpoint> ChooseEndpoint(const Options& options, const CredentialStore& store) {
@@ -190,8 +191,8 @@ Status Authenticate(Context* context, Credentials which) {
   const bool lone_password =
       (options.password || options.password_file) && !options.user && !options.token;
   if (lone_password && (token || context->store.Find(options.instance) != nullptr)) {
-    return {ErrorCode::kInvalidInput,
-            "Configuration error: a password needs --user. Without one, the stored login is used."};
+    return client::ConfigurationError(
+        "a password needs --user. Without one, the stored login is used.");
   }
   if (token) {
     client::Tokens tokens;
@@ -206,17 +207,18 @@ Status Authenticate(Context* context, Credentials which) {
     if (usable) return Status::Ok();
   }
   if (which == Credentials::kGivenOnly) {
-    return {
-        ErrorCode::kUnauthorized,
-        "Configuration error: no credentials, or they have expired. Use --user with "
-        "KALAMDB_PASSWORD or --password-file, --token, or log in once with --save-credentials."};
+    return client::ConfigurationError(
+        "no credentials, or they have expired. Use --user with "
+        "KALAMDB_PASSWORD or --password-file, --token, or log in once with --save-credentials.",
+        ErrorCode::kUnauthorized);
   }
   if (InputIsTerminal()) return AskForLogin(context);
   if (!context->endpoint.IsLoopback()) {
-    return {ErrorCode::kUnauthorized,
-            "Configuration error: No authentication credentials available. Use --user and "
-            "--password, or run "
-            "interactively."};
+    return client::ConfigurationError(
+        "No authentication credentials available. Use --user and "
+        "--password, or run "
+        "interactively.",
+        ErrorCode::kUnauthorized);
   }
   const Status status = LogInOnce(context, "root", "");
   if (status.ok()) return status;
@@ -280,7 +282,7 @@ Status RunSetupWizard(Context* context) {
   if (!done.ok()) {
     return {done.code(), fmt::format("Server setup required: {}", done.message())};
   }
-  KDB_RETURN_IF_ERROR(ConfigurationError(LogInOnce(context, user, *password)));
+  KDB_RETURN_IF_ERROR(BlameCredentials(LogInOnce(context, user, *password)));
   PrintLine(fmt::format("The server is set up; logged in as {}.", user));
   return SaveLogin(context);
 }

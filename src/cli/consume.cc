@@ -14,6 +14,7 @@
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "client/json.h"
+#include "client/mistakes.h"
 #include "client/topic_consumer.h"
 #include "console/display_width.h"
 
@@ -260,7 +261,8 @@ class Consumer {
 Result<uint64_t> Number(std::string_view option, std::string_view text) {
   const uint64_t value = ParseWhole<uint64_t>(text).value_or(UINT64_MAX);
   if (value > 1'000'000'000) {
-    return ParseError(fmt::format("Invalid {} value: {}. Use a whole number", option, text));
+    return client::ParseError(
+        fmt::format("Invalid {} value: {}. Use a whole number", option, text));
   }
   return value;
 }
@@ -273,17 +275,17 @@ Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
   for (std::string_view word = TakeWord(&arguments); !word.empty(); word = TakeWord(&arguments)) {
     if (word.substr(0, 2) != "--") {
       if (!options.topic.empty()) {
-        return ParseError(fmt::format("\\consume takes one topic, not also {}", word));
+        return client::ParseError(fmt::format("\\consume takes one topic, not also {}", word));
       }
       options.topic = word;
       continue;
     }
     if (word != "--group" && word != "--partition" && word != "--from" && word != "--limit" &&
         word != "--timeout") {
-      return ParseError(fmt::format("Unknown option for \\consume: {}", word));
+      return client::ParseError(fmt::format("Unknown option for \\consume: {}", word));
     }
     const std::string_view value = TakeWord(&arguments);
-    if (value.empty()) return ParseError(fmt::format("{} requires a value", word));
+    if (value.empty()) return client::ParseError(fmt::format("{} requires a value", word));
     if (word == "--group") {
       options.group = value;
     } else if (word == "--partition") {
@@ -298,17 +300,17 @@ Result<ConsumeOptions> ParseConsume(std::string_view arguments) {
       options.timeout = seconds(wait);
     }
   }
-  if (options.topic.empty()) return ParseError("\\consume requires a topic");
+  if (options.topic.empty()) return client::ParseError("\\consume requires a topic");
   return options;
 }
 
 Status RunConsume(Context* context, const ConsumeOptions& options) {
   if (options.topic.empty()) {
-    return {ErrorCode::kInvalidInput, "Configuration error: --topic is required for consume mode"};
+    return client::ConfigurationError("--topic is required for consume mode");
   }
   const Result<client::TopicStart> start = client::TopicStart::Parse(options.from);
   if (!start.ok()) {
-    return ParseError(
+    return client::ParseError(
         fmt::format("Invalid --from value: {}. Use earliest, latest or an offset", options.from));
   }
   if (context->session == nullptr) KDB_RETURN_IF_ERROR(Authenticate(context));

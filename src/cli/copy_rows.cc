@@ -21,6 +21,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "client/json.h"
+#include "client/mistakes.h"
 #include "client/statement_split.h"
 #include "client/system_columns.h"
 #include "client/text.h"
@@ -71,7 +72,7 @@ std::optional<FileFormat> FormatByName(std::string_view name) {
 
 Result<CopyRequest> ParseCopy(std::string_view text) {
   const Status usage =
-      Wrong("Parse error: \\copy TABLE FROM FILE, or \\copy TABLE|(SELECT ...) TO FILE");
+      client::ParseError("\\copy TABLE FROM FILE, or \\copy TABLE|(SELECT ...) TO FILE");
   text = client::WithoutSemicolon(text);
   CopyRequest request;
   bool quoted = false;
@@ -94,11 +95,11 @@ Result<CopyRequest> ParseCopy(std::string_view text) {
     return usage;
   }
   if (request.subject.front() == '(' && request.subject.back() != ')') return usage;
-  if (!format) return Wrong("Parse error: name the format behind the file: csv, json or jsonl");
+  if (!format) return client::ParseError("name the format behind the file: csv, json or jsonl");
   request.format = *format;
   request.into_table = direction == "from";
   if (request.into_table && request.subject.back() == ')') {
-    return Wrong("Parse error: the first line of the file names the columns, not the command");
+    return client::ParseError("the first line of the file names the columns, not the command");
   }
   return request;
 }

@@ -5,6 +5,7 @@
 
 #include "cli/connect.h"
 #include "cli/terminal.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -47,7 +48,7 @@ Status LogInAndStore(Context* context, std::string_view user, std::string_view p
   client::Session session(context->endpoint, context->options.timeouts);
   if (const Status status = session.Login(user, password); !status.ok()) {
     if (status.code() != ErrorCode::kUnauthorized) return WithDiagnostics(*context, status);
-    return {status.code(), fmt::format("Configuration error: {}", status.message())};
+    return client::ConfigurationError(status.message(), status.code());
   }
   return context->store.Put(context->options.instance,
                             CredentialFrom(session.tokens(), context->endpoint.Url()));
@@ -58,8 +59,7 @@ Status Update(Context* context) {
   std::optional<std::string> user = options.user;
   if (!user && InputIsTerminal()) user = AskLine("User: ");
   if (!user) {
-    return {ErrorCode::kInvalidInput,
-            "Configuration error: --update-credentials needs --user and --password"};
+    return client::ConfigurationError("--update-credentials needs --user and --password");
   }
   KDB_ASSIGN_OR_RETURN(const std::string password, PasswordOf(options, InputIsTerminal()));
   KDB_RETURN_IF_ERROR(LogInAndStore(context, *user, password));

@@ -15,6 +15,7 @@
 
 #include "base/descriptors.h"
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 
 extern char** environ;
 
@@ -71,8 +72,7 @@ Result<std::string> OpenInEditor(std::string_view text) {
   std::string path = Chosen({"TMPDIR"}, "/tmp") + "/kalam-XXXXXX.sql";
   const int fd = mkstemps(path.data(), kSuffixBytes);
   if (fd < 0) {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("File error: Failed to write {}: {}", path, std::strerror(errno)));
+    return client::CannotWrite(path);
   }
   const bool written = WriteAll(fd, text);
   close(fd);

@@ -18,6 +18,7 @@
 #include "base/descriptors.h"
 #include "base/json_text.h"
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -34,11 +35,6 @@ constexpr std::array<std::string_view, 12> kSecrets = {
     "password", "authorization", "bearer ",    "refresh_token", "jwt_token",     "api_key",
     "secret",   "credentials",   "access_key", "sas_token",     "session_token", "identified by"};
 constexpr std::array<std::string_view, 4> kNotKept = {"\\history", "\\h", "\\quit", "\\q"};
-
-Status Failed(const std::string& path) {
-  return {ErrorCode::kInvalidInput,
-          fmt::format("File error: Failed to write {}: {}", path, std::strerror(errno))};
-}
 
 // The file, locked until the end of the object's life. Not open when that failed.
 class LockedFile {
@@ -189,7 +185,7 @@ Status History::Add(std::string_view text) {
   std::error_code error;
   std::filesystem::create_directories(std::filesystem::path(path_).parent_path(), error);
   const LockedFile file(path_);
-  if (!file.is_open()) return Failed(path_);
+  if (!file.is_open()) return client::CannotWrite(path_);
   if (records_ + 1 > limit_ + kSlack) {
     // With what other shells have added.
     std::vector<std::string> all = ReadHistory(file.Read(), limit_);
@@ -199,7 +195,7 @@ Status History::Add(std::string_view text) {
     return WriteFilePrivately(path_, FileText(all));
   }
   ++records_;
-  return file.AppendRecord(text) ? Status::Ok() : Failed(path_);
+  return file.AppendRecord(text) ? Status::Ok() : client::CannotWrite(path_);
 }
 
 Status History::MoveToEnd(size_t index) {
@@ -212,7 +208,7 @@ Status History::MoveToEnd(size_t index) {
   move(&entries_);
   if (path_.empty()) return Status::Ok();
   const LockedFile file(path_);
-  if (!file.is_open()) return Failed(path_);
+  if (!file.is_open()) return client::CannotWrite(path_);
   std::vector<std::string> all = ReadHistory(file.Read(), limit_);
   move(&all);
   if (all.size() > limit_) all.erase(all.begin());

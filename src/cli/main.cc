@@ -22,6 +22,7 @@
 #include "cli/subscribe.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 #include "console/input_file.h"
 #include "console/script_reader.h"
 
@@ -43,7 +44,7 @@ Output MakeOutput(const Options& options, const ShellConfig& config) {
 
 Status RunCommandText(Context* context, const std::string& text) {
   const std::string_view command = Trim(text);
-  if (command.empty()) return {ErrorCode::kInvalidInput, "Parse error: Empty command"};
+  if (command.empty()) return client::ParseError("Empty command");
   if (command.front() == '\\') return RunMetaCommand(context, command).status();
   return RunSql(context, text);
 }

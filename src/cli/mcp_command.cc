@@ -10,15 +10,12 @@
 #include "cli/connect.h"
 #include "cli/terminal.h"
 #include "cli/version.h"
+#include "client/mistakes.h"
 #include "client/retry.h"
 #include "mcp/transports.h"
 
 namespace kalamdb::cli {
 namespace {
-
-Status McpOptionError(std::string_view text) {
-  return {ErrorCode::kInvalidInput, fmt::format("Configuration error: {}", text)};
-}
 
 // Standard output belongs to the protocol.
 void Report(std::string_view line) { PrintDiagnostic(fmt::format("kalam mcp: {}", line)); }
@@ -64,7 +61,8 @@ Status ServeOneUser(Context* context, mcp::Service* service) {
 
 Status ServeCallers(const Options& options, mcp::Service* service) {
   if (options.user || options.token) {
-    return McpOptionError("with --http every caller sends a token; leave out --user and --token");
+    return client::ConfigurationError(
+        "with --http every caller sends a token; leave out --user and --token");
   }
   const std::string& where = *options.mcp.http;
   const bool port_only = where.find_first_not_of("0123456789") == std::string::npos;

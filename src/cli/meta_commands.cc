@@ -19,6 +19,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "cli/version.h"
+#include "client/mistakes.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 
@@ -138,7 +139,7 @@ Status Policies(Context* context, std::string_view) {
 Result<bool> Switched(std::string_view command, std::string_view word, bool now) {
   if (word.empty()) return !now;
   if (word == "on" || word == "off") return word == "on";
-  return ParseError(fmt::format("{} takes on, off or nothing", command));
+  return client::ParseError(fmt::format("{} takes on, off or nothing", command));
 }
 
 Status Timing(Context* context, std::string_view rest) {
@@ -166,7 +167,7 @@ Status Expanded(Context* context, std::string_view rest) {
 
 Status Include(Context* context, std::string_view rest) {
   const std::string path = ExpandHome(std::string(WithoutQuotes(rest)));
-  Result<console::ScriptReader> script = ParseError("\\i requires a file");
+  Result<console::ScriptReader> script = client::ParseError("\\i requires a file");
   if (!path.empty()) script = console::ScriptReader::Open(path, context->interrupt());
   const Status status = script.ok() ? RunScript(context, &*script, path) : script.status();
   if (!status.ok()) context->transaction.Fail();
@@ -177,7 +178,7 @@ Status Describe(Context* context, std::string_view name, Detail detail) {
   if (name.empty()) return ListTables(context, "");
   // It becomes part of a statement.
   if (name.find_first_of(" \t\r\n;") != std::string_view::npos) {
-    return ParseError(fmt::format("'{}' is no name of a table", name));
+    return client::ParseError(fmt::format("'{}' is no name of a table", name));
   }
   return DescribeTable(context, name, detail);
 }
@@ -195,13 +196,13 @@ Status As(Context* context, std::string_view rest) {
   const std::string_view sql = WithoutSemicolon(rest);
   if (user.empty() || sql.empty()) {
     if (context->piped) context->transaction.Fail();  // as an unknown command does
-    return ParseError("\\as requires a user and a SQL statement");
+    return client::ParseError("\\as requires a user and a SQL statement");
   }
   return RunSql(context, fmt::format("EXECUTE AS USER {} ({}\n)", client::QuoteLiteral(user), sql));
 }
 
 Status Format(Context* context, std::string_view name) {
-  if (name.empty()) return ParseError("\\format requires: table, json, jsonl, or csv");
+  if (name.empty()) return client::ParseError("\\format requires: table, json, jsonl, or csv");
   const std::optional<console::OutputFormat> format = console::OutputFormatByName(name);
   if (!format) {
     std::fputs(fmt::format("Unknown format: {}. Use: table, json, jsonl, or csv\n", name).c_str(),
@@ -234,7 +235,8 @@ Status RunOnDirectory(Context* context, std::string_view command, std::string_vi
                       std::string_view rest) {
   const std::string_view directory = WithoutQuotes(rest);
   if (directory.empty())
-    return ParseError(fmt::format("{} requires a directory on the server's machine", command));
+    return client::ParseError(
+        fmt::format("{} requires a directory on the server's machine", command));
   return RunAndAwaitJobs(context, fmt::format("{} {}", statement, client::QuoteLiteral(directory)));
 }
 
@@ -247,7 +249,7 @@ Status Restore(Context* context, std::string_view rest) {
 }
 
 Status Subscribe(Context* context, std::string_view rest) {
-  if (Trim(rest).empty()) return ParseError("\\subscribe requires a SQL query");
+  if (Trim(rest).empty()) return client::ParseError("\\subscribe requires a SQL query");
   return RunSubscription(context, rest, {});
 }
 
@@ -269,7 +271,7 @@ Status ShowCredentials(Context* context, std::string_view) {
 Status UpdateCredentials(Context* context, std::string_view rest) {
   const std::vector<std::string_view> words = SplitWords(rest);
   if (words.size() != 2) {
-    return ParseError(
+    return client::ParseError(
         "\\update-credentials requires a user and a password; kalam --update-credentials takes a "
         "password with blanks");
   }
@@ -503,11 +505,11 @@ Result<AfterCommand> RunMetaCommand(Context* context, std::string_view line) {
   if (command->takes != kSql && command->takes != kAnything) {
     // The command would ignore pasted lines, or a name that it does not expect.
     if (!WithoutSemicolon(rest).empty() && Trim(line).contains('\n'))
-      return ParseError(fmt::format("\\{} takes one line", name));
+      return client::ParseError(fmt::format("\\{} takes one line", name));
     rest = arguments = WithoutComments(rest, command->takes == kOptions);
     if (command->takes != kOptions) rest = WithoutSemicolon(rest);
     if (command->takes == kNothing && !rest.empty())
-      return ParseError(fmt::format("\\{} takes no argument", name));
+      return client::ParseError(fmt::format("\\{} takes no argument", name));
   }
   KDB_RETURN_IF_ERROR(command->run(context, rest));
   return command->after;

@@ -15,6 +15,7 @@
 #include "cli/external_program.h"
 #include "cli/terminal.h"
 #include "client/json.h"
+#include "client/mistakes.h"
 #include "console/display_width.h"
 
 namespace kalamdb::cli {
@@ -27,10 +28,9 @@ bool Write(FILE* stream, std::string_view text) {
 }
 
 Status WriteFailed(std::string_view where) {
-  return {ErrorCode::kInvalidInput,
-          fmt::format("File error: Failed to write {}: {}", where,
-                      errno == 0 ? "some of it is lost" : std::strerror(errno)),
-          Reason::kOutputLost};
+  const Status failed =
+      client::CannotWrite(where, errno == 0 ? "some of it is lost" : std::strerror(errno));
+  return {failed.code(), std::string(failed.message()), Reason::kOutputLost};
 }
 
 // Opening such a path would empty the file that the caller has redirected it to.

@@ -20,6 +20,7 @@
 #include "cli/terminal.h"
 #include "cli/user_files.h"
 #include "cli/version.h"
+#include "client/mistakes.h"
 #include "client/retry.h"
 #include "client/statement_split.h"
 #include "client/text.h"
@@ -82,8 +83,7 @@ class Lines {
     if (end.blank) {
       pending_.clear();
     } else if (pending_.size() > kMaxPending) {
-      context_->output.PrintTypedError(
-          {ErrorCode::kInvalidInput, "Parse error: the statement is too long"});
+      context_->output.PrintTypedError(client::ParseError("the statement is too long"));
       gave_up_ = true;
       return false;  // the rest of it would be read as statements
     }
@@ -320,8 +320,7 @@ Status RunPiped(Context* context) {
     if (!lines.Take(line)) return lines.gave_up() ? Output::Reported() : Status();
   }
   // Half of a statement must not run as a whole one.
-  if (std::ferror(stdin) != 0)
-    return {ErrorCode::kInvalidInput, "File error: Failed to read the standard input"};
+  if (std::ferror(stdin) != 0) return client::FileError("Failed to read the standard input");
   lines.Finish();
   return lines.gave_up() ? Output::Reported() : Status();
 }

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -44,9 +45,8 @@ Result<ShellConfig> ShellConfig::Load(std::string path, std::string* warning) {
   const toml::parse_result parsed = toml::parse(text);
   if (!parsed) {
     const toml::parse_error& e = parsed.error();
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("Configuration error: TOML parse error: {} ({}, line {})",
-                              e.description(), config.path, e.source().begin.line));
+    return client::ConfigurationError(fmt::format(
+        "TOML parse error: {} ({}, line {})", e.description(), config.path, e.source().begin.line));
   }
   const toml::table& root = parsed.table();
   const auto number = [&root](const char* section, const char* key, int64_t* value) {

@@ -14,6 +14,7 @@
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/live_query.h"
+#include "client/mistakes.h"
 #include "client/statement_split.h"
 
 namespace kalamdb::cli {
@@ -26,7 +27,7 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
   client::SubscribeOptions options;
   const std::vector<std::string> statements = client::SplitStatements(*sql);
   if (statements.size() != 1) {
-    return Status(ErrorCode::kInvalidInput, "Parse error: a live query is one SELECT statement");
+    return client::ParseError("a live query is one SELECT statement");
   }
   // Comments may stand around the statement.
   std::vector<SqlToken> tokens;
@@ -59,8 +60,7 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
       text = text.substr(1, text.size() - 2);
     const int64_t value = ParseWhole<int64_t>(text).value_or(-1);
     if (value < 0) {
-      return Status(ErrorCode::kInvalidInput,
-                    fmt::format("Parse error: no number in OPTIONS: {}", entry));
+      return client::ParseError(fmt::format("no number in OPTIONS: {}", entry));
     }
     if (name == "last_rows") {
       options.last_rows = value;
@@ -69,8 +69,7 @@ Result<client::SubscribeOptions> TakeOptions(std::string* sql) {
     } else if (name == "from") {
       options.from = value;
     } else {
-      return Status(ErrorCode::kInvalidInput,
-                    fmt::format("Parse error: unknown option of a live query: {}", name));
+      return client::ParseError(fmt::format("unknown option of a live query: {}", name));
     }
   }
   *sql = Trim(sql->substr(0, at));

@@ -8,6 +8,7 @@
 
 #include "cli/progress_line.h"
 #include "cli/user_files.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -18,15 +19,13 @@ Result<std::vector<client::FilePart>> ReadParts(const client::FileCalls& files, 
   for (const client::FileCall& call : files.calls) {
     const std::string path = ExpandHome(call.path);
     if (!FileExists(path)) {
-      return Status(ErrorCode::kInvalidInput,
-                    fmt::format("File error: File not found: {}", call.path));
+      return client::FileError(fmt::format("File not found: {}", call.path));
     }
     std::error_code error;
     if (const auto size = std::filesystem::file_size(path, error); !error) total += size;
     if (total > kMaxUploadBytes) {
-      return Status(ErrorCode::kInvalidInput,
-                    fmt::format("File error: the files of a statement are larger than {} MiB",
-                                kMaxUploadBytes >> 20));
+      return client::FileError(
+          fmt::format("the files of a statement are larger than {} MiB", kMaxUploadBytes >> 20));
     }
     client::FilePart part;
     part.placeholder = call.placeholder;

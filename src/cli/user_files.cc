@@ -14,6 +14,7 @@
 #include <filesystem>
 
 #include "base/descriptors.h"
+#include "client/mistakes.h"
 #include "console/input_file.h"
 
 namespace kalamdb::cli {
@@ -65,22 +66,18 @@ std::string FileBehind(const std::string& path) {
 Status WriteFilePrivately(const std::string& name, std::string_view text) {
   const std::string path = FileBehind(name);
   if (path.empty()) return {};
-  const auto failed = [&path] {
-    return Status(ErrorCode::kInvalidInput,
-                  fmt::format("File error: Failed to write {}: {}", path, std::strerror(errno)));
-  };
   std::error_code error;
   const std::filesystem::path parent = std::filesystem::path(path).parent_path();
   if (!parent.empty()) std::filesystem::create_directories(parent, error);
   // Renamed into place: whoever reads sees the old text or the new one.
   const std::string draft = fmt::format("{}.{}.tmp", path, getpid());
   const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-  if (fd < 0) return failed();
+  if (fd < 0) return client::CannotWrite(path);
   fchmod(fd, 0600);
   bool good = WriteAll(fd, text) && fsync(fd) == 0;
   good = close(fd) == 0 && good;
   if (good && rename(draft.c_str(), path.c_str()) == 0) return Status::Ok();
-  const Status status = failed();
+  const Status status = client::CannotWrite(path);
   unlink(draft.c_str());
   return status;
 }

@@ -7,6 +7,7 @@
 #include "base/ascii.h"
 #include "base/ip_address.h"
 #include "base/whole_number.h"
+#include "client/mistakes.h"
 
 namespace kalamdb::client {
 namespace {
@@ -16,8 +17,7 @@ constexpr size_t kMaxUrlBytes = 2048;
 Status Bad(std::string_view text, std::string_view why) {
   // What stands before an @ may be a password.
   if (const size_t at = text.rfind('@'); at != std::string_view::npos) text.remove_prefix(at);
-  return {ErrorCode::kInvalidInput,
-          fmt::format("Configuration error: Invalid server URL '{}': {}", text, why)};
+  return ConfigurationError(fmt::format("Invalid server URL '{}': {}", text, why));
 }
 
 bool IsHostByte(char c) {

@@ -8,16 +8,17 @@
 #include <unordered_set>
 
 #include "base/sql_scanner.h"
+#include "client/mistakes.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
 namespace {
 
 Status Invalid(std::string_view what) {
-  return {ErrorCode::kInvalidInput,
-          fmt::format("Parse error: Invalid file() syntax: {}; expected file('path') or "
-                      "file('path', 'mime/type')",
-                      what)};
+  return ParseError(
+      fmt::format("Invalid file() syntax: {}; expected file('path') or "
+                  "file('path', 'mime/type')",
+                  what));
 }
 
 // The last component, with everything but letters, digits, '-', '_' and '.' as '_'.

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include "client/mistakes.h"
 
 namespace kalamdb::client {
 namespace {
@@ -50,8 +51,7 @@ Status NoAnswerWithin(std::chrono::milliseconds time) {
 Result<HttpResponse> HttpClient::Send(const HttpRequest& request) {
   // A token or path with a line end would become headers of its own.
   if ((request.bearer + request.path).find_first_of("\r\n") != std::string::npos) {
-    return Status(ErrorCode::kInvalidInput,
-                  "Configuration error: a token or path holds a line end");
+    return ConfigurationError("a token or path holds a line end");
   }
   reached_ = false;
   const Deadline deadline = In(timeouts_.request + request.extra_wait);

@@ -11,6 +11,7 @@
 #include "base/json_text.h"
 #include "client/http_response.h"
 #include "client/json.h"
+#include "client/mistakes.h"
 #include "client/sql_reply.h"
 
 namespace kalamdb::client {
@@ -79,7 +80,7 @@ Result<std::unique_ptr<LiveConnection>> LiveConnection::Open(const Endpoint& end
 Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token, bool compress,
                                Deadline deadline) {
   if (token.find_first_of("\r\n") != std::string_view::npos) {
-    return {ErrorCode::kInvalidInput, "Configuration error: the token holds a line end"};
+    return ConfigurationError("the token holds a line end");
   }
   const auto nonce = Random<std::array<unsigned char, 16>>();
   const std::string key = Base64Encode({reinterpret_cast<const char*>(nonce.data()), nonce.size()});

@@ -9,11 +9,12 @@
 
 #include <cerrno>
 #include <cstring>
+#include "client/mistakes.h"
 
 namespace kalamdb::console {
 
 Status Unreadable(const std::string& path, std::string_view why) {
-  return {ErrorCode::kInvalidInput, fmt::format("File error: Failed to read {}: {}", path, why)};
+  return client::FileError(fmt::format("Failed to read {}: {}", path, why));
 }
 
 Result<std::unique_ptr<InputFile>> InputFile::Open(std::string path, int interrupt) {

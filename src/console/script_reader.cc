@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "base/sql_scanner.h"
+#include "client/mistakes.h"
 #include "client/text.h"
 
 namespace kalamdb::console {
@@ -71,9 +72,9 @@ Result<std::optional<ScriptStatement>> ScriptReader::Next() {
     if (!closed && !ended_) {
       if (first == std::string_view::npos) Drop(settled);
       if (buffer_.size() - at_ > kMaxStatementBytes) {
-        return Status(ErrorCode::kInvalidInput,
-                      fmt::format("File error: {}: statement {} at line {} is longer than {} bytes",
-                                  file_->path(), number_ + 1, line_, kMaxStatementBytes));
+        return client::FileError(fmt::format("{}: statement {} at line {} is longer than {} bytes",
+                                             file_->path(), number_ + 1, line_,
+                                             kMaxStatementBytes));
       }
       KDB_RETURN_IF_ERROR(Fill());
       continue;
