@@ -22,23 +22,27 @@ class RoundTrips {
   // An answer came after this time.
   void Note(Micros time) {
     time = std::min(time, kLongest);
-    usual_ = shortest_ == kLongest ? time : usual_ + (time - usual_) / 8;
+    usual_ = shortest_ == Micros::max() ? time : usual_ + (time - usual_) / 8;
     shortest_ = std::min(shortest_, time);
   }
   // The time between two pieces if the other side works on them together.
   [[nodiscard]] Micros spacing() const { return std::max(kLeastSpacing, usual_ / kPieces); }
   // The same if it works on one after the other. What a round trip takes beyond the shortest one
   // counts as that work, so that no queue grows in front of a slow disk.
-  [[nodiscard]] Micros serial_spacing() const { return std::max(spacing(), usual_ - shortest_); }
+  [[nodiscard]] Micros serial_spacing() const {
+    return std::max(spacing(), usual_ - std::min(usual_, shortest_));
+  }
   // Whether the way itself takes so long that sending ahead saves time.
-  [[nodiscard]] bool is_far() const { return shortest_ >= kLeastSpacing && shortest_ < kLongest; }
+  [[nodiscard]] bool is_far() const {
+    return shortest_ >= kLeastSpacing && shortest_ != Micros::max();
+  }
 
  private:
   // One very slow answer must not space out the pieces for long.
   static constexpr Micros kLongest{500'000};
 
-  Micros usual_{0};  // a moving average
-  Micros shortest_ = kLongest;
+  Micros usual_{0};                  // a moving average
+  Micros shortest_ = Micros::max();  // until the first answer
 };
 
 }  // namespace kalamdb

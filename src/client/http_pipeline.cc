@@ -4,34 +4,48 @@
 
 namespace kalamdb::client {
 
-Status HttpPipeline::Send(const HttpRequest& request) {
-  const Deadline deadline = In(timeouts_.request + request.extra_wait);
-  if (deadlines_.empty()) {
+void HttpPipeline::Send(HttpRequest request) {
+  Deadline deadline = In(timeouts_.request + request.extra_wait);
+  // A request waits for those before it.
+  if (!unanswered_.empty()) deadline = std::max(deadline, unanswered_.back().deadline);
+  unanswered_.push_back({std::move(request), deadline});
+  if (failure_.ok()) failure_ = Write();
+}
+
+Status HttpPipeline::Write() {
+  if (written_ == 0) {
     KDB_RETURN_IF_ERROR(EnsureConnection(endpoint_, timeouts_, interrupt_fd_, &socket_).status());
   }
-  // A request waits for those before it.
-  deadlines_.push_back(deadlines_.empty() ? deadline : std::max(deadline, deadlines_.back()));
-  if (!written_.ok()) return {};
-  std::string bytes = RequestHead(endpoint_, request);
-  std::string_view body = request.body;
-  if (body.size() <= kSmallBodyBytes) bytes += std::exchange(body, {});
-  written_ = socket_.Write(bytes, deadlines_.back(), interrupt_fd_);
-  if (written_.ok()) written_ = socket_.Write(body, deadlines_.back(), interrupt_fd_);
-  // A server may answer and close before it has read everything. That answer says more.
-  if (!written_.ok()) socket_.EndSending();
+  for (; written_ < unanswered_.size(); ++written_) {
+    const auto& [request, deadline] = unanswered_[written_];
+    std::string bytes = RequestHead(endpoint_, request);
+    std::string_view body = request.body;
+    if (body.size() <= kSmallBodyBytes) bytes += std::exchange(body, {});
+    Status sent = socket_.Write(bytes, deadline, interrupt_fd_);
+    if (sent.ok()) sent = socket_.Write(body, deadline, interrupt_fd_);
+    if (sent.ok()) continue;
+    // Otherwise the server would wait for the rest, and this client for its answer.
+    socket_.EndSending();
+    return sent;
+  }
   return {};
 }
 
 Result<std::optional<HttpResponse>> HttpPipeline::Receive(Deadline until) {
-  Result<std::optional<HttpResponse>> response = Read(until);
+  if (failure_.ok()) failure_ = Write();
+  // A server may answer and close before it has read everything. That answer says more than the
+  // failure to write.
+  Result<std::optional<HttpResponse>> response = socket_.IsOpen() ? Read(until) : failure_;
   if (!response.ok()) {
-    if (!written_.ok()) response = written_;
+    if (!failure_.ok()) response = failure_;
+    unanswered_.clear();
     Close();
   } else if (response->has_value()) {
-    deadlines_.pop_front();
+    unanswered_.pop_front();
+    written_ -= std::min<size_t>(written_, 1);
     parser_.reset();
-    const bool is_usable = (*response)->keep_alive && written_.ok() && unparsed_.empty();
-    if (deadlines_.empty() && !is_usable) Close();
+    const bool is_spoilt = unanswered_.empty() && (!failure_.ok() || !unparsed_.empty());
+    if (!(*response)->keep_alive || is_spoilt) Close();
   }
   return response;
 }
@@ -45,7 +59,7 @@ Result<std::optional<HttpResponse>> HttpPipeline::Read(Deadline until) {
       continue;
     }
     char buffer[16384];
-    const Deadline deadline = deadlines_.front();
+    const Deadline deadline = unanswered_.front().deadline;
     KDB_ASSIGN_OR_RETURN(
         const Socket::Arrival arrival,
         socket_.Read(buffer, sizeof buffer, std::min(until, deadline), interrupt_fd_));
@@ -68,8 +82,8 @@ Result<std::optional<HttpResponse>> HttpPipeline::Read(Deadline until) {
 
 void HttpPipeline::Close() {
   socket_.Close();
-  deadlines_.clear();
-  written_ = {};
+  written_ = 0;
+  failure_ = {};
   parser_.reset();
   unparsed_.clear();
 }

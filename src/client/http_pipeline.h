@@ -9,32 +9,42 @@
 
 namespace kalamdb::client {
 
-// For requests whose body is in memory, and whose answers are short: nothing is read while a request
-// is written. After an error the connection is closed, and no request is left unanswered. Not for
-// two threads at once.
+// Of a request it uses the head, `body` and `extra_wait`; of the timeouts `connect`, `request` and
+// `delivery`. Answers must be short, because nothing is read while a request is written. Not for two
+// threads at once.
 class HttpPipeline {
  public:
   // Nothing is waited for once `interrupt_fd` is readable; -1: nothing interrupts.
   HttpPipeline(Endpoint endpoint, Timeouts timeouts, int interrupt_fd)
       : endpoint_(std::move(endpoint)), timeouts_(timeouts), interrupt_fd_(interrupt_fd) {}
 
-  // Connects if necessary, and writes the request. A failure to write shows in Receive.
-  Status Send(const HttpRequest& request);
+  // Connects if necessary, and writes the request. A failure shows in Receive.
+  void Send(HttpRequest request);
   // The answer to the oldest request, or nothing if it is not complete by `until`. Errors are those
-  // of HttpClient::Send.
+  // of HttpClient::Send; each ends all unanswered requests. A server that announces the end of the
+  // connection has not run the later requests, so they go to a new one.
   Result<std::optional<HttpResponse>> Receive(Deadline until);
-  [[nodiscard]] size_t unanswered() const { return deadlines_.size(); }
+  [[nodiscard]] size_t unanswered() const { return unanswered_.size(); }
 
  private:
+  struct Unanswered {
+    HttpRequest request;
+    Deadline deadline;
+  };
+
+  // Writes the requests that this connection lacks.
+  Status Write();
   Result<std::optional<HttpResponse>> Read(Deadline until);
   void Close();
 
   const Endpoint endpoint_;
   const Timeouts timeouts_;
   const int interrupt_fd_;
+  std::deque<Unanswered> unanswered_;
+  // --- of the present connection
   Socket socket_;
-  std::deque<Deadline> deadlines_;  // of the unanswered requests
-  Status written_;                  // the first failure to write to this connection
+  size_t written_ = 0;  // of unanswered_
+  Status failure_;      // to connect or to write
   std::optional<HttpResponseParser> parser_;
   std::string unparsed_;  // the beginning of later answers
 };

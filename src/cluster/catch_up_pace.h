@@ -21,6 +21,7 @@ class CatchUpPace {
 
   // 0: no limit.
   void SetRate(uint64_t bytes_per_second);
+  [[nodiscard]] bool limits() const { return rate_ != 0; }
   // So many more bytes pass without a pause. The log grows meanwhile, and the node has to gain on it.
   void Allow(uint64_t bytes);
   // How many bytes to send at once. Pieces stay small while they can reach the rate, and grow on a

@@ -117,8 +117,8 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   // --- shard::RecordLog
   Result<Proposal> Propose(shard::CommitRecord* record) override;
-  Status AwaitAgreement(const Proposal& proposal,
-                        std::chrono::steady_clock::time_point until) override;
+  Result<bool> AwaitAgreement(const Proposal& proposal,
+                              std::chrono::steady_clock::time_point until) override;
   Result<std::string> Next(uint64_t* position) override;
   void Interrupt() override;
   void SetBusy(bool busy) override;

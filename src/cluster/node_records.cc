@@ -69,11 +69,12 @@ Result<Node::Proposal> Node::Propose(shard::CommitRecord* record) {
   return Append(record->Serialize());
 }
 
-Status Node::AwaitAgreement(const Proposal& proposal, std::chrono::steady_clock::time_point until) {
+Result<bool> Node::AwaitAgreement(const Proposal& proposal,
+                                  std::chrono::steady_clock::time_point until) {
   std::unique_lock lock(mutex_);
-  if (!changed_.wait_until(lock, until, [&] { return HasOutcome(proposal); }))
-    return {ErrorCode::kPostponed, ""};
-  return OutcomeOfProposal(proposal);
+  if (!changed_.wait_until(lock, until, [&] { return HasOutcome(proposal); })) return false;
+  KDB_RETURN_IF_ERROR(OutcomeOfProposal(proposal));
+  return true;
 }
 
 Status Node::AgreeOnFiles(std::string entry) {

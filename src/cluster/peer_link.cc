@@ -130,8 +130,10 @@ bool PeerLink::IsUnreached() {
 
 bool PeerLink::IsHeldUp(milliseconds time) {
   const std::lock_guard lock(mutex_);
-  return large_failures_ < kMostLargeFailures && sent_bytes_ >= kLargeBytes &&
-         client::Clock::now() >= sent_.front().at + time;
+  const auto large =
+      std::ranges::find_if(sent_, [](const Sent& s) { return s.bytes >= kLargeBytes; });
+  return large_failures_ < kMostLargeFailures && large != sent_.end() &&
+         client::Clock::now() >= large->at + time;
 }
 
 void PeerLink::SetPause(milliseconds pause) {
@@ -153,11 +155,7 @@ void PeerLink::Run() {
   client::HttpPipeline http(endpoint_, LinkTimeouts(), interrupt_);
   ProblemLog problems(endpoint_.Url(), log_);
   while (http.unanswered() != 0 || AwaitMessages()) {
-    if (const Status sent = SendWaiting(&http); !sent.ok()) {
-      OnResponse(sent, &problems);
-      continue;
-    }
-    // The answers that arrive meanwhile must not make the next request leave sooner.
+    SendWaiting(&http);
     const client::Deadline next =
         trips_.is_far() ? client::Clock::now() + trips_.serial_spacing() : client::kNoDeadline;
     while (http.unanswered() != 0) {
@@ -184,15 +182,15 @@ bool PeerLink::AwaitMessages() {
 }
 
 bool PeerLink::MaySendAhead() const {
-  return !waiting_.empty() && reachable_ && pause_.count() == 0 && gathers_for_.count() == 0 &&
+  return !waiting_.empty() && reachable_ && !pace_.limits() && gathers_for_.count() == 0 &&
          sent_.size() < RoundTrips::kMostInFlight;
 }
 
-Status PeerLink::SendWaiting(client::HttpPipeline* http) {
+void PeerLink::SendWaiting(client::HttpPipeline* http) {
   std::vector<std::string> messages;
   {
     const std::lock_guard lock(mutex_);
-    if (!sent_.empty() && !MaySendAhead()) return {};
+    if (!sent_.empty() && !MaySendAhead()) return;
     messages.swap(waiting_);
     sent_bytes_ += waiting_bytes_;
     sent_.push_back({std::exchange(waiting_bytes_, 0), client::Clock::now()});
@@ -204,7 +202,7 @@ Status PeerLink::SendWaiting(client::HttpPipeline* http) {
   request.content_type = "application/octet-stream";
   request.body = wrap_(std::move(messages));
   request.extra_wait = milliseconds(request.body.size() / kBytesPerMilli);
-  return http->Send(request);
+  http->Send(std::move(request));
 }
 
 void PeerLink::OnResponse(const Result<client::HttpResponse>& response, ProblemLog* problems) {
@@ -212,20 +210,21 @@ void PeerLink::OnResponse(const Result<client::HttpResponse>& response, ProblemL
   const client::Deadline now = client::Clock::now();
   {
     const std::lock_guard lock(mutex_);
-    const Sent sent = sent_.front();
-    // An error of the connection ends all requests.
-    const size_t bytes = response.ok() ? sent.bytes : sent_bytes_;
-    response.ok() ? sent_.pop_front() : sent_.clear();
-    sent_bytes_ -= bytes;
     if (arrived) {
-      trips_.Note(std::chrono::duration_cast<RoundTrips::Micros>(now - sent.at));
+      trips_.Note(std::chrono::duration_cast<RoundTrips::Micros>(now - sent_.front().at));
     } else {
       trips_ = {};       // the next connection may take another way
       pace_.SetRate(0);  // or all that is written during its absence would pass freely
     }
-    pause_ = pace_.Spend(bytes, now);
-    if (bytes >= kLargeBytes) {
-      large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
+    // An error of the connection ends all requests.
+    for (size_t ended = response.ok() ? 1 : sent_.size(); ended != 0; --ended) {
+      const size_t bytes = sent_.front().bytes;
+      sent_.pop_front();
+      sent_bytes_ -= bytes;
+      pause_ = pace_.Spend(bytes, now);
+      if (bytes >= kLargeBytes) {
+        large_failures_ = arrived ? 0 : std::min(large_failures_ + 1, kMostLargeFailures);
+      }
     }
     reachable_ = arrived;
   }

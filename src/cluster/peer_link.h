@@ -77,7 +77,7 @@ class PeerLink {
   // Call it when all requests are answered. False: the link stops.
   bool AwaitMessages();
   // Makes a request of the waiting messages, unless they have to wait for earlier answers.
-  Status SendWaiting(client::HttpPipeline* http);
+  void SendWaiting(client::HttpPipeline* http);
   // For the oldest request.
   void OnResponse(const Result<client::HttpResponse>& response, ProblemLog* problems);
   // The callers of these two hold mutex_.

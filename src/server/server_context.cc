@@ -9,7 +9,7 @@ namespace kalamdb::server {
 
 namespace {
 
-// Each node sends one request at a time; the largest takes half of this.
+// One request of each node is read at a time; the largest takes half of this.
 constexpr size_t kNodeMemoryBytes = 1 << 30;
 
 }  // namespace

@@ -73,7 +73,8 @@ class IndexEntries {
   // Call it once for each Clear, when that batch is applied or dropped.
   void ForgetOldestBatch();
 
-  // For indexes that FOREIGN KEYs need: what this batch and those in flight change, and the store does not show yet.
+  // For indexes that FOREIGN KEYs need: what this batch and those in flight change, and the
+  // store does not show yet.
   struct Unwritten {
     bool any_added = false;
     size_t removed = 0;  // complete only if none was added

@@ -98,7 +98,8 @@ bool LocalExecutor::Impl::TakeTurn(CommandQueue::Turn* turn) {
 // Commits the commands in one or more batches, and empties `taken`.
 void LocalExecutor::Impl::Commit(std::vector<Pending>* taken) {
   for (std::span<Pending> rest(*taken); !rest.empty();) {
-    // A long command may search the store, and a barrier looks for commands that were postponed.
+    // A long command needs all flights to end: it may search the store, and a barrier looks for
+    // commands that were postponed.
     while (!flights.empty() && (rest.front().is_long || !MayDecideAhead())) AwaitFlights();
     const std::span<Pending> decided = rest.first(Decide(rest));
     rest = rest.subspan(decided.size());
@@ -142,13 +143,14 @@ void LocalExecutor::Impl::WriteAlone(std::span<Pending> decided, bool ends_turn)
   writer->Clear(committed.ok());
 }
 
+// A failure to allocate ends the process here. The other nodes go on.
 void LocalExecutor::Impl::Propose(std::span<Pending> decided, bool ends_turn) {
-  Flight& flight = flights.emplace_back(
-      Flight{.commands = {std::move_iterator(decided.begin()), std::move_iterator(decided.end())},
-             .bytes = writer->bytes(),
-             .proposed = writer->Finish(),
-             .began_micros = clock->MonotonicMicros(),
-             .ends_turn = ends_turn});
+  Flight& flight = flights.emplace_back();
+  flight.ends_turn = ends_turn;
+  flight.began_micros = clock->MonotonicMicros();
+  flight.bytes = writer->bytes();
+  flight.proposed = writer->Finish();
+  flight.commands.assign(std::move_iterator(decided.begin()), std::move_iterator(decided.end()));
   if (flight.proposed.ok() && flight.bytes != 0) {
     const Result<RecordLog::Proposal> proposal = options.record_log->Propose(writer->finished());
     flight.proposed = proposal.status();
@@ -173,8 +175,9 @@ void LocalExecutor::Impl::AwaitFlights() {
     const Flight& oldest = flights.front();
     Status committed = oldest.proposed;
     if (committed.ok() && oldest.bytes != 0) {
-      committed = options.record_log->AwaitAgreement(oldest.proposal, until);
-      if (committed.code() == ErrorCode::kPostponed) return;
+      const Result<bool> agreed = options.record_log->AwaitAgreement(oldest.proposal, until);
+      if (agreed.ok() && !*agreed) return;
+      committed = agreed.status();
       if (committed.ok()) {
         agreements.Note(Since(oldest.began_micros));
         committed = ApplyAgreed(oldest.batch.record);

@@ -32,11 +32,10 @@ class RecordLog {
   //   kUnavailable     it is not in the log: another node leads
   //   kOutcomeUnknown  it may be there; the log has failed
   virtual Result<Proposal> Propose(CommitRecord* record) = 0;
-  // Waits until a majority has the record.
-  //   kPostponed       `until` came first
+  // Waits until a majority has the record. False: `until` came first.
   //   kOutcomeUnknown  it may get there yet; this log takes no further proposals
-  virtual Status AwaitAgreement(const Proposal& proposal,
-                                std::chrono::steady_clock::time_point until) = 0;
+  virtual Result<bool> AwaitAgreement(const Proposal& proposal,
+                                      std::chrono::steady_clock::time_point until) = 0;
 
   // --- a node that follows
   // The first record behind *position, as CommitRecord::Serialize gave it, and its position. Waits

@@ -50,7 +50,7 @@ class ShardWriter {
   void Detach(DecidedBatch* in_flight);
   // If the batch was not `applied`, all later ones must be retired likewise before the next Add.
   void Retire(const DecidedBatch& oldest, bool applied);
-  // Whether the writer's caches are so large that all batches have to be retired before the next.
+  // Whether a cache is so large that all batches have to be retired before the next one.
   [[nodiscard]] bool IsFull() const { return topics_.HasManyTails(); }
   // Returns buffers that grew large. Only when no batch is open or in flight.
   void Shrink(size_t max_bytes);

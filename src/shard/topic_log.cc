@@ -6,7 +6,6 @@
 namespace kalamdb::shard {
 namespace {
 
-constexpr storage::Family kTopicFamily = storage::Family::kSeqs;
 constexpr uint8_t kMarkVersion = 1;
 // Every deleted range slows all reads of the family down a little, until it is compacted.
 constexpr int64_t kMostDeletedSingly = 256;

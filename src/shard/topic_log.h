@@ -22,6 +22,8 @@
 
 namespace kalamdb::shard {
 
+inline constexpr storage::Family kTopicFamily = storage::Family::kSeqs;
+
 struct PartitionId {
   TableId topic = 0;
   uint32_t partition = 0;

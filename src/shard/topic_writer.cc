@@ -153,7 +153,7 @@ Status TopicWriter::Append(PartitionId id, TopicMessage message) {
   TopicLog::AppendMessageKey(id, tail.end.offset, &stored_key_);
   stored_.clear();
   message.AppendTo(&stored_);
-  messages_.Put(storage::Family::kSeqs, stored_key_, stored_);
+  messages_.Put(kTopicFamily, stored_key_, stored_);
   // Also for events of STREAM tables: an offset that a consumer has seen must never come again.
   record_->RequireSync();
   ++tail.end.offset;
@@ -187,7 +187,7 @@ Result<std::optional<int64_t>> TopicWriter::OffsetOf(PartitionId id,
   }
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool found,
-                       state_->Get(storage::Family::kSeqs, TopicLog::OffsetKey(id, group), &value));
+                       state_->Get(kTopicFamily, TopicLog::OffsetKey(id, group), &value));
   if (!found) return std::optional<int64_t>();
   KDB_ASSIGN_OR_RETURN(const int64_t next, TopicLog::DecodeOffset(value));
   return std::optional(next);

@@ -49,7 +49,7 @@ class Distant(unittest.TestCase):
                 client.sql("INSERT INTO far.names VALUES ($1, $2, 'hello')", ["row %d" % number, "name %d" % (number % 4)])
                 return ["row %d" % number]
             except SqlError as refusal:
-                self.assertIn("unique", str(refusal))
+                self.assertIn("Unique constraint violation", str(refusal))
         taken = sorted(filter(None, self.at_different_moments(insert)))
         self.assertEqual(len(taken), 4)
         self.assertEqual(self.root.rows("SELECT id FROM far.names WHERE to_tsvector('simple', body) @@ to_tsquery('simple', 'hello') ORDER BY id"), taken)

@@ -48,14 +48,15 @@ class HeldLog final : public RecordLog {
     if (refuses_) return Status(ErrorCode::kUnavailable, "another node leads");
     return Proposal{++proposed_, 1};
   }
-  Status AwaitAgreement(const Proposal& proposal,
-                        std::chrono::steady_clock::time_point until) override {
+  Result<bool> AwaitAgreement(const Proposal& proposal,
+                              std::chrono::steady_clock::time_point until) override {
     std::unique_lock lock(mutex_);
     if (changed_.wait_until(lock, until, [&] { return proposal.index <= agreed_; }))
-      return proposal.index == lost_ ? Status(ErrorCode::kOutcomeUnknown, "lost") : Status();
+      return proposal.index == lost_ ? Status(ErrorCode::kOutcomeUnknown, "lost")
+                                     : Result<bool>(true);
     ++waits_;
     changed_.notify_all();
-    return {ErrorCode::kPostponed, ""};
+    return false;
   }
   Result<std::string> Next(uint64_t*) override { return InternalError("it leads"); }
   void Interrupt() override {}
