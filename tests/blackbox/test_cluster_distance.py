@@ -37,7 +37,7 @@ class Distant(unittest.TestCase):
             return int(n), (time.monotonic() - began) * 1000
         rounds = [self.at_different_moments(add) for _ in range(5)]
         self.assertEqual(sorted(n for found in rounds for n, _ in found), list(range(1, 5 * WRITERS + 1)))
-        # One after the other, the median write would take one round trip and three quarters.
+        # One after the other, the median write would take at least one round trip and three quarters.
         self.assertLess(min(statistics.median(took for _, took in found) for found in rounds), 1.4 * MILLIS)
 
     def test_one_of_several_writes_gets_a_unique_value_and_all_words_are_found(self):
