@@ -2,6 +2,7 @@
 
 #include "analytics/call_spelling.h"
 #include "analytics/duckdb_functions.h"
+#include "analytics/repeated_operands.h"
 #include "base/ascii.h"
 #include "types/decimal.h"
 
@@ -132,18 +133,26 @@ Result<Fragment> SpellCount(const AggregateCall& call) {
       DataType::Of(TypeKind::kBigInt));
 }
 
+// Such a call cannot be spelled as several aggregates: each would see other values or rows.
+bool HasVolatileInput(const AggregateCall& call) {
+  return std::ranges::any_of(call.written.args, [](const auto& arg) { return IsVolatile(*arg); }) ||
+         (call.written.filter != nullptr && IsVolatile(*call.written.filter));
+}
+
 Result<Fragment> SpellSum(const AggregateCall& call) {
   const Fragment& value = call.args[0];
   if (value.interval) {
     if (call.written.distinct) return NotImplemented("sum(DISTINCT ...) does not take intervals");
+    if (HasVolatileInput(call))
+      return NotImplemented(
+          "compute volatile intervals and their FILTER in a subquery before sum() takes them");
     return Fragment::Interval(SumOfIntervals(value.sql, call.behind));
   }
   if (!value.Is(TypeKind::kFloat) && !IsDecimalWithDigits(value)) return SpellUsual(call);
   const std::string sum = ApplyToArguments(call, "sum");
   if (value.Is(TypeKind::kFloat)) return Fragment::Of("CAST(" + sum + " AS FLOAT)", value.type);
   const DataType result = SumType(*value.type);
-  return Fragment::Of(
-      fmt::format("CAST({} AS DECIMAL({},{}))", sum, result.precision, result.scale), result);
+  return Fragment::Of(fmt::format("CAST({} AS {})", sum, DuckDbTypeName(result)), result);
 }
 
 Result<Fragment> SpellAverage(const AggregateCall& call) {
@@ -151,16 +160,18 @@ Result<Fragment> SpellAverage(const AggregateCall& call) {
   if (value.Is(TypeKind::kFloat)) return SpellByTable(call, DataType::Of(TypeKind::kDouble));
   if (!IsDecimalWithDigits(value)) return SpellUsual(call);
   // DuckDB averages decimals through doubles; the exact quotient is ours.
+  const std::string average = HasVolatileInput(call) ? ApplyToArguments(call, "avg")
+                                                     : fmt::format("{}({}, {})", kAverageFunction,
+                                                                   ApplyToArguments(call, "sum"),
+                                                                   ApplyToArguments(call, "count"));
   const DataType result = AverageType(*value.type);
-  return Fragment::Of(fmt::format("CAST({}({}, {}) AS DECIMAL({},{}))", kAverageFunction,
-                                  ApplyToArguments(call, "sum"), ApplyToArguments(call, "count"),
-                                  result.precision, result.scale),
-                      result);
+  return Fragment::Of(fmt::format("CAST({} AS {})", average, DuckDbTypeName(result)), result);
 }
 
 Result<Fragment> SpellMedian(const AggregateCall& call) {
   const Fragment& value = call.args[0];
-  if (!value.Is(TypeKind::kDecimal) || value.type->scale >= kMaxDecimalPrecision) {
+  if (!value.Is(TypeKind::kDecimal) || value.type->scale >= kMaxDecimalPrecision ||
+      HasVolatileInput(call)) {
     return SpellUsual(call);
   }
   // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
@@ -176,6 +187,7 @@ Result<Fragment> SpellMedian(const AggregateCall& call) {
 // Where all values are the same DuckDB divides by zero, and PostgreSQL says NULL. For a NaN or
 // infinity DuckDB gives an error; the result must be NaN.
 Result<Fragment> SpellRegression(const AggregateCall& call) {
+  if (HasVolatileInput(call)) return SpellUsual(call);
   constexpr size_t kY = 0, kX = 1;
   const std::string_view name = call.function.name;
   const auto is_real = [&](size_t i) {
@@ -214,7 +226,8 @@ Result<Fragment> SpellRegression(const AggregateCall& call) {
 // For a NaN or infinity the result must be NaN. An overflow must be an error, which DuckDB omits.
 Result<Fragment> SpellSpread(const AggregateCall& call) {
   const Fragment& value = call.args[0];
-  if (!value.type || !IsFloating(value.type->kind)) return SpellUsual(call);
+  if (!value.type || !IsFloating(value.type->kind) || HasVolatileInput(call))
+    return SpellUsual(call);
   const std::string_view distinct = call.written.distinct ? "DISTINCT " : "";
   // A sample of one value has no spread, whatever the value is.
   const std::string several =

@@ -20,12 +20,12 @@ bool KnownNumber(const Fragment& f) { return f.type && IsNumeric(f.type->kind); 
 
 bool IsKnownInstant(const Fragment& f) { return f.type && IsInstant(f.type->kind); }
 
-bool IsMinusOne(const sql::Expr& e) {
-  return e.kind == sql::ExprKind::kLiteral && !e.value.null() && ToDouble(e.value.datum()) == -1;
-}
-
 bool IsNumberLiteral(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kLiteral && !e.value.null() && IsNumeric(e.value.datum().kind);
+}
+
+bool IsMinusOne(const sql::Expr& e) {
+  return IsNumberLiteral(e) && ToDouble(e.value.datum()) == -1;
 }
 
 int Digits(const DataType& type) {

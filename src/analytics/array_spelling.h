@@ -16,7 +16,7 @@ Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
 // Whether one array holds all or any elements of the other.
 Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args args,
                       RepeatedOperands operands);
-// x = ANY (array), x < ALL (array)
+// x op ANY (array); the caller negates it for ALL.
 Fragment WriteAny(std::string_view comparison, const sql::Expr& e, Args args, const Scope& scope);
 
 }  // namespace kalamdb::analytics

@@ -56,6 +56,8 @@ Status DuckDbDatabase::Configure(const DuckDbSettings& settings) {
       {"threads", std::to_string(std::max(settings.threads, 1))},
       // These would only read files ahead, and there would be four for each core.
       {"async_threads", "0"},
+      // A parameter or a function may be written as a literal.
+      {"order_by_non_integer_literal", "true"},
       {"preserve_insertion_order", "true"},
       {"default_null_order", "nulls_last_on_asc_first_on_desc"},
       {"integer_division", "true"},

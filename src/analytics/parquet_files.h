@@ -1,7 +1,7 @@
 // Segments as Parquet files, written and read by DuckDB.
 //
 // A file has the stored columns of its table by their names, with their ids as field ids, and then
-// _seq. Types are those of duckdb_vector.h; an EMBEDDING is a list of floats.
+// _seq and _deleted. Types are those of duckdb_vector.h; an EMBEDDING is a list of floats.
 #pragma once
 
 #include <string>

@@ -1,4 +1,3 @@
-// See run_watch.h.
 #include "analytics/run_watch.h"
 
 #include <algorithm>

@@ -47,6 +47,9 @@ struct ScopeColumn {
   // An output: whether it names columns of its own query, and of a query around it.
   bool uses_own = false, uses_outer = false;
   ValueShape shape;
+
+  // Its values may be NULL or repeat from now on.
+  void ClearConstraints() { primary_key = not_null = false; }
 };
 
 // One item of FROM.
@@ -97,7 +100,7 @@ struct LevelState {
   bool reads_sorted_subquery = false;    // and nothing else
   size_t column_uses = 0;                // of its columns, also by its subqueries
   std::span<const sql::Window> windows;  // the named ones
-  // ORDER BY and HAVING may name an output: expression texts by output name.
+  // ORDER BY, HAVING and DISTINCT ON may name these; their `sql` is the expression.
   const std::vector<ScopeColumn>* outputs = nullptr;
 
   // Whether what is being written decides which rows of this scan stay.
@@ -150,7 +153,7 @@ struct TableColumn {
 TableColumn FindTableColumn(const std::vector<Relation*>& relations, const ScopeColumn& column);
 // Searches this scope and those around it.
 TableColumn FindTableColumn(const Scope& scope, const sql::Expr& e);
-// The relation that `t.*`, `ns.t.*` mean; kColumnNotFound-like error when there is none.
+// The relation that `t.*`, `ns.t.*` mean; kInvalidSql when there is none.
 Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<std::string>& path);
 
 // What DuckDB calls a column that the client named: # is for relations.

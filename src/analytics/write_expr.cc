@@ -341,10 +341,14 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
   // Expressions in HAVING, ORDER BY and DISTINCT ON may use an output, where no column of this
   // query or of an outer one is called so.
-  if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr && !resolved.ok()) {
+  if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr &&
+      resolved.code() == ErrorCode::kColumnNotFound) {
     const ScopeColumn* output = nullptr;
     for (const ScopeColumn& column : *level->outputs) {
-      if (EqualsIgnoreCase(column.name, e.path[0])) output = &column;
+      if (!EqualsIgnoreCase(column.name, e.path[0])) continue;
+      if (output != nullptr && output->sql != column.sql)
+        return InvalidSql(fmt::format("Ambiguous reference to field {}", e.path[0]));
+      output = &column;
     }
     if (output != nullptr) {
       if (output->uses_outer && scope.parent != nullptr && scope.parent->level != nullptr)

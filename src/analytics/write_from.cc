@@ -1,5 +1,4 @@
-// FROM: tables become calls of kdb_scan, joins and derived tables stay what they are. What one
-// table can decide by itself is taken out of WHERE and ON and evaluated while the table is scanned.
+// FROM: tables become calls of kdb_scan, joins and derived tables stay what they are.
 #include <utility>
 
 #include "analytics/call_spelling.h"
@@ -303,8 +302,17 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
   TableCount tables = left.tables;
   tables.Add(right.tables);
   KDB_RETURN_IF_ERROR(CheckFrom(tables, left.star.size() + right.star.size()));
-
   const sql::JoinKind kind = table.join;
+  const bool left_optional = kind == sql::JoinKind::kRight || kind == sql::JoinKind::kFull;
+  const bool right_optional = kind == sql::JoinKind::kLeft || kind == sql::JoinKind::kFull;
+  const auto clear_constraints = [](auto* side) {
+    std::ranges::for_each(side->star, &ScopeColumn::ClearConstraints);
+    for (Relation* relation : side->relations)
+      std::ranges::for_each(relation->columns, &ScopeColumn::ClearConstraints);
+  };
+  if (left_optional) clear_constraints(&left);
+  if (right_optional) clear_constraints(&right);
+
   std::vector<std::string> names = table.using_columns;
   if (table.natural) {
     for (const ScopeColumn& column : left.star) {
@@ -333,8 +341,6 @@ Result<SqlWriter::FromItem> SqlWriter::WriteJoin(const sql::TableRef& table, con
     joined.star = left.star;
     joined.star.insert(joined.star.end(), right.star.begin(), right.star.end());
   }
-  const bool left_optional = kind == sql::JoinKind::kRight || kind == sql::JoinKind::kFull;
-  const bool right_optional = kind == sql::JoinKind::kLeft || kind == sql::JoinKind::kFull;
   if (table.on != nullptr) {
     Scope scope;
     scope.parent = visible.parent;

@@ -1,4 +1,4 @@
-// What the primary keys of stored tables add to DuckDB's GROUP BY and ORDER BY.
+// What the primary keys of stored tables add to DuckDB's GROUP BY.
 #include <fmt/format.h>
 
 #include <set>

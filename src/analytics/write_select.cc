@@ -1,4 +1,4 @@
-// Queries: SELECT, VALUES, set operations and what stands behind them.
+// Queries: SELECT, VALUES, set operations, GROUP BY and ORDER BY.
 #include <utility>
 
 #include "analytics/casts.h"
@@ -16,7 +16,7 @@ namespace {
 // As in PostgreSQL.
 constexpr size_t kMostGroupingSets = 4096;
 
-// At least as many as kMostGroupingSets + 1 when there are more.
+// Stops counting above kMostGroupingSets.
 size_t CountGroupingSets(const std::vector<sql::GroupItem>& items) {
   size_t sets = 1;
   for (const sql::GroupItem& item : items) {
@@ -210,7 +210,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSetOperation(const sql::Select& select,
   KDB_RETURN_IF_ERROR(MatchSides(word, &left, &right));
   for (size_t i = 0; i < left.columns.size(); ++i) {
     ScopeColumn& column = left.columns[i];
-    column.primary_key = column.not_null = false;
+    column.ClearConstraints();
     column.order = OrderRole::kNone;
     column.interval = AreIntervals(std::array{column, right.columns[i]});
     const auto is_bare = [](const ScopeColumn& c) { return c.text_value || c.type == DataType(); };
@@ -419,6 +419,9 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   query.sql += from;
   if (!where.empty()) query.sql += " WHERE " + where;
   KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
+  const auto is_set = [](const sql::GroupItem& g) { return g.kind != sql::GroupItem::Kind::kExpr; };
+  if (std::ranges::any_of(select.group_by, is_set))
+    std::ranges::for_each(query.columns, &ScopeColumn::ClearConstraints);
   const size_t behind_groups = query.sql.size();
   level.outputs = &outputs;
   std::string having;

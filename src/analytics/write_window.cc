@@ -133,17 +133,6 @@ std::string_view DirectionOf(const sql::FrameBound& bound) {
   return bound.kind == BoundKind::kPreceding ? "PRECEDING" : "FOLLOWING";
 }
 
-// Whether its written offsets put the start of the frame behind its end.
-bool IsInverted(const sql::Window& frame) {
-  if (frame.start.kind != frame.end.kind || frame.start.offset == nullptr ||
-      frame.end.offset == nullptr)
-    return false;
-  const std::optional<int64_t> start = frame.start.offset->whole_number();
-  const std::optional<int64_t> end = frame.end.offset->whole_number();
-  if (!(start >= 0 && end >= 0)) return false;
-  return frame.start.kind == BoundKind::kFollowing ? start > end : start < end;
-}
-
 void AddClause(std::string_view clause, std::string* sql) {
   if (!sql->empty() && !clause.empty()) sql->push_back(' ');
   *sql += clause;
@@ -226,8 +215,6 @@ Result<std::string> SqlWriter::WriteFrame(const sql::Window& window, const Fragm
   };
   KDB_ASSIGN_OR_RETURN(const std::string start, write(window.start, BoundKind::kFollowing));
   KDB_ASSIGN_OR_RETURN(const std::string end, write(window.end, BoundKind::kPreceding));
-  // DuckDB gives an inverted frame a negative size. This one is empty too.
-  if (IsInverted(window)) return std::string("ROWS BETWEEN 2 FOLLOWING AND 1 FOLLOWING");
   return fmt::format("{} BETWEEN {} AND {}{}", kModes[static_cast<size_t>(window.mode)], start, end,
                      kExcluded[static_cast<size_t>(window.exclude)]);
 }

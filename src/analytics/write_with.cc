@@ -121,7 +121,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRecursive(const sql::CommonTable& table
   bool casts = false;
   for (size_t i = 0; i < first.columns.size(); ++i) {
     ScopeColumn& column = first.columns[i];
-    column.primary_key = column.not_null = false;
+    column.ClearConstraints();
     column.order = OrderRole::kNone;
     Fragment value = Fragment::Of(column.sql, column.type);
     if (const auto wider = widened_->find({number, i}); wider != widened_->end()) {

@@ -2,8 +2,8 @@
 //
 // DuckDB's own limit counts the blocks of its buffers, not the texts and lists in its vectors. Its
 // allocator (jemalloc) takes both from the system in extents, and calls our hooks for each. Beyond
-// the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. They grant
-// what DuckDB could not survive losing (unwinding.h).
+// the limit the hooks refuse, and the statement fails with DuckDB's out-of-memory error. They do not
+// refuse where an exception would end the process (unwinding.h).
 #pragma once
 
 #include <atomic>

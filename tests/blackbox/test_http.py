@@ -71,6 +71,13 @@ class TestHttp(unittest.TestCase):
         self.assertEqual([c["name"] for c in result["schema"]][-2:], ["_seq", "_deleted"])
         self.root.sql("DELETE FROM h.t WHERE id = 9007199254740993")
 
+    def test_a_key_that_may_be_null_in_an_answer_has_no_flags(self):
+        def flags(sql):
+            return [c.get("flags") for c in self.root.sql(sql)[0]["schema"] if c["name"] == "id"]
+        for outputs in ("a.id, b.id", "*", "a.*, b.*"):
+            self.assertEqual(flags("SELECT %s FROM h.t a LEFT JOIN h.t b ON false" % outputs), [["pk", "nn", "uq"], None])
+        self.assertEqual(flags("SELECT id FROM h.t GROUP BY ROLLUP(id)"), [None])
+
     def test_nan_and_infinities_are_null_and_never_break_an_answer(self):
         self.assertEqual(self.root.rows("SELECT 'NaN'::double, 'Infinity'::double, 1"), [[None, None, 1]])
 

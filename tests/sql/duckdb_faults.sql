@@ -282,3 +282,32 @@ query
 WITH RECURSIVE r(i, n) AS (SELECT 1, ARRAY[] UNION ALL SELECT i + 1, ARRAY['a'] FROM r WHERE i < 2) SELECT n FROM r WHERE i = 2
 ----
 [a]
+
+# The frame of a NULL is its peers, whatever the offsets are.
+query
+SELECT x, count(*) OVER (ORDER BY x RANGE BETWEEN 2 FOLLOWING AND 1 FOLLOWING) FROM (VALUES (1), (NULL::int)) v(x) ORDER BY x
+----
+1|0
+NULL|1
+
+# An aggregate evaluates a volatile filter once for each row.
+query
+SELECT avg(10.00::numeric(10,2)) FILTER (WHERE random() < 0.5) = 10, stddev(random()) > 0 FROM generate_series(1, 1000)
+----
+true|true
+
+query
+SELECT sum(now() - now()) = interval '0' FROM generate_series(1, 3)
+----
+true
+
+statement error in a subquery
+SELECT sum(random() * interval '1 hour') FROM generate_series(1, 3)
+
+query
+SELECT '1-2' IN (SELECT interval '1 year 2 months'), (SELECT count(*) FROM (SELECT a.id FROM a, b WHERE false ORDER BY current_schema()) s)
+----
+true|0
+
+statement error Ambiguous reference to field id
+SELECT a.id, b.id FROM a, b ORDER BY id + 0

@@ -187,3 +187,16 @@ SELECT count(e) FROM (SELECT e FROM pairs UNION ALL SELECT ARRAY[3]) u
 
 statement error dimension mismatch
 WITH RECURSIVE r(n, e) AS (SELECT id, e FROM pairs UNION ALL SELECT n + 1, ARRAY[n] FROM r WHERE n < 2) SELECT count(e) FROM r
+
+# The vector of a search may come from the query around it, whatever its table is called there.
+statement ok
+CREATE TABLE axes (id INT PRIMARY KEY, e EMBEDDING(2)); INSERT INTO axes VALUES (1, '[1,0]'), (2, '[0,1]')
+
+query
+SELECT t.id, (SELECT row_id FROM vector_search('{ns}.axes', 'e', t.e, 1)) FROM axes t ORDER BY 1
+----
+1|1
+2|2
+
+statement error name the table of a column
+SELECT (SELECT row_id FROM vector_search('{ns}.axes', 'e', e, 1)) FROM axes
