@@ -215,8 +215,7 @@ Status Authenticate(Context* context, Credentials which) {
   if (InputIsTerminal()) return AskForLogin(context);
   if (!context->endpoint.IsLoopback()) {
     return client::ConfigurationError(
-        "No authentication credentials available. Use --user and "
-        "--password, or run "
+        "No authentication credentials available. Use --user and --password, or run "
         "interactively.",
         ErrorCode::kUnauthorized);
   }
