@@ -164,6 +164,12 @@ std::string ColumnName(std::string name) {
   return name;
 }
 
+bool NamesDifferentOutputs(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
+  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return false;
+  const auto is_named = [&](const ScopeColumn& c) { return EqualsIgnoreCase(c.name, e.path[0]); };
+  return OutputPosition(e, columns) == 0 && std::ranges::any_of(columns, is_named);
+}
+
 size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return 0;
   size_t position = 0;

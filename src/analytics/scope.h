@@ -159,6 +159,8 @@ Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<st
 // What DuckDB calls a column that the client named: # is for relations.
 std::string ColumnName(std::string name);
 
+// Whether `e` is a bare name that outputs with different expressions share.
+bool NamesDifferentOutputs(const sql::Expr& e, const std::vector<ScopeColumn>& columns);
 // The one output of that name, as a position from 1; 0 when there is none, or there are several
 // that differ.
 size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& columns);

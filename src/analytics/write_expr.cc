@@ -343,14 +343,10 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   // query or of an outer one is called so.
   if (e.path.size() == 1 && level != nullptr && level->outputs != nullptr &&
       resolved.code() == ErrorCode::kColumnNotFound) {
-    const ScopeColumn* output = nullptr;
-    for (const ScopeColumn& column : *level->outputs) {
-      if (!EqualsIgnoreCase(column.name, e.path[0])) continue;
-      if (output != nullptr && output->sql != column.sql)
-        return InvalidSql(fmt::format("Ambiguous reference to field {}", e.path[0]));
-      output = &column;
-    }
-    if (output != nullptr) {
+    if (NamesDifferentOutputs(e, *level->outputs))
+      return InvalidSql(fmt::format("Ambiguous reference to field {}", e.path[0]));
+    if (const size_t position = OutputPosition(e, *level->outputs); position != 0) {
+      const ScopeColumn* const output = &(*level->outputs)[position - 1];
       if (output->uses_outer && scope.parent != nullptr && scope.parent->level != nullptr)
         ++scope.parent->level->column_uses;
       if (output->uses_own) ++scope.level->column_uses;

@@ -36,16 +36,8 @@ std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(it
 
 // Outputs of one name have to be one expression to be ordered by.
 Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& outputs) {
-  if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return Status::Ok();
-  const ScopeColumn* first = nullptr;
-  for (const ScopeColumn& output : outputs) {
-    if (!EqualsIgnoreCase(output.name, e.path[0])) continue;
-    if (first != nullptr && first->sql != output.sql) {
-      return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", e.path[0]));
-    }
-    first = &output;
-  }
-  return Status::Ok();
+  if (!NamesDifferentOutputs(e, outputs)) return Status::Ok();
+  return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", e.path[0]));
 }
 
 Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clause) {
