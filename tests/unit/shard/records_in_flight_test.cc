@@ -107,17 +107,6 @@ class RecordsInFlightTest : public PipelineTest {
                     return current == nullptr ? kInsert : kUpdate;
                   }));
   }
-  // The text of a child names the text of a parent, which is unique.
-  std::pair<TablePtr, TablePtr> CreateFamily() {
-    const std::vector<uint32_t> text{table_->schema->column(1).id};
-    auto parents = std::make_shared<catalog::TableInfo>(*Create("parents"));
-    auto children = std::make_shared<catalog::TableInfo>(*Create("children"));
-    parents->indexes.push_back({.number = 1, .name = "key", .columns = text, .unique = true});
-    children->indexes.push_back({.number = 1, .name = "entries", .columns = text});
-    children->references.push_back({"fk", text, parents->id, 1, 1});
-    parents->referrers.push_back({"fk", children->id, 1, text});
-    return {parents, children};
-  }
 
   HeldLog held_log_;
 };

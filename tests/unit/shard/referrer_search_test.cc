@@ -10,17 +10,9 @@ class ReferrerSearchTest : public PipelineTest {
  protected:
   static constexpr int64_t kChildren = 14'000;  // several slices
 
-  // The text of a child names the text of a parent. All children but `kept` are deleted.
+  // All children but `kept` are deleted.
   void Fill(const std::vector<int64_t>& kept) {
-    const std::vector<uint32_t> text{table_->schema->column(1).id};
-    auto parents = std::make_shared<catalog::TableInfo>(*Create("parents"));
-    auto children = std::make_shared<catalog::TableInfo>(*Create("children"));
-    parents->indexes.push_back({.number = 1, .name = "key", .columns = text, .unique = true});
-    children->indexes.push_back({.number = 1, .name = "entries", .columns = text});
-    children->references.push_back({"fk", text, parents->id, 1, 1});
-    parents->referrers.push_back({"fk", children->id, 1, text});
-    parents_ = parents;
-    children_ = children;
+    std::tie(parents_, children_) = CreateFamily();
     ASSERT_TRUE(
         Execute(parents_, "u", {Insert(*parents_, 1, "p"), Insert(*parents_, 2, "q")}).status.ok());
     std::vector<RowWrite> inserts, deletes;
