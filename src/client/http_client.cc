@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+
 #include "client/mistakes.h"
 
 namespace kalamdb::client {

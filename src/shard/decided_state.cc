@@ -1,5 +1,6 @@
 #include "shard/decided_state.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kalamdb::shard {
@@ -18,13 +19,14 @@ void DecidedState::Index() {
 
 void DecidedState::Pop() noexcept {
   const storage::WriteBatch* const record = records_.front();
+  records_.pop_front();
+  if (indexed_ != 0) --indexed_;
+  if (std::ranges::all_of(entries_, [](const Entries& e) { return e.empty(); })) return;
   record->ForEach([&](const storage::BatchedWrite& w) {
     Entries& entries = entries_[std::to_underlying(w.family)];
     const auto entry = entries.find(w.key);
     if (entry != entries.end() && entry->second.record == record) entries.erase(entry);
   });
-  records_.pop_front();
-  if (indexed_ != 0) --indexed_;
 }
 
 void DecidedState::Shrink(size_t max_bytes) {

@@ -51,7 +51,6 @@ struct LocalExecutor::Impl {
   std::atomic<uint64_t> commands{0}, batches{0}, rows{0}, retries{0}, conflicts{0};
   bool commits_fail = false;
   std::deque<Flight> flights = {};  // the oldest first
-  size_t bytes_in_flight = 0;
   RoundTrips agreements = {};
 
   std::thread thread;  // last: it uses the rest
@@ -157,13 +156,14 @@ void LocalExecutor::Impl::Propose(std::span<Pending> decided, bool ends_turn) {
     if (proposal.ok()) flight.proposal = *proposal;
   }
   writer->Detach(&flight.batch);
-  bytes_in_flight += flight.bytes;
 }
 
 // Needs a flight. A record that changes metadata is applied first: the catalog learns of a change
 // only then, and only such a record deletes ranges.
 bool LocalExecutor::Impl::MayDecideAhead() const {
-  return flights.size() < RoundTrips::kMostInFlight && bytes_in_flight < options.max_batch_bytes &&
+  size_t bytes = 0;
+  for (const Flight& flight : flights) bytes += flight.bytes;
+  return flights.size() < RoundTrips::kMostInFlight && bytes < options.max_batch_bytes &&
          flights.back().proposed.ok() && !flights.back().batch.record.changes_meta() &&
          !writer->IsFull();
 }
@@ -209,7 +209,6 @@ void LocalExecutor::Impl::EndOldestFlight(const Status& committed) {
   Complete(oldest.commands, oldest.batch, committed,
            is_last ? std::optional(Since(oldest.began_micros)) : std::nullopt);
   writer->Retire(oldest.batch, committed.ok());
-  bytes_in_flight -= oldest.bytes;
   flights.pop_front();
 }
 

@@ -46,7 +46,7 @@ class RecordLog {
 
   // --- both
   // The commit thread begins or ends a step that needs the store. A step that does not end shows
-  // that the store hangs. Calls of the log lie between the steps.
+  // that the store hangs. Propose and AwaitAgreement lie between the steps.
   virtual void SetBusy(bool busy) = 0;
   // The store has everything up to `position` on its disk.
   virtual void OnDurable(uint64_t position) = 0;
