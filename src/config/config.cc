@@ -7,10 +7,10 @@
 #include <cerrno>
 #include <filesystem>
 #include <fstream>
-#include <thread>
 
 #include "base/ascii.h"
 #include "base/ip_address.h"
+#include "base/usable_cores.h"
 #include "config/ip_range.h"
 #include "config/raw_config.h"
 
@@ -80,8 +80,7 @@ std::string_view HostOf(std::string_view origin) {
 unsigned ServerConfig::io_threads() const {
   if (server.workers != 0) return server.workers;
   // One core stays for the commit thread, the workers and the kernel's side of the network.
-  const unsigned cores = std::thread::hardware_concurrency();
-  return std::clamp(cores > 1 ? cores - 1 : 1U, 1U, 4U);
+  return static_cast<unsigned>(std::clamp(UsableCores() - 1, 1, 4));
 }
 
 bool ServerConfig::exposed() const {

@@ -2,7 +2,8 @@
 
 #include <algorithm>
 #include <iterator>
-#include <thread>
+
+#include "base/usable_cores.h"
 
 namespace kalamdb::workers {
 
@@ -34,8 +35,6 @@ constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
 constexpr size_t kQueuedPasswordsOfAddressWhenBusy = 2;
 
-int Cores() { return static_cast<int>(std::max(1U, std::thread::hardware_concurrency())); }
-
 // The most of `threads` that one account may have, so that others find a free one. A single thread
 // goes to the accounts in turn.
 int LargestShare(int threads) { return std::max(1, threads - std::max(1, threads / 4)); }
@@ -56,15 +55,15 @@ int StatementThreads(const ServerConfig& config) {
 PoolOptions StatementPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("sql", kStatementNiceness, log);
   o.max_threads = StatementThreads(config);
-  o.share = std::min(Cores(), LargestShare(o.max_threads));
+  o.share = std::min(UsableCores(), LargestShare(o.max_threads));
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
 
 PoolOptions AdminPool(const ServerConfig& config, Logger* log) {
   PoolOptions o = Pool("sql-admin", kStatementNiceness, log);
-  o.max_threads =
-      std::min(std::max(kAdminThreads, Cores()), static_cast<int>(config.memory.most_workers) + 1);
+  o.max_threads = std::min(std::max(kAdminThreads, UsableCores()),
+                           static_cast<int>(config.memory.most_workers) + 1);
   // One administrator's long reports must leave threads for another who wants to kill them.
   o.share = LargestShare(o.max_threads);
   o.max_queued_of_account = kQueuedOfAccount;
@@ -75,7 +74,7 @@ PoolOptions PasswordPool(const char* name, Logger* log) {
   PoolOptions o = Pool(name, kPasswordNiceness, log);
   // bcrypt is nothing but computing. The two pools have half the processors, where there are
   // enough.
-  o.max_threads = std::max(1, Cores() / 4);
+  o.max_threads = std::max(1, UsableCores() / 4);
   o.waits_for_log = false;  // an administrator can log in while a disk hangs
   o.max_queued = kQueuedPasswords;
   o.max_queued_of_account_when_busy = kQueuedPasswordsOfAddressWhenBusy;
