@@ -46,13 +46,14 @@ bool GivenKeys::MayHold(std::string_view key) const {
   return range && marks_[*range];
 }
 
-void GivenKeys::AddTo(storage::WriteBatch* batch) const {
+void GivenKeys::AddTo(storage::WriteBatch* batch) {
   if (!changed_) return;
   std::string record(kRanges / 8, '\0');
   for (size_t i = 0; i < kRanges; ++i) {
     if (marks_[i]) record[i / 8] = static_cast<char>(record[i / 8] | 1 << (i % 8));
   }
   batch->Put(storage::Family::kMeta, RecordKey(), record);
+  changed_ = false;
 }
 
 }  // namespace kalamdb::shard

@@ -28,9 +28,10 @@ class GivenKeys {
   // False: no key of its range was ever given.
   [[nodiscard]] bool MayHold(std::string_view key) const;
 
-  // Adds the record to `batch` if there are marks that it lacks. They count as stored after Stored.
-  void AddTo(storage::WriteBatch* batch) const;
-  void Stored() { changed_ = false; }
+  // Adds the record to `batch` if there are marks that it lacks. They count as stored from then on.
+  void AddTo(storage::WriteBatch* batch);
+  // A batch has not reached the store, and may have had the record.
+  void Lost() { changed_ = true; }
 
  private:
   static constexpr size_t kRanges = 2048;

@@ -551,9 +551,9 @@ void ShardWriter::EndBatch() {
 void ShardWriter::AfterRecord(const CommitRecord& record, bool applied) {
   ceiling_.Raise(record.writes());
   index_entries_.ForgetOldestBatch();
-  // Later records may have added to what follows.
+  if (!applied) given_keys_.Lost();
+  // Later records may have added to the tails.
   if (state_.has_records_in_flight()) return;
-  if (applied && !record.writes().empty()) given_keys_.Stored();
   if (!applied || topics_.HasManyTails()) topics_.ForgetTails();
 }
 

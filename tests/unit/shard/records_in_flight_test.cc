@@ -4,6 +4,7 @@
 
 #include "base/round_trips.h"
 #include "pipeline_fixture.h"
+#include "shard/given_keys.h"
 #include "shard/key_ceiling.h"
 #include "shard/topic_log.h"
 
@@ -158,6 +159,14 @@ TEST_F(RecordsInFlightTest, NothingBuildsOnARecordThatTheLogRefused) {
   EXPECT_EQ(refused.Wait().status.code(), ErrorCode::kUnavailable);
   EXPECT_TRUE(again.Wait().status.ok());
   EXPECT_EQ(TextOf(Stored(*table_, "u", 2)), "c");
+}
+
+TEST_F(RecordsInFlightTest, TheMarkOfAGivenKeyOutlivesARefusedRecord) {
+  held_log_.set_refuses(true);
+  ASSERT_FALSE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
+  held_log_.set_refuses(false);
+  ASSERT_TRUE(Execute(table_, "u", {Insert(*table_, 1, "a")}).status.ok());
+  EXPECT_TRUE(GivenKeys::Open(*store_, false)->MayHold(KeyOf(1)));
 }
 
 TEST_F(RecordsInFlightTest, AWriteBehindAChangeOfItsTableWaitsForIt) {
