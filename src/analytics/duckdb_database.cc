@@ -39,8 +39,12 @@ Result<std::unique_ptr<DuckDbDatabase>> DuckDbDatabase::Open(const DuckDbApi& ap
                                                              const DuckDbSettings& settings,
                                                              IdSource* ids) {
   auto database = std::unique_ptr<DuckDbDatabase>(new DuckDbDatabase(api, ids));
-  KDB_RETURN_IF_ERROR(database->Configure(settings));
-  KDB_RETURN_IF_ERROR(database->SetUp(settings.directories));
+  try {
+    KDB_RETURN_IF_ERROR(database->Configure(settings));
+    KDB_RETURN_IF_ERROR(database->SetUp(settings.directories));
+  } catch (const DuckDbFailure& e) {
+    return InternalError(fmt::format("DuckDB: {}", e.what()));
+  }
   return database;
 }
 

@@ -42,6 +42,13 @@ struct Fragment {
     f.type = type;
     return f;
   }
+  // A value of `column`, which is written as `sql` in this place.
+  static Fragment ValueOf(const ScopeColumn& column, std::string sql) {
+    Fragment f = Of(std::move(sql), column.type);
+    f.interval = column.interval;
+    f.shape = column.shape;
+    return f;
+  }
   static Fragment Interval(std::string sql) {
     Fragment f = Of(std::move(sql));
     f.interval = true;

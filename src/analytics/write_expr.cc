@@ -352,10 +352,7 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
       if (output->uses_own) ++scope.level->column_uses;
       KDB_RETURN_IF_ERROR(size_.AddCopy(output->sql.size()));
       tainted_ = tainted_ || output->masked;
-      Fragment fragment = Fragment::Of("(" + output->sql + ")", output->type);
-      fragment.interval = output->interval;
-      fragment.shape = output->shape;
-      return fragment;
+      return Fragment::ValueOf(*output, "(" + output->sql + ")");
     }
   }
   if (!resolved.ok()) return resolved.status();
@@ -367,10 +364,8 @@ Result<Fragment> SqlWriter::WriteColumn(const sql::Expr& e, const Scope& scope) 
   }
   tainted_ = tainted_ || column.masked;
   if (column.scan >= 0) named_columns_.insert(column.sql);
-  Fragment fragment = Fragment::Of(column.sql, column.type);
-  fragment.interval = column.interval;
+  Fragment fragment = Fragment::ValueOf(column, column.sql);
   fragment.column = column;
-  fragment.shape = column.shape;
   return fragment;
 }
 

@@ -73,10 +73,7 @@ Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,
     if (left_out || (column.system && scope.level->declared_columns)) continue;
     KDB_RETURN_IF_ERROR(CheckRowWidth("A select list", items->size() + 1));
     size_.expressions += 1 + column.name.size() / kNameBytesPerExpression;
-    Fragment item;
-    item.sql = column.sql;
-    item.type = column.type;
-    item.interval = column.interval;
+    Fragment item = Fragment::ValueOf(column, column.sql);
     item.masked = column.masked;
     item.column = column;
     items->push_back(std::move(item));

@@ -84,8 +84,7 @@ Result<std::vector<Args>> SqlWriter::AlignRow(const sql::Expr& row, std::string_
     column.kind = sql::ExprKind::kColumn;
     const ScopeColumn& other = query.columns[i];
     Args& pair = pairs.emplace_back(
-        Args{members[i], Fragment::Of(fmt::format("{}.{}", alias, other.sql), other.type)});
-    pair[1].interval = other.interval;
+        Args{members[i], Fragment::ValueOf(other, fmt::format("{}.{}", alias, other.sql))});
     KDB_RETURN_IF_ERROR(AlignPair(op, {row.args[i].get(), &column}, &pair));
   }
   return pairs;
@@ -158,8 +157,7 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
       } else if (query.columns.size() == 1) {
         sql::Expr column;
         column.kind = sql::ExprKind::kColumn;
-        Args pair{*needle, Fragment::Of(query.columns[0].sql, query.columns[0].type)};
-        pair[1].interval = query.columns[0].interval;
+        Args pair{*needle, Fragment::ValueOf(query.columns[0], query.columns[0].sql)};
         KDB_RETURN_IF_ERROR(AlignPair(op, {e.args[0].get(), &column}, &pair));
         if (pair[0].Is(TypeKind::kDecimal) && pair[1].Is(TypeKind::kDecimal)) {
           KDB_RETURN_IF_ERROR(CastToCommonType({e.args[0].get(), &column}, &pair).status());
