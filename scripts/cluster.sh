@@ -38,7 +38,19 @@ TOML
 ready=$(mktemp -u)
 mkfifo "$ready"
 exec 3<>"$ready"
-trap 'rm -f "$ready"; kill $(jobs -p) 2>/dev/null || true; wait' EXIT
+# A node that was started again is no job of this shell. The number in its file may be another program's by now.
+stop_nodes() {
+  local node pid pids=()
+  for node in 1 2 3; do
+    pid=$(cat "$root/$node/pid" 2>/dev/null) || continue
+    if grep -qaF "cluster/$node/server.toml" "/proc/$pid/cmdline" 2>/dev/null; then pids+=("$pid"); fi
+  done
+  kill "${pids[@]}" $(jobs -p) 2>/dev/null || true
+  wait
+  for pid in "${pids[@]}"; do tail -s 0.1 --pid="$pid" -f /dev/null; done
+}
+rm -f "$root"/*/pid
+trap 'rm -f "$ready"; stop_nodes' EXIT
 trap 'exit 0' INT TERM HUP
 first=--first-node
 for node in 1 2 3; do [ ! -e "$root/$node/data/rocksdb" ] || first=; done
@@ -64,7 +76,7 @@ Three nodes of one database answer: $(url 1)  $(url 2)  $(url 3)
 Try next:
   build/release/kalam -u $(url 2) --user root --password '$(cat "$root/password")'      # any of them will do; \\cluster list
   kill -9 \$(cat data/cluster/1/pid)                      # the others go on
-  build/release/kalamdb-server data/cluster/1/server.toml &          # it comes back, and gets what it missed
+  build/release/kalamdb-server data/cluster/1/server.toml & echo \$! > data/cluster/1/pid      # it comes back, and gets what it missed
   docs/cluster.md says how to do it on three machines. Ctrl+C stops all of them.
 
 TEXT

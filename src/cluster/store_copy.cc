@@ -430,13 +430,16 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
     if (fetched.ok()) break;
     if (fetched.code() == ErrorCode::kStorage) return fetched;
     if (const std::string now(fetched.message()); now != said) {
-      log->Warn("cluster", "waits for a leader to copy the data from: {}", now);
+      log->Warn("cluster", "waits for a leader to copy the data from: {}{}", now,
+                before.term == 0 ? ". If the cluster is new, start one node once with "
+                                   "--first-node; the others keep their ports closed until then"
+                                 : "");
       said = now;
     }
     pollfd interrupt = {interrupt_fd, POLLIN, 0};
     if (poll(&interrupt, 1,
              fetched.code() == ErrorCode::kCorruption ? kDamageRetryMillis : kRetryMillis) > 0) {
-      return InvalidOperation("the server ends before it has joined the cluster");
+      return InvalidOperation("it was stopped before it had joined the cluster");
     }
   }
   {

@@ -21,6 +21,7 @@ constexpr std::string_view kPlaceholderSecrets[] = {
     "CHANGE_ME_IN_PRODUCTION",
     "kalamdb-dev-secret-key-change-in-production",
     "your-secret-key-at-least-32-chars-change-me-in-production",
+    "the same random text on every node",
     "test",
     "secret",
     "password"};

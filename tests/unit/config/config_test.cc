@@ -448,6 +448,15 @@ TEST(ConfigExposure, NeedsOriginsAndARealSecret) {
       std::string::npos);
 }
 
+TEST(ConfigExposure, ALongExampleIsNoSecret) {
+  const auto c = Load(
+      "[server]\nhost=\"0.0.0.0\"\nport=1\n[storage]\n[limits]\n[logging]\n[performance]\n[auth]\n"
+      "jwt_secret=\"the same random text on every "
+      "node\"\n[security.cors]\nallowed_origins=[\"https://a.example\"]\n");
+  EXPECT_TRUE(c.status().message().contains("jwt_secret is a known placeholder"))
+      << c.status().message();
+}
+
 TEST(ConfigExposure, LoopbackWithAPlaceholderSecretOnlyWarns) {
   for (const char* host : {"127.0.0.1", "localhost", "::1"}) {
     auto c = Load(std::string("[server]\nhost=\"") + host +
