@@ -5,20 +5,17 @@
 #include <limits>
 #include <utility>
 
+#include "analytics/fragment.h"
 #include "base/ascii.h"
 #include "binder/binder.h"
 #include "binder/relations.h"
 #include "catalog/index_key.h"
 #include "sql/build.h"
 #include "sql/clone.h"
-#include "sql/expr_children.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
 namespace {
-
-// It must not hide a table of the query around the call.
-constexpr char kSearchedAlias[] = "kdb_searched";
 
 constexpr int64_t kDefaultNearest = 10;
 
@@ -60,7 +57,7 @@ Status CheckSearchedVector(const sql::Expr& e, size_t dimension) {
 
 sql::ExprPtr SearchNumber(int64_t n) { return sql::BuildLiteral(Datum::BigInt(n)); }
 sql::ExprPtr SearchColumn(const std::string& name) {
-  return sql::BuildColumn({kSearchedAlias, name});  // an output may have the same name
+  return sql::BuildColumn({"t", name});  // an output may have the same name
 }
 
 // Of a FLOAT, and within the range of FLOAT.
@@ -111,7 +108,7 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
   auto from = std::make_unique<sql::TableRef>();
   from->schema = name.substr(0, dot);
   from->table = name.substr(dot + 1);
-  from->alias = kSearchedAlias;
+  from->alias = "t";
   KDB_ASSIGN_OR_RETURN(const query::TableLookup found,
                        query::OnlyTable(query::FindReadable(sources, from->schema, from->table, "",
                                                             options.reader)));
@@ -133,16 +130,21 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
     select->limit = SearchNumber(0);
     return select;
   }
-  // In the query below, the searched table would hide the outer column of such a name.
-  if (sql::AnyNode(*call.args[2], [&](const sql::Expr& e) {
-        return e.kind == ExprKind::kColumn && e.path.size() == 1 && schema.Find(e.path[0]);
-      })) {
-    return SearchError("name the table of a column in query_vector");
-  }
   KDB_RETURN_IF_ERROR(CheckSearchedVector(*call.args[2], schema.column(*ordinal).type.dimension));
+  sql::ExprPtr vector = sql::CloneExpr(*call.args[2]);
+  if (NamesColumns(*vector)) {
+    // In a subquery of its own, where the searched table hides no name of the query around the call.
+    auto own = std::make_unique<sql::TableRef>();
+    own->kind = sql::TableRef::Kind::kSubquery;
+    own->alias = "kdb_wanted";
+    own->subquery = std::make_unique<sql::Select>();
+    own->subquery->items.push_back(
+        {std::exchange(vector, sql::BuildColumn({own->alias, "v"})), "v"});
+    select->from.insert(select->from.begin(), std::move(own));
+  }
   const auto distance = [&] {
     return sql::BuildNode(ExprKind::kCall, NamesOf(metric).function, SearchColumn(column),
-                          sql::CloneExpr(*call.args[2]));
+                          sql::CloneExpr(*vector));
   };
   sql::ExprPtr score = metric == VectorMetric::kL2
                            ? NegativeSquare(distance())

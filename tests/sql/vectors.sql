@@ -198,5 +198,9 @@ SELECT t.id, (SELECT row_id FROM vector_search('{ns}.axes', 'e', t.e, 1)) FROM a
 1|1
 2|2
 
-statement error name the table of a column
-SELECT (SELECT row_id FROM vector_search('{ns}.axes', 'e', e, 1)) FROM axes
+query
+SELECT id, (SELECT row_id FROM vector_search('{ns}.axes', 'e', e, 1)), (SELECT row_id FROM vector_search('{ns}.axes', 'e', (SELECT e), 1)),
+  (SELECT row_id FROM vector_search('{ns}.axes', 'e', (SELECT e FROM axes WHERE id = 2), 1)) FROM axes ORDER BY 1
+----
+1|1|1|2
+2|2|2|2
