@@ -1,5 +1,7 @@
 #include "client/http_pipeline.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace kalamdb::client {
@@ -56,6 +58,11 @@ Result<std::optional<HttpResponse>> HttpPipeline::Read(Deadline until) {
     if (!unparsed_.empty()) {
       KDB_ASSIGN_OR_RETURN(const size_t used, parser_->Feed(unparsed_));
       unparsed_.erase(0, used);
+      if (const HttpResponse& r = *parser_->partial();
+          r.status >= 300 && r.body.size() > kMostRefusalBytes) {
+        return Status(ErrorCode::kUnavailable,
+                      fmt::format("it answers {} with a long page", r.status));
+      }
       continue;
     }
     char buffer[16384];

@@ -14,6 +14,9 @@ namespace kalamdb::client {
 // threads at once.
 class HttpPipeline {
  public:
+  // A longer body of an error, such as a proxy's page, counts as a failure of the connection.
+  static constexpr size_t kMostRefusalBytes = 64 << 10;
+
   // Nothing is waited for once `interrupt_fd` is readable; -1: nothing interrupts.
   HttpPipeline(Endpoint endpoint, Timeouts timeouts, int interrupt_fd)
       : endpoint_(std::move(endpoint)), timeouts_(timeouts), interrupt_fd_(interrupt_fd) {}

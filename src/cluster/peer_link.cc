@@ -8,6 +8,8 @@
 #include <set>
 #include <utility>
 
+#include "base/characters.h"
+
 namespace kalamdb::cluster {
 namespace {
 
@@ -50,15 +52,16 @@ class PeerLink::ProblemLog {
       if (!logged_.empty()) log_->Info("cluster", "{} is reached again", url_);
       return logged_.clear();
     }
-    const std::string problem =
-        response.ok() ? fmt::format("it answers {} {}", response->status, response->body)
-                      : std::string(response.status().message());
+    const std::string problem = response.ok()
+                                    ? fmt::format("it answers {} {}", response->status,
+                                                  CutAtCharacter(response->body, kMostLoggedBytes))
+                                    : std::string(response.status().message());
     if (logged_.size() == kMostReasons || !logged_.insert(problem).second) return;
     log_->Warn("cluster", "{} is not reached: {}", url_, problem);
   }
 
  private:
-  static constexpr size_t kMostReasons = 8;
+  static constexpr size_t kMostReasons = 8, kMostLoggedBytes = 512;
 
   const std::string url_;
   Logger* const log_;

@@ -6,6 +6,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <thread>
+
 namespace kalamdb::client {
 namespace {
 
@@ -74,6 +76,17 @@ TEST_F(HttpPipelineTest, RequestsBehindAnAnnouncedEndGoToANewConnection) {
   EXPECT_TRUE(Accept("/b").starts_with("GET /b "));
   Reply("HTTP/1.1 200 OK\r\ncontent-length: 1\r\n\r\nb");
   EXPECT_EQ(NextBody(), "b");
+}
+
+TEST_F(HttpPipelineTest, ALongPageOfAnErrorIsNotReadToItsEnd) {
+  Send("/a");
+  Accept("/a");
+  const std::jthread server([this] {
+    (void)server_.Write("HTTP/1.1 502 Bad Gateway\r\ncontent-length: 900000000\r\n\r\n" +
+                            std::string(2 * HttpPipeline::kMostRefusalBytes, 'x'),
+                        Soon());
+  });
+  EXPECT_EQ(http_->Receive(Soon()).status().message(), "it answers 502 with a long page");
 }
 
 TEST_F(HttpPipelineTest, ABreakEndsAllRequestsAndRepeatsNone) {
