@@ -85,9 +85,9 @@ Status CheckGroupName(std::string_view group) {
   return InStatement(topics::CheckName("The name of a group", group));
 }
 
-Status CommitOffsets(const Deps& deps, shard::Command command) {
+Status CommitOffsets(const Deps& deps, const Scope& scope, shard::Command command) {
   if (command.empty()) return {};
-  return ddl::CommitPaused(deps.executor, std::move(command)).status;
+  return ddl::CommitPaused(deps.executor, scope, std::move(command)).status;
 }
 
 }  // namespace
@@ -213,7 +213,7 @@ Result<Report> ResetGroup(const Deps& deps, const Scope& scope, const sql::Reset
   command.topics.push_back(write.Take());
   KDB_RETURN_IF_ERROR(
       ddl::SignChange(deps, scope, &command.meta.emplace(), "RESET_CONSUMER_GROUP", s.topic, done));
-  KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
+  KDB_RETURN_IF_ERROR(CommitOffsets(deps, scope, std::move(command)));
   return Report{done};
 }
 
@@ -227,7 +227,7 @@ Result<Report> DropGroup(const Deps& deps, const Scope& scope, const sql::DropGr
   }
   KDB_RETURN_IF_ERROR(ddl::SignChange(deps, scope, &command.meta.emplace(), "DROP_CONSUMER_GROUP",
                                       s.topic, s.group));
-  KDB_RETURN_IF_ERROR(CommitOffsets(deps, std::move(command)));
+  KDB_RETURN_IF_ERROR(CommitOffsets(deps, scope, std::move(command)));
   return Report{fmt::format("Topic '{}' has no group '{}' any more", s.topic, s.group)};
 }
 
@@ -307,7 +307,7 @@ Status Ack(const Deps& deps, const Scope& scope, const sql::Ack& s, shard::Trans
     Result<shard::Command> command = deps.topics->BeginAcknowledge(ack);
     KDB_RETURN_IF_ERROR(InStatement(command.status()));
     *submitted = true;
-    KDB_RETURN_IF_ERROR(CommitOffsets(deps, command.Take()));
+    KDB_RETURN_IF_ERROR(CommitOffsets(deps, scope, command.Take()));
   }
   KDB_RETURN_IF_ERROR(rows.Begin(AckColumns()));
   const Datum cells[] = {Datum::Text(s.topic), Datum::Text(s.group),

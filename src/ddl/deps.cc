@@ -4,7 +4,9 @@
 
 namespace kalamdb::ddl {
 
-shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, shard::Command command) {
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, const Scope& scope,
+                                   shard::Command command) {
+  command.sender = shard::SenderOf(scope.actor);
   const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
   return executor->Execute(std::move(command));
 }

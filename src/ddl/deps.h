@@ -40,9 +40,10 @@ struct Deps {
   bool checks_actor = true;
 };
 
-// Executes the command while the job of this thread is paused, so that the account's next statement
+// Executes the actor's command while the job of this thread is paused, so that the account's next statement
 // may begin meanwhile.
-shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, shard::Command command);
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, const Scope& scope,
+                                   shard::Command command);
 
 inline Deps ForUndoing(Deps deps) {
   deps.checks_actor = false;

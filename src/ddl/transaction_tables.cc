@@ -242,7 +242,7 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
-  const Status outcome = CommitPaused(deps_.executor, std::move(command)).status;
+  const Status outcome = CommitPaused(deps_.executor, caller, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
   catalog::MetaChange leftovers = catalog_.Leftovers();

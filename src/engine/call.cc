@@ -140,6 +140,7 @@ void Call::DetachTransaction() {
 }
 
 void Call::Submit(shard::Command&& command) {
+  command.sender = shard::SenderOf(session.caller.actor);
   command.done = [this](shard::CommandOutcome outcome) {
     committed = std::move(outcome);
     const AnswerPtr kept = answer;  // the call may be gone before Resume returns

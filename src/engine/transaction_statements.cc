@@ -81,7 +81,8 @@ Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const
     if (!command.empty()) {
       // The last statement of an atomic request may have been a long SELECT.
       outcome = ddl::CheckActor(deps, session->caller);
-      if (outcome.ok()) outcome = CommitPaused(deps.executor, std::move(command)).status;
+      if (outcome.ok())
+        outcome = CommitPaused(deps.executor, session->caller, std::move(command)).status;
     }
   }
   const std::string id = session->transaction->id;

@@ -156,6 +156,11 @@ inline constexpr size_t kBackgroundWrites = 64;
 // The bytes of the stored rows that such a command changes; the row that passes this is its last.
 inline constexpr size_t kBackgroundBytes = 1 << 20;
 
+// For Command::sender.
+inline size_t SenderOf(std::string_view account) {
+  return std::hash<std::string_view>()(account) | 1;
+}
+
 // All or nothing, in this order. It is submitted to the writer, which makes a commit record of it.
 struct Command {
   std::vector<RowCommand> rows;
@@ -168,7 +173,11 @@ struct Command {
   // The command fails with kNeedsWorker if the rows that it changes have more bytes than this. 0: no
   // bound.
   size_t most_changed_bytes = 0;
-  // It runs after all that were submitted earlier. Otherwise it may overtake long ones.
+  // SenderOf the account that waits for it; accounts take turns in the queue. 0: the server itself,
+  // whose short commands keep their order.
+  size_t sender = 0;
+  // It runs after all that were submitted earlier. Otherwise it may overtake long ones, and
+  // those of other senders.
   bool is_barrier = false;
   // A step of BackgroundPace, which has sized it. It does not queue behind long commands.
   bool is_paced = false;

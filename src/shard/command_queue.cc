@@ -24,6 +24,9 @@ size_t BytesOfWrite(const RowWrite& write) {
 constexpr size_t kManyWrites = 500;
 constexpr size_t kManyBytes = 128 << 10;
 
+// Once an account has so many bytes of short commands in one turn, its further ones wait for the next.
+constexpr size_t kTurnBytesOfSender = 256 << 10;
+
 bool IsLong(const Command& command) {
   size_t writes = 0;
   size_t bytes = 0;
@@ -65,7 +68,7 @@ void CommandQueue::Submit(Command&& command) {
     std::lock_guard lock(mutex_);
     if (stopping_) refusal = kShuttingDown;
     const bool full =
-        short_ones_.size() + long_ones_.size() >= options_.max_queued_commands ||
+        short_ones_ + long_ones_.size() >= options_.max_queued_commands ||
         (oversized ? holds_oversized_ : held_bytes_ + bytes > options_.max_queued_bytes);
     if (!stopping_ && (!full || refused_.size() < options_.max_queued_commands)) {
       if (full) {
@@ -75,7 +78,7 @@ void CommandQueue::Submit(Command&& command) {
           long_ones_.push_back({std::move(command), bytes, ++submitted_});
           long_ones_.back().is_long = true;
         } else {
-          short_ones_.push_back({std::move(command), bytes, ++submitted_});
+          AddShort(std::move(command), bytes);
         }
         command.done = nullptr;
         if (oversized) {
@@ -90,6 +93,36 @@ void CommandQueue::Submit(Command&& command) {
   }
   if (wake_up) wake_.notify_one();
   if (command.done) command.done(Refusal(refusal));
+}
+
+void CommandQueue::AddShort(Command&& command, size_t bytes) {
+  const size_t slot = command.sender % kSenderSlots;
+  const bool takes_turns = command.sender != 0;
+  const auto has_room = [slot](const Round& round) {
+    return round.bytes[slot] < kTurnBytesOfSender;
+  };
+  Round* round = &next_;
+  if (takes_turns && !has_room(next_)) {
+    auto later = std::ranges::find_if(later_, has_room);
+    if (later == later_.end()) {
+      Round added;
+      added.commands.reserve(1);  // so that a failure to allocate leaves no empty round
+      later = later_.insert(later, std::move(added));
+    }
+    round = &*later;
+  }
+  round->commands.push_back({std::move(command), bytes, ++submitted_});
+  if (takes_turns) round->bytes[slot] += static_cast<uint32_t>(std::min(bytes, kTurnBytesOfSender));
+  ++short_ones_;
+}
+
+std::deque<PendingCommand>::iterator CommandQueue::NextLong() {
+  const auto last_turn = [this](const PendingCommand& p) -> uint64_t& {
+    return last_long_turn_[p.command.sender % kSenderSlots];
+  };
+  const auto next = std::ranges::min_element(long_ones_, {}, last_turn);
+  last_turn(*next) = ++long_turns_;
+  return next;
 }
 
 void CommandQueue::Postpone(PendingCommand* p) {
@@ -117,14 +150,17 @@ size_t CommandQueue::Release(std::span<PendingCommand> batch) {
       held_bytes_ -= p.bytes;
     }
   }
-  return short_ones_.size();
+  return next_.commands.size();
 }
 
 bool CommandQueue::WaitsForEarlier(const PendingCommand& p) const {
   if (!p.command.is_barrier) return false;
   const std::lock_guard lock(mutex_);
-  return std::ranges::any_of(long_ones_,
-                             [&](const PendingCommand& o) { return o.number < p.number; });
+  const auto is_earlier = [&](const PendingCommand& other) { return other.number < p.number; };
+  const auto has_earlier = [&](const Round& round) { return is_earlier(round.commands.front()); };
+  return std::ranges::any_of(long_ones_, is_earlier) ||
+         (!next_.commands.empty() && has_earlier(next_)) ||
+         std::ranges::any_of(later_, has_earlier);
 }
 
 void CommandQueue::AwaitSenders(std::unique_lock<std::mutex>* lock) {
@@ -145,8 +181,8 @@ bool CommandQueue::Take(Turn* turn) {
     if (turn->short_ones.capacity() > kKeptSlots)
       std::vector<PendingCommand>().swap(turn->short_ones);
     lock.lock();
-    if (short_ones_.empty() && short_ones_.capacity() > kKeptSlots)
-      std::vector<PendingCommand>().swap(short_ones_);
+    if (next_.commands.empty() && next_.commands.capacity() > kKeptSlots)
+      std::vector<PendingCommand>().swap(next_.commands);
     while (IsIdle()) {
       sleeping_ = true;
       wake_.wait(lock, [this] { return !sleeping_; });
@@ -168,10 +204,17 @@ bool CommandQueue::TakeIfAny(Turn* turn) {
 }
 
 bool CommandQueue::FillTurn(Turn* turn) {
-  turn->short_ones.swap(short_ones_);
+  turn->short_ones.swap(next_.commands);
+  short_ones_ -= turn->short_ones.size();
+  next_.bytes = {};
+  if (!later_.empty()) {
+    next_ = std::move(later_.front());
+    later_.pop_front();
+  }
   if (!long_ones_.empty()) {
-    turn->long_one.push_back(std::move(long_ones_.front()));
-    long_ones_.pop_front();
+    const auto next = NextLong();
+    turn->long_one.push_back(std::move(*next));
+    long_ones_.erase(next);
   }
   turn->refused.swap(refused_);
   return !turn->short_ones.empty() || !turn->long_one.empty() || !turn->refused.empty();

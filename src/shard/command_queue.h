@@ -1,7 +1,8 @@
-// The queue in front of the commit thread. It bounds the commands that wait, and lets short ones
-// overtake long ones.
+// The queue in front of the commit thread. It bounds the commands that wait, lets short ones
+// overtake long ones, and lets accounts take turns (docs/decisions/012).
 #pragma once
 
+#include <array>
 #include <condition_variable>
 #include <deque>
 #include <functional>
@@ -70,7 +71,7 @@ class CommandQueue {
   // Whether `p` is a barrier, and a command that was submitted before it still waits.
   [[nodiscard]] bool WaitsForEarlier(const PendingCommand& p) const;
   // The commands of a batch no longer count, except those with kPostponed, which wait again.
-  // Returns how many short commands wait.
+  // Returns how many short commands the next turn has.
   size_t Release(std::span<PendingCommand> batch);
   // The last batch of a turn decides how long the next turn waits for more commands.
   void NoteLastBatch(CommitDelay::Micros duration, size_t commands, size_t queued) {
@@ -78,13 +79,26 @@ class CommandQueue {
   }
 
  private:
-  // These five need the lock.
+  // Senders whose hashes share a slot count as one.
+  static constexpr size_t kSenderSlots = 61;
+  // The short commands of one turn.
+  struct Round {
+    std::vector<PendingCommand> commands;
+    std::array<uint32_t, kSenderSlots> bytes = {};  // by the slot of the sender
+  };
+
+  // These need the lock.
+  // Puts a short command into the first round in which its sender has room.
+  void AddShort(Command&& command, size_t bytes);
+  // Of the sender whose last long command is longest ago.
+  std::deque<PendingCommand>::iterator NextLong();
   bool FillTurn(Turn* turn);
   [[nodiscard]] bool IsIdle() const {
-    return short_ones_.empty() && long_ones_.empty() && refused_.empty() && !stopping_;
+    return next_.commands.empty() && long_ones_.empty() && refused_.empty() && !stopping_;
   }
   [[nodiscard]] bool NeedsNoDelay() const {
-    return short_ones_.size() >= awaited_ || !long_ones_.empty() || !refused_.empty() || stopping_;
+    return next_.commands.size() >= awaited_ || !later_.empty() || !long_ones_.empty() ||
+           !refused_.empty() || stopping_;
   }
   void AwaitSenders(std::unique_lock<std::mutex>* lock);
   // Puts a command behind the long ones, so that all get their turns.
@@ -97,8 +111,12 @@ class CommandQueue {
 
   mutable std::mutex mutex_;  // guards all that follows
   std::condition_variable wake_;
-  std::vector<PendingCommand> short_ones_;
+  Round next_;
+  std::deque<Round> later_;  // none of them is empty, and next_ is not while there are any
+  size_t short_ones_ = 0;    // in all rounds
   std::deque<PendingCommand> long_ones_;
+  uint64_t long_turns_ = 0;
+  std::array<uint64_t, kSenderSlots> last_long_turn_ = {};  // by the slot of the sender
   std::vector<Done> refused_;  // answered from the commit thread, as everything is
   // Of the commands that wait and of those that are being committed.
   size_t held_bytes_ = 0;
