@@ -9,6 +9,8 @@ root=$PWD/data/cluster
 random() { od -An -N "$1" -tx1 /dev/urandom | tr -d ' \n'; }
 umask 077
 mkdir -p "$root"
+exec 9>"$root/lock"
+flock -n 9 || { echo "The cluster in $root is running already." >&2; exit 1; }
 [ -f "$root/secret" ] || random 32 > "$root/secret"
 [ -f "$root/password" ] || random 9 > "$root/password"
 url() { echo "http://127.0.0.1:$((port + $1 - 1))"; }
@@ -80,4 +82,6 @@ Try next:
   docs/cluster.md says how to do it on three machines. Ctrl+C stops all of them.
 
 TEXT
-wait
+# Until a signal comes: all three nodes may have been started again, and are then no jobs of this shell.
+sleep infinity 9>&- &
+wait $!
