@@ -133,13 +133,14 @@ Result<sql::SelectPtr> ExpandVectorSearch(const sql::Expr& call, const query::So
   KDB_RETURN_IF_ERROR(CheckSearchedVector(*call.args[2], schema.column(*ordinal).type.dimension));
   sql::ExprPtr vector = sql::CloneExpr(*call.args[2]);
   if (NamesColumns(*vector)) {
-    // In a subquery of its own, where the searched table hides no name of the query around the call.
+    // In a VALUES of its own, where the searched table hides no name of the query around the call.
     auto own = std::make_unique<sql::TableRef>();
-    own->kind = sql::TableRef::Kind::kSubquery;
+    own->kind = sql::TableRef::Kind::kValues;
+    own->column_aliases = {"v"};
     own->alias = "kdb_wanted";
     own->subquery = std::make_unique<sql::Select>();
-    own->subquery->items.push_back(
-        {std::exchange(vector, sql::BuildColumn({own->alias, "v"})), "v"});
+    own->subquery->values.emplace_back().push_back(
+        std::exchange(vector, sql::BuildColumn({own->alias, "v"})));
     select->from.insert(select->from.begin(), std::move(own));
   }
   const auto distance = [&] {

@@ -204,3 +204,12 @@ SELECT id, (SELECT row_id FROM vector_search('{ns}.axes', 'e', e, 1)), (SELECT r
 ----
 1|1|1|2
 2|2|2|2
+
+query
+SELECT a.id, s.row_id FROM axes a, LATERAL (SELECT * FROM vector_search('{ns}.axes', 'e', a.e, 1)) s ORDER BY 1
+----
+1|1
+2|2
+
+statement error set-returning function
+SELECT * FROM vector_search('{ns}.axes', 'e', unnest((SELECT ARRAY['[1,0]', '[0,1]'])), 4)
