@@ -87,7 +87,7 @@ Status CheckGroupName(std::string_view group) {
 
 Status CommitOffsets(const Deps& deps, const Scope& scope, shard::Command command) {
   if (command.empty()) return {};
-  return ddl::CommitPaused(deps.executor, scope, std::move(command)).status;
+  return ddl::CommitPaused(deps.executor, shard::SenderOf(scope.actor), std::move(command)).status;
 }
 
 }  // namespace

@@ -4,9 +4,9 @@
 
 namespace kalamdb::ddl {
 
-shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, const Scope& scope,
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, size_t sender,
                                    shard::Command command) {
-  command.sender = shard::SenderOf(scope.actor);
+  command.sender = sender;
   const workers::WorkerPool::Pause pause(workers::kPausedByCommits);
   return executor->Execute(std::move(command));
 }

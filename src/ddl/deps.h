@@ -40,9 +40,9 @@ struct Deps {
   bool checks_actor = true;
 };
 
-// Executes the actor's command while the job of this thread is paused, so that the account's next statement
+// Executes the command of `sender` (shard::Command::sender) while the job of this thread is paused, so that the account's next statement
 // may begin meanwhile.
-shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, const Scope& scope,
+shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, size_t sender,
                                    shard::Command command);
 
 inline Deps ForUndoing(Deps deps) {

@@ -242,7 +242,8 @@ Status TransactionTables::Commit(const Scope& caller, const StopToken& stop) {
   KDB_ASSIGN_OR_RETURN(const int64_t replaced_millis, TimeAfterCommit(deps_));
   KDB_ASSIGN_OR_RETURN(command.meta, catalog_.Combine(replaced_millis));
   KDB_RETURN_IF_ERROR(CheckPoliciesOfOthers());
-  const Status outcome = CommitPaused(deps_.executor, caller, std::move(command)).status;
+  // Everybody waits for the lock of DDL, so this must not wait behind the account's other writes.
+  const Status outcome = CommitPaused(deps_.executor, /*sender=*/0, std::move(command)).status;
   if (outcome.ok() || outcome.code() == ErrorCode::kOutcomeUnknown) new_counters_.clear();
   KDB_RETURN_IF_ERROR(outcome);
   catalog::MetaChange leftovers = catalog_.Leftovers();

@@ -112,7 +112,8 @@ shard::CommandOutcome Attempts::Store(std::vector<shard::RowCommand> rows) {
   if (steps_.session().transaction) return steps_.Stage(std::move(rows));
   shard::Command command;
   command.rows = std::move(rows);
-  shard::CommandOutcome outcome = CommitPaused(deps.executor, steps_.scope(), std::move(command));
+  shard::CommandOutcome outcome =
+      CommitPaused(deps.executor, shard::SenderOf(steps_.scope().actor), std::move(command));
   if (outcome.status.ok()) {
     steps_.session().took_effect = true;
     query::RecordDeadRange(deps.sources, plan_->dml->table(), context_, outcome.deleted);

@@ -82,7 +82,9 @@ Result<Report> CommitTransaction(const EngineDeps& deps, Session* session, const
       // The last statement of an atomic request may have been a long SELECT.
       outcome = ddl::CheckActor(deps, session->caller);
       if (outcome.ok())
-        outcome = CommitPaused(deps.executor, session->caller, std::move(command)).status;
+        outcome =
+            CommitPaused(deps.executor, shard::SenderOf(session->caller.actor), std::move(command))
+                .status;
     }
   }
   const std::string id = session->transaction->id;

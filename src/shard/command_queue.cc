@@ -1,6 +1,7 @@
 #include "shard/command_queue.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/process_memory.h"
@@ -26,6 +27,8 @@ constexpr size_t kManyBytes = 128 << 10;
 
 // Once an account has so many bytes of short commands in one turn, its further ones wait for the next.
 constexpr size_t kTurnBytesOfSender = 256 << 10;
+// That holds for so many turns after one that several accounts have shared.
+constexpr int kSharedTurns = 8;
 
 bool IsLong(const Command& command) {
   size_t writes = 0;
@@ -203,19 +206,46 @@ bool CommandQueue::TakeIfAny(Turn* turn) {
   return FillTurn(turn);
 }
 
-bool CommandQueue::FillTurn(Turn* turn) {
-  turn->short_ones.swap(next_.commands);
-  short_ones_ -= turn->short_ones.size();
+void CommandQueue::AdvanceRounds() {
+  next_.commands.clear();
   next_.bytes = {};
-  if (!later_.empty()) {
-    next_ = std::move(later_.front());
-    later_.pop_front();
+  if (later_.empty()) return;
+  next_ = std::move(later_.front());
+  later_.pop_front();
+}
+
+void CommandQueue::AddRounds(Turn* turn) {
+  std::vector<PendingCommand>& taken = turn->short_ones;
+  try {
+    for (size_t bytes = kTurnBytesOfSender;
+         !next_.commands.empty() && bytes < options_.max_batch_bytes; bytes += kTurnBytesOfSender) {
+      taken.insert(taken.end(), std::move_iterator(next_.commands.begin()),
+                   std::move_iterator(next_.commands.end()));
+      AdvanceRounds();
+    }
+  } catch (const std::bad_alloc&) {
+    // The round stays for the next turn.
   }
+}
+
+bool CommandQueue::FillTurn(Turn* turn) {
+  SenderBytes bytes = next_.bytes;
+  turn->short_ones.swap(next_.commands);
+  AdvanceRounds();
   if (!long_ones_.empty()) {
     const auto next = NextLong();
+    if (next->command.sender != 0) bytes[next->command.sender % kSenderSlots] |= 1;
     turn->long_one.push_back(std::move(*next));
     long_ones_.erase(next);
   }
+  if (std::ranges::count_if(bytes, std::identity()) > 1) {
+    shared_turns_left_ = kSharedTurns;
+  } else if (shared_turns_left_ != 0) {
+    --shared_turns_left_;
+  } else {
+    AddRounds(turn);
+  }
+  short_ones_ -= turn->short_ones.size();
   turn->refused.swap(refused_);
   return !turn->short_ones.empty() || !turn->long_one.empty() || !turn->refused.empty();
 }

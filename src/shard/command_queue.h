@@ -81,15 +81,20 @@ class CommandQueue {
  private:
   // Senders whose hashes share a slot count as one.
   static constexpr size_t kSenderSlots = 61;
+  using SenderBytes = std::array<uint32_t, kSenderSlots>;
   // The short commands of one turn.
   struct Round {
     std::vector<PendingCommand> commands;
-    std::array<uint32_t, kSenderSlots> bytes = {};  // by the slot of the sender
+    SenderBytes bytes = {};
   };
 
   // These need the lock.
   // Puts a short command into the first round in which its sender has room.
   void AddShort(Command&& command, size_t bytes);
+  // The commands of next_ are taken.
+  void AdvanceRounds();
+  // An account that is alone fills a whole batch, so that it needs fewer syncs.
+  void AddRounds(Turn* turn);
   // Of the sender whose last long command is longest ago.
   std::deque<PendingCommand>::iterator NextLong();
   bool FillTurn(Turn* turn);
@@ -115,6 +120,7 @@ class CommandQueue {
   std::deque<Round> later_;  // none of them is empty, and next_ is not while there are any
   size_t short_ones_ = 0;    // in all rounds
   std::deque<PendingCommand> long_ones_;
+  int shared_turns_left_ = 0;
   uint64_t long_turns_ = 0;
   std::array<uint64_t, kSenderSlots> last_long_turn_ = {};  // by the slot of the sender
   std::vector<Done> refused_;  // answered from the commit thread, as everything is

@@ -39,6 +39,16 @@ class SenderTurnsTest : public PipelineTest {
 
 TEST_F(SenderTurnsTest, AShortCommandJoinsTheNextTurn) { EXPECT_EQ(WritesBeforeBob(kShort), 5); }
 
+TEST_F(SenderTurnsTest, AnAccountThatIsAloneFillsABatch) {
+  const uint64_t before = executor_->stats().batches;
+  HeldExecutor held(executor_.get());
+  for (int i = 0; i < 40; ++i) Write(kAnn, kShort);
+  held.Release();
+  executor_->Stop();
+  EXPECT_EQ(answered_.size(), 40u);
+  EXPECT_EQ(executor_->stats().batches, before + 1);
+}
+
 TEST_F(SenderTurnsTest, LongCommandsAlternate) { EXPECT_EQ(WritesBeforeBob(kLong), 1); }
 
 }  // namespace
