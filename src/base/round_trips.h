@@ -18,6 +18,9 @@ class RoundTrips {
   static constexpr int kPieces = 16;
   // The bound for unanswered pieces. It leaves room for a round trip that is longer than usual.
   static constexpr size_t kMostInFlight = 2 * kPieces;
+  // The bound for their bytes. It limits the leader's memory beside a node that is slow or paused,
+  // and the time for which later work waits behind them.
+  static constexpr size_t kMostBytesInFlight = 1 << 20;
 
   // An answer came after this time.
   void Note(Micros time) {

@@ -15,9 +15,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Of the entries that wait or are not answered. It bounds the leader's memory beside a node that
-// is slow or paused, and the time for which other messages wait behind them.
-constexpr size_t kWindowBytes = 1 << 20;
+// Of the entries that wait or are not answered.
+constexpr size_t kWindowBytes = RoundTrips::kMostBytesInFlight;
 // Beyond the window only short messages come. More of them than this are dropped.
 constexpr size_t kMaxWaitingMessages = 4096;
 // A request gets a millisecond more for so many bytes, which allows for a link of 4 Mbit/s.

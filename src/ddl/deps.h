@@ -40,8 +40,8 @@ struct Deps {
   bool checks_actor = true;
 };
 
-// Executes the command of `sender` (shard::Command::sender) while the job of this thread is paused, so that the account's next statement
-// may begin meanwhile.
+// Executes the command while the job of this thread is paused, so that the account's next statement
+// may begin meanwhile. `sender` becomes shard::Command::sender.
 shard::CommandOutcome CommitPaused(shard::CommandExecutor* executor, size_t sender,
                                    shard::Command command);
 

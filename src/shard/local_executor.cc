@@ -20,9 +20,6 @@ namespace {
 
 // The rows of a command up to this size go back to its sender (CommandOutcome::spent).
 constexpr size_t kReturnedBytes = 2048;
-// No batch is decided behind so many bytes in flight. A link to another node takes no more, so they
-// would only wait there, ahead of the next turns of other accounts.
-constexpr size_t kBytesInFlight = 1 << 20;
 
 }  // namespace
 
@@ -167,7 +164,7 @@ bool LocalExecutor::Impl::MayDecideAhead() const {
   size_t bytes = 0;
   for (const Flight& flight : flights) bytes += flight.bytes;
   return flights.size() < RoundTrips::kMostInFlight &&
-         bytes < std::min(kBytesInFlight, options.max_batch_bytes) &&
+         bytes < std::min(RoundTrips::kMostBytesInFlight, options.max_batch_bytes) &&
          flights.back().proposed.ok() && !flights.back().batch.record.changes_meta() &&
          !writer->IsFull();
 }

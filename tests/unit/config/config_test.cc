@@ -451,8 +451,8 @@ TEST(ConfigExposure, NeedsOriginsAndARealSecret) {
 TEST(ConfigExposure, ALongExampleIsNoSecret) {
   const auto c = Load(
       "[server]\nhost=\"0.0.0.0\"\nport=1\n[storage]\n[limits]\n[logging]\n[performance]\n[auth]\n"
-      "jwt_secret=\"the same random text on every "
-      "node\"\n[security.cors]\nallowed_origins=[\"https://a.example\"]\n");
+      "jwt_secret=\"the same random text on every node\"\n"
+      "[security.cors]\nallowed_origins=[\"https://a.example\"]\n");
   EXPECT_TRUE(c.status().message().contains("jwt_secret is a known placeholder"))
       << c.status().message();
 }
