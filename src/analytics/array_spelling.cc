@@ -14,7 +14,10 @@ Fragment WriteJoinedArrays(const std::vector<const sql::Expr*>& asts, Args args,
                            RepeatedOperands operands) {
   Unify(asts, &args);
   const DataType type = ListType(args);
-  if (!args[0].Is(TypeKind::kList) || !args[1].Is(TypeKind::kList)) {
+  const auto is_array = [](const Fragment& arg) {
+    return arg.Is(TypeKind::kList) || arg.Is(TypeKind::kNull);
+  };
+  if (!is_array(args[0]) || !is_array(args[1])) {
     return Fragment::Of(fmt::format("({} || {})", args[0].sql, args[1].sql), type);
   }
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
@@ -33,9 +36,11 @@ Fragment WriteOverlap(bool all, const std::vector<const sql::Expr*>& asts, Args 
   const std::string a = operands.Add(args[0].sql, *asts[0]);
   const std::string b = operands.Add(args[1].sql, *asts[1]);
   // DuckDB's list_has_all leaves NULL out, which equals nothing.
-  const std::string test =
-      all ? fmt::format("list_has_all({0}, {1}) AND len({1}) = list_count({1})", a, b)
-          : fmt::format("list_has_any({}, {})", a, b);
+  const std::string test = all ? fmt::format(
+                                     "CASE WHEN {0} IS NOT NULL THEN list_has_all({0}, {1}) AND "
+                                     "len({1}) = list_count({1}) END",
+                                     a, b)
+                               : fmt::format("list_has_any({}, {})", a, b);
   return Fragment::Of(
       operands.Wrap(fmt::format("(CASE WHEN kdb_few({}, 400) AND kdb_few({}, 400) THEN {} END)",
                                 ForAnything(a), ForAnything(b), test)),

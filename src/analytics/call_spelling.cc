@@ -295,12 +295,12 @@ DataType TypeSeries(Args* all) {
       args, [](const Fragment& arg) { return arg.type && IsNumeric(arg.type->kind); });
   const bool of_instants =
       args.size() == 3 && (has_instants || (!has_numbers && args[2].text_value));
-  // As in PostgreSQL, dates count as instants unless a plain timestamp stands beside them.
+  // As in PostgreSQL, dates and texts count as instants with a zone, unless a plain timestamp stands beside them.
   const auto is_date = [](const Fragment& arg) { return arg.Is(TypeKind::kDate); };
-  const bool of_dates = of_instants && std::ranges::any_of(args, is_date) &&
-                        std::all_of(args.begin(), args.begin() + 2, [&](const Fragment& arg) {
-                          return is_date(arg) || arg.text_value;
-                        });
+  const bool of_dates =
+      of_instants && std::all_of(args.begin(), args.begin() + 2, [&](const Fragment& arg) {
+        return is_date(arg) || arg.text_value;
+      });
   if (of_instants && args[2].text_value) args[2] = AsInterval(std::move(args[2]));
   for (Fragment& arg : args) {
     // The end of a series of dates may have a time of day.

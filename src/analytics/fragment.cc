@@ -26,6 +26,13 @@ OrderKey OrderKey::Of(const sql::OrderItem& item) {
   return {.descending = key.descending, .nulls_first = key.nulls_first};
 }
 
+std::vector<OrderKey> OrderKey::Of(const RowOrder& order) {
+  std::vector<OrderKey> keys;
+  for (const auto& [sql, descending, nulls_first] : order)
+    keys.push_back({Fragment::Of(sql), sql, descending, nulls_first});
+  return keys;
+}
+
 std::string OrderKey::Direction() const {
   return fmt::format("{} NULLS {}", descending ? "DESC" : "ASC", nulls_first ? "FIRST" : "LAST");
 }

@@ -67,6 +67,7 @@ struct OrderKey {
 
   // Only the direction is set.
   static OrderKey Of(const sql::OrderItem& item);
+  static std::vector<OrderKey> Of(const RowOrder& order);
   [[nodiscard]] std::string Direction() const;  // "ASC NULLS LAST"
 };
 // "ORDER BY ..."

@@ -52,6 +52,14 @@ struct ScopeColumn {
   void ClearConstraints() { primary_key = not_null = false; }
 };
 
+// The order of a derived table or a WITH query. DuckDB loses it in joins and between threads, so a
+// query that reads nothing else names these columns again (docs/decisions/059).
+struct SortedColumn {
+  std::string sql;  // as ScopeColumn::sql; it may be a column that the client does not see
+  bool descending = false, nulls_first = false;
+};
+using RowOrder = std::vector<SortedColumn>;
+
 // One item of FROM.
 struct Relation {
   std::string ns, table;  // of a stored or virtual table
@@ -61,6 +69,7 @@ struct Relation {
   bool nullable = false;  // on the optional side of an outer join
   int scan = -1;
   std::vector<ScopeColumn> columns;
+  RowOrder order;
 };
 
 // How many tables a query reads. DuckDB may inline a WITH query wherever it is named, and orders
@@ -83,6 +92,7 @@ struct CommonTableInfo {
   TableCount tables;                              // each time it is named
   std::vector<LevelState*> correlated_with = {};  // the queries around it whose columns it uses
   std::string written_out = {};                   // as a derived table; only if it is correlated
+  RowOrder order = {};
 };
 
 // What is true for one SELECT and everything of its level.
@@ -98,6 +108,7 @@ struct LevelState {
   bool used_from_inside = false;         // a subquery has named one of its columns or tables
   bool declared_columns = false;         // * leaves out what the server adds to each row
   bool reads_sorted_subquery = false;    // and nothing else
+  RowOrder input_order;                  // of its only table
   size_t column_uses = 0;                // of its columns, also by its subqueries
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY, HAVING and DISTINCT ON may name these; their `sql` is the expression.

@@ -68,6 +68,12 @@ class SqlWriter {
     std::vector<ScopeColumn> columns;
     TableCount tables;
     EqualSide only_output;  // as the right side of IN
+    // Only for Rows::kTable.
+    RowOrder order;
+    struct Hidden {
+      std::string name, sql;
+    };
+    std::vector<Hidden> hidden;  // keys of that order that are no outputs; they follow these
   };
   struct FromItem {
     std::string sql;
@@ -78,7 +84,8 @@ class SqlWriter {
   // What becomes of the rows of a query.
   enum class Rows : uint8_t {
     kResult,    // they are the answer, in the order of their keys where no other was asked for
-    kRelation,  // a table of another query
+    kRelation,  // they are only counted, as by EXISTS
+    kTable,     // a table of another query, which learns their order
     kValues,    // they are compared with others, or stored: * stands for the declared columns
   };
 
@@ -109,8 +116,12 @@ class SqlWriter {
   std::string DependentGroups(const sql::Select& select, const Scope& scope,
                               const std::vector<Fragment>& items,
                               const std::vector<ScopeColumn>& outputs) const;
-  Status WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
-                      const std::vector<ScopeColumn>& columns, std::string* sql);
+  Status WriteOrderBy(const sql::Select& select, Scope* scope, Rows rows, Query* query);
+  // For a query without ORDER BY whose rows are rows of its only table.
+  void KeepInputOrder(const sql::Select& select, const LevelState& level, bool is_correlated,
+                      Rows rows, Query* query);
+  // Returns the name of the new column.
+  std::string AddHidden(std::string sql, Query* query);
   struct RowCounts {
     std::string limit, offset = "0";
   };

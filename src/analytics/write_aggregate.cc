@@ -21,6 +21,12 @@ bool KeepsValues(std::string_view aggregate) {
          aggregate == "percentile_disc";
 }
 
+// Whether the result shows the order of the rows, and the call names none.
+bool ListsRowsAsTheyCome(const sql::Expr& call) {
+  return (CollectsJson(call.name) || IsOneOf(call.name, {"array_agg", "string_agg"})) &&
+         call.order_by.empty() && !call.distinct && call.over == nullptr;
+}
+
 // Windows of them, and of DISTINCT ones, keep a sorted tree of all rows, built in one piece.
 constexpr int kWindowWeight = 16;
 
@@ -183,6 +189,10 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                        percentile ? WritePercentileOrder(e, scope, guard, &args[0])
                                   : WriteOrderKeys(e.order_by, scope, guard));
   KDB_RETURN_IF_ERROR(AssignToLevel(e, scope, uses));
+  const bool takes_input_order = ListsRowsAsTheyCome(e) && scope.level != nullptr &&
+                                 !scope.level->input_order.empty() &&
+                                 CountColumnUses(scope).own != uses.own;
+  if (takes_input_order) order = OrderKey::Of(scope.level->input_order);
   // The key that WriteOver adds counts only for a call without an order of its own.
   if (!order.empty() && !e.within_group && JoinsWholePartition(e, scope))
     order.push_back({.sql = fmt::format("{}()", kPositionFunction)});
@@ -197,8 +207,9 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     behind += " OVER " + over;
   }
   if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
+  // The spelling for groups keeps rows with equal keys in one order for all aggregates.
   return SpellAggregate({e, function, std::move(args), std::move(order), std::move(behind),
-                         e.over == nullptr && MayBeGrouped(scope)});
+                         takes_input_order || (e.over == nullptr && MayBeGrouped(scope))});
 }
 
 // DuckDB turns a subquery that uses columns of a query around it into a grouping by them.

@@ -96,6 +96,7 @@ Result<SqlWriter::FromItem> SqlWriter::AddRelation(Relation relation, const sql:
   KDB_RETURN_IF_ERROR(size_.Check());
   const std::string alias = QuoteName(UniqueName(relation.alias));
   for (ScopeColumn& column : relation.columns) column.sql = alias + "." + column.sql;
+  for (SortedColumn& column : relation.order) column.sql = alias + "." + column.sql;
   relation.renamed = !table.column_aliases.empty();
   KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, relation.alias, &relation.columns));
   FromItem item;
@@ -115,6 +116,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
   if (table.schema.empty()) {
     if (const CommonTableInfo* common = visible.FindCommonTable(table.table); common != nullptr) {
       relation.columns = common->columns;
+      relation.order = common->order;
       relation.table = table.table;
       for (LevelState* level : common->correlated_with) ++level->column_uses;
       // If a further subquery names a correlated WITH query, DuckDB gives it the rows for any outer
@@ -177,11 +179,12 @@ Result<SqlWriter::FromItem> SqlWriter::WriteDerived(const sql::TableRef& table,
     surroundings.level = visible.level;
     outer = &surroundings;
   }
-  KDB_ASSIGN_OR_RETURN(Query query, WriteRelation(*table.subquery, outer));
+  KDB_ASSIGN_OR_RETURN(Query query, WriteRelation(*table.subquery, outer, Rows::kTable));
   Relation relation;
   relation.alias = table.alias;
   relation.aliased = true;
   relation.columns = std::move(query.columns);
+  relation.order = std::move(query.order);
   // Its tables were counted when they were written.
   size_.tables -= query.tables.all;
   return AddRelation(std::move(relation), table,

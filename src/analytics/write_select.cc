@@ -32,8 +32,6 @@ size_t CountGroupingSets(const std::vector<sql::GroupItem>& items) {
 // Deepest nesting of queries and expressions together.
 constexpr int kMaxQueryDepth = 512;
 
-std::string Direction(const sql::OrderItem& item) { return " " + OrderKey::Of(item).Direction(); }
-
 // Outputs of one name have to be one expression to be ordered by.
 Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& outputs) {
   if (!NamesDifferentOutputs(e, outputs)) return Status::Ok();
@@ -86,13 +84,22 @@ std::string NoPosition(const std::string& item) {
   return item.find_first_not_of("()-0123456789") == std::string::npos ? "(0 + " + item + ")" : item;
 }
 
+bool JoinsSubquery(const sql::Select& select) {
+  const auto joins = [](const sql::ExprPtr& e) { return e != nullptr && HasSubquery(*e); };
+  return joins(select.where) || std::ranges::any_of(select.items, joins, &sql::SelectItem::expr);
+}
+
+// Whether a further column would change which rows are equal.
+bool ComparesRows(const sql::Select& select) {
+  return select.distinct && select.distinct_on.empty();
+}
+
 // Whether the rows come from one sort, and meet no join or group before the windows.
 bool ReadsSortedSubquery(const sql::Select& select) {
   if (select.from.size() != 1 || select.from[0]->kind != sql::TableRef::Kind::kSubquery)
     return false;
-  const auto joins = [](const sql::ExprPtr& e) { return e != nullptr && HasSubquery(*e); };
   return !select.from[0]->subquery->order_by.empty() && select.group_by.empty() &&
-         !joins(select.where) && std::ranges::none_of(select.items, joins, &sql::SelectItem::expr);
+         !JoinsSubquery(select);
 }
 
 // A result that nobody ordered comes by the key of the first stored table that shows it, else by
@@ -184,7 +191,7 @@ Result<SqlWriter::Query> SqlWriter::WriteBody(const sql::Select& select, const S
   } else {
     KDB_ASSIGN_OR_RETURN(query, WriteValues(select, outer, rows));
   }
-  KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, nullptr, query.columns, &query.sql));
+  KDB_RETURN_IF_ERROR(WriteOrderBy(select, nullptr, rows, &query));
   KDB_RETURN_IF_ERROR(WriteLimit(select, outer, &query.sql).status());
   return query;
 }
@@ -363,6 +370,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   std::string from;
   Query query;
   KDB_RETURN_IF_ERROR(WriteFrom(select, &scope, &from, &query.tables));
+  if (scope.relations.size() == 1) level.input_order = scope.relations[0]->order;
   std::vector<Relation*> candidates = scope.relations;
   std::erase_if(candidates, [](const Relation* relation) { return relation->nullable; });
   std::string where;
@@ -408,6 +416,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   for (size_t i = 0; i < items.size(); ++i) {
     query.sql += (i > 0 ? ", " : "") + items[i].sql + " AS " + query.columns[i].sql;
   }
+  const size_t behind_items = query.sql.size();
   query.sql += from;
   if (!where.empty()) query.sql += " WHERE " + where;
   KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
@@ -421,7 +430,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     KDB_ASSIGN_OR_RETURN(const Fragment written, WriteFilter(*select.having, scope));
     having = written.sql;
   }
-  KDB_RETURN_IF_ERROR(WriteOrderBy(select.order_by, &scope, query.columns, &query.sql));
+  KDB_RETURN_IF_ERROR(WriteOrderBy(select, &scope, rows, &query));
   KDB_RETURN_IF_ERROR(size_.Check());
   // Without count(*), DuckDB may lose the one group of a correlated subquery that has no rows.
   if (!level.groups && (level.own_aggregates || !having.empty()) && !watch.UsedLevels().empty()) {
@@ -430,6 +439,11 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   if (!having.empty()) having.insert(0, " HAVING ");
   query.sql.insert(behind_groups, DependentGroups(select, scope, items, outputs) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
+  if (!grouped && select.order_by.empty())
+    KeepInputOrder(select, level, !watch.UsedLevels().empty(), rows, &query);
+  std::string hidden;
+  for (const auto& [name, sql] : query.hidden) hidden += fmt::format(", {} AS {}", sql, name);
+  query.sql.insert(behind_items, hidden);
   if (grouped || select.distinct || select.limit != nullptr) query.tables.joined = 1;
   if (select.items.size() == 1) {
     // With these clauses one row can keep another out of the result.
@@ -516,8 +530,28 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
   return Status::Ok();
 }
 
-Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* scope,
-                               const std::vector<ScopeColumn>& columns, std::string* sql) {
+std::string SqlWriter::AddHidden(std::string sql, Query* query) {
+  ++size_.expressions;
+  return query->hidden.emplace_back(QuoteName(UniqueName("order")), std::move(sql)).name;
+}
+
+void SqlWriter::KeepInputOrder(const sql::Select& select, const LevelState& level,
+                               bool is_correlated, Rows rows, Query* query) {
+  if (level.input_order.empty() || level.has_windows || level.has_series || ComparesRows(select))
+    return;
+  // DuckDB makes joins of subqueries, and groups of DISTINCT ON. Without those the order stays.
+  if (is_correlated || JoinsSubquery(select) || !select.distinct_on.empty())
+    query->sql += " " + OrderBy(OrderKey::Of(level.input_order));
+  if (rows != Rows::kTable) return;
+  query->order = level.input_order;
+  for (SortedColumn& column : query->order) column.sql = AddHidden(std::move(column.sql), query);
+}
+
+Status SqlWriter::WriteOrderBy(const sql::Select& select, Scope* scope, Rows rows, Query* query) {
+  const std::vector<sql::OrderItem>& order = select.order_by;
+  const std::vector<ScopeColumn>& columns = query->columns;
+  std::string* const sql = &query->sql;
+  bool tells_order = rows == Rows::kTable;
   const std::vector<ScopeColumn>& outputs = scope != nullptr ? *scope->level->outputs : columns;
   for (size_t i = 0; i < order.size(); ++i) {
     const sql::OrderItem& item = order[i];
@@ -530,8 +564,10 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
       return InvalidSql("non-integer constant in ORDER BY");
     }
     KDB_RETURN_IF_ERROR(CheckOneOutput(*item.expr, outputs));
+    std::string column;
     if (position != 0) {
       *sql += std::to_string(position);
+      column = columns[position - 1].sql;
     } else if (scope == nullptr) {
       if (item.expr->kind == sql::ExprKind::kColumn) {
         return Status(ErrorCode::kColumnNotFound,
@@ -541,9 +577,13 @@ Status SqlWriter::WriteOrderBy(const std::vector<sql::OrderItem>& order, Scope* 
       return InvalidSql("ORDER BY of a set operation names output columns or positions");
     } else {
       KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*item.expr, *scope));
-      *sql += key;
+      tells_order = tells_order && !ComparesRows(select);
+      if (tells_order) column = AddHidden(key, query);
+      *sql += tells_order ? std::to_string(columns.size() + query->hidden.size()) : key;
     }
-    *sql += Direction(item);
+    const OrderKey direction = OrderKey::Of(item);
+    *sql += " " + direction.Direction();
+    if (tells_order) query->order.push_back({column, direction.descending, direction.nulls_first});
   }
   return Status::Ok();
 }

@@ -63,6 +63,7 @@ Result<SqlWriter::Query> SqlWriter::WriteRelation(const sql::Select& select, con
                        column.type == DataType();
     outputs.push_back(plain ? column.sql : fmt::format("[{0}][1] AS {0}", column.sql));
   }
+  for (const Query::Hidden& column : query.hidden) outputs.push_back(column.name);
   size_.expressions += outputs.size();
   query.sql = fmt::format("SELECT {} FROM ({}) AS {}", fmt::join(outputs, ", "), query.sql,
                           QuoteName(UniqueName("chosen")));

@@ -78,9 +78,11 @@ Status SqlWriter::WriteCommonTables(const sql::Select& select, Scope* scope, std
     }
     const CorrelationWatch watch(scope);
     KDB_ASSIGN_OR_RETURN(const bool recursive, Recurses(select, table));
-    KDB_ASSIGN_OR_RETURN(const Query query, recursive ? WriteRecursive(table, name, scope)
-                                                      : WriteRelation(*table.query, scope));
+    KDB_ASSIGN_OR_RETURN(const Query query, recursive
+                                                ? WriteRecursive(table, name, scope)
+                                                : WriteRelation(*table.query, scope, Rows::kTable));
     CommonTableInfo info{name, query.columns, query.tables};
+    info.order = query.order;
     if (recursive) info = *scope->FindCommonTable(table.name);
     KDB_RETURN_IF_ERROR(RenameColumns(table.column_aliases, table.name, &info.columns));
     std::string definition = name + "(";

@@ -115,6 +115,10 @@ Status TranslateError(const char* text, std::string_view sql, bool* broken) {
     *broken = true;
     return InternalError("Analytical engine: " + message);
   }
+  if (message.contains("Cannot copy BoundSubqueryExpression")) {
+    return NotImplemented(
+        "A subquery cannot be the sort key here; compute its value in a subquery in FROM");
+  }
   if (kind == "Binder") return InvalidSql(message, ReasonOf(message, kWordsOfBinder));
   if (message.starts_with("Correlated subquery in a non-inner join condition")) {
     return NotImplemented(

@@ -808,3 +808,13 @@ query
 SELECT mod(a.m * 3, 0.1) = 0, div(a.m * 3, 0.1) = 3, (a.id + 1) ^ '0.5' > 1.41 FROM v a JOIN v b USING (id) WHERE id = 1
 ----
 true|true|true
+
+query
+SELECT ARRAY[1, 2] || NULL, NULL || ARRAY[1], NULL::int[] @> ARRAY[NULL::int]
+----
+[1,2]|[1]|NULL
+
+query
+SELECT (d AT TIME ZONE 'Asia/Tokyo')::text FROM generate_series('2024-01-01', '2024-01-01', interval '1 day') d
+----
+2024-01-01 09:00:00

@@ -311,3 +311,9 @@ true|0
 
 statement error Ambiguous reference to field id
 SELECT a.id, b.id FROM a, b ORDER BY id + 0
+
+statement error A subquery cannot be the sort key here
+SELECT sum(id) OVER (ORDER BY (SELECT 1) RANGE BETWEEN 2 FOLLOWING AND 1 FOLLOWING) FROM (VALUES (1), (2)) v(id)
+
+statement error A subquery cannot be the sort key here
+SELECT mode() WITHIN GROUP (ORDER BY (SELECT 1)) FROM (VALUES (1), (2)) v(id)
