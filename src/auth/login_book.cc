@@ -98,7 +98,9 @@ void LoginBook::NoteSuccess(const User& user, std::string_view network) {
     entry.locked_until = 0;
     entry.last_login = clock_->WallMillis();
     std::erase(entry.networks, network);
-    if (entry.networks.size() >= kMaxNetworks) entry.networks.erase(entry.networks.begin());
+    // The older half stays, so that a thief of the password cannot push out the owner's networks.
+    if (entry.networks.size() >= kMaxNetworks)
+      entry.networks.erase(entry.networks.begin() + kMaxNetworks / 2);
     entry.networks.emplace_back(network);
     Set(user.id, std::move(entry));
   }

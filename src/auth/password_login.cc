@@ -145,7 +145,7 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
   const Result<UserPtr> found = impl_->users->Find(user);
   const UserPtr account = found.ok() ? WithPassword(*found) : nullptr;
   const std::string_view secret = ScramPart(HashOf(account));
-  if (account != nullptr && secret.empty() && may_say_password) return std::nullopt;
+  if (!HashOf(account).empty() && secret.empty() && may_say_password) return std::nullopt;
   return ScramExchange(secret, user, impl_->secret);
 }
 

@@ -42,7 +42,8 @@ Result<LeaderLink> ConnectToLeader(cluster::Gate* gate, const RelayedClient& cli
                                    const std::atomic<bool>* stopping) {
   LeaderWatch& watch = gate->watch();
   Status failure(ErrorCode::kUnavailable, "nobody leads");
-  while (gate->IsWorthWaitingForLeader(since)) {
+  // The time since `since` may have passed in a queue, so a leader that is heard gets one attempt.
+  for (bool tries = gate->HearsLeader(); tries; tries = gate->IsWorthWaitingForLeader(since)) {
     const uint64_t version = watch.version();
     // Taken before the flag is read, so that the server's end interrupts every attempt.
     const std::optional<LeaderWatch::Attempt> attempt = watch.NextAttempt();

@@ -37,7 +37,11 @@ std::string_view AuthTypeName(auth::AuthType type) {
 Status FillUsers(const ScanContext& context, RowWriter& rows) {
   if (context.sources.users == nullptr) return {};
   return context.sources.users->ForEach([&](const auth::User& user) {
-    rows.Text(user.id).Text(auth::BcryptPart(user.password_hash)).Text(RoleName(user.role));
+    // A hash lets its reader guess the password without a limit.
+    const bool outranks = user.role > context.role;
+    rows.Text(user.id)
+        .Text(outranks ? "***" : auth::BcryptPart(user.password_hash))
+        .Text(RoleName(user.role));
     if (user.email) {
       rows.Text(*user.email);
     } else {

@@ -27,13 +27,16 @@ constexpr int kIdentityThreads = 4;
 constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
-constexpr int kAnonymousForwards = 32;
+constexpr int kForwardsOfAccount = 16, kForwardsOfAddress = 8;
 // Statements that one account may have waiting; further ones are refused.
 constexpr size_t kQueuedOfAccount = 256;
 // Passwords that wait to be checked. At about 200 ms each, a later client would have given up.
 constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
 constexpr size_t kQueuedPasswordsOfAddressWhenBusy = 2;
+// More than the leader lets wait for their password check. So it refuses a flood of logins at once,
+// and threads remain here for known addresses, renewals and logouts.
+constexpr int kAnonymousForwards = kQueuedPasswords + 32;
 
 // The most of `threads` that one account may have, so that others find a free one. A single thread
 // goes to the accounts in turn.
@@ -117,10 +120,10 @@ PoolOptions UploadPool(Logger* log) {
   return o;
 }
 
-PoolOptions ForwardPool(const char* name, int threads, Logger* log) {
+PoolOptions ForwardPool(const char* name, int threads, int share, Logger* log) {
   PoolOptions o = Pool(name, 0, log);
   o.max_threads = threads;
-  o.share = threads / 4;
+  o.share = share;
   o.max_queued_of_account = kQueuedOfAccount;
   return o;
 }
@@ -150,8 +153,8 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       downloads(DownloadPool("downloads", config, log)),
       trusted_downloads(DownloadPool("downloads-trust", config, log)),
       uploads(UploadPool(log)),
-      forwards(ForwardPool("forwards", kForwards, log)),
-      anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, log)),
+      forwards(ForwardPool("forwards", kForwards, kForwardsOfAccount, log)),
+      anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, kForwardsOfAddress, log)),
       topics(TopicPool(topic_readers, log)),
       jobs(JobPool(config, log)) {}
 

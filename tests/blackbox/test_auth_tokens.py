@@ -135,6 +135,8 @@ class TestTokens(unittest.TestCase):
         self.server.login().sql("CREATE USER prying WITH PASSWORD 'pw' ROLE dba")
         dba = self.server.login("prying", "pw")
         self.assertIn("Only a System role", dba.error("ALTER USER root SET PASSWORD 'x' REPLACE 'guess'").message)
+        hashed = "SELECT user_id FROM system.users WHERE password_hash LIKE '$2%' AND user_id IN ('root', 'prying') ORDER BY 1"
+        self.assertEqual([client.rows(hashed) for client in (dba, self.server.login())], [[["prying"]], [["prying"], ["root"]]])
 
     def test_a_token_is_not_enough_to_change_the_password(self):
         access, _ = self.login(self.account("owner"))
