@@ -48,8 +48,9 @@ class Database:
                 raise Refused(said if isinstance(said, str) else said["message"]) from None
 
     def sql(self, text, params=(), atomic=False):
-        """The rows of the last statement, as dictionaries."""
-        result = self.call("/v1/api/sql", {"sql": text, "params": list(params)} if params else {"sql": text, "atomic": atomic})["results"][-1]
+        """The rows of the last statement that has any columns, as dictionaries."""
+        results = self.call("/v1/api/sql", {"sql": text, "params": list(params)} if params else {"sql": text, "atomic": atomic})["results"]
+        result = next((r for r in reversed(results) if r.get("schema")), {})
         names = [column["name"] for column in result.get("schema", [])]
         return [dict(zip(names, row)) for row in result.get("rows", [])]
 

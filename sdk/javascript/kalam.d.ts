@@ -36,7 +36,7 @@ export interface Column {
   flags?: string[];
 }
 
-/** The rows of a statement, and beside them what else the server said. Of several statements it is the last one. */
+/** The rows of a statement, and beside them what else the server said. Of several statements it is the last one that has columns, or else the last result. */
 export interface Rows<R = Row> extends Array<R> {
   columns: Column[];
   /** Rows read or changed. */

@@ -73,11 +73,16 @@ class Database {
   #queries = new Map();  // by id
   #count = 0;
   #watchers = new Set();
+  #tabs;  // tells the other tabs of a browser of a logout
   user = null;
 
   constructor(options) {
     this.#options = options;
     this.#base = new URL(options.url ?? location.origin).href.replace(/\/$/, '');
+    if (!globalThis.document) return;
+    // A renewal shows whether that logout has ended the login of this tab too.
+    this.#tabs = new BroadcastChannel(this.#key);
+    this.#tabs.onmessage = ({data}) => data === this.user?.id && this.token(true).catch(() => {});
   }
 
   get #key() { return `kalamdb ${this.#base}`; }
@@ -136,13 +141,14 @@ class Database {
     this.close();
     ++this.#asked;
     ++this.#changes;
-    const token = this.#refresh;
+    const token = this.#refresh, user = this.user?.id;
     this.#options = {...this.#options, token: undefined};
     this.#left = true;
     this.#token = null;
     this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
     await this.#auth('logout', undefined, token);
+    if (user) this.#tabs?.postMessage(user);
   }
 
   close() {
@@ -152,7 +158,8 @@ class Database {
   async sql(text, args, options) {
     const {results, transaction} = await this.ask(text, args, options);
     const all = results.map(result => this.#rowsOf(result));
-    return Object.defineProperties(all.at(-1) ?? this.#rowsOf({}), {results: {value: all}, transaction: {value: transaction}});
+    // The server moves the counts of writes to the end, so the last result may not be the last statement's.
+    return Object.defineProperties(all.findLast(rows => rows.columns.length) ?? all.at(-1) ?? this.#rowsOf({}), {results: {value: all}, transaction: {value: transaction}});
   }
 
   async ask(text, args, {namespace = this.#options.namespace, signal, files, ...more} = {}) {

@@ -40,6 +40,31 @@ await check('a request that the browser repeats runs once', async tab => {
   await page.getByText(/Updated 1|was lost|cannot be reached/).waitFor();
   if (await count() !== 1) throw new Error('it has run twice');
 });
+await check('a login outlives a reload while the server cannot renew it', async tab => {
+  const page = await tab('sql');
+  await logIn(page, 'root');
+  await page.route('**/auth/refresh', route => route.fulfill({status: 503}));
+  await page.reload();
+  await page.getByLabel('User').waitFor();
+  await page.unroute('**/auth/refresh');
+  await page.getByRole('navigation', {name: 'Views'}).waitFor();
+});
+await check('a logout of the library reaches the other tabs that share the login', async tab => {
+  const open = async login => {
+    const page = await tab('');
+    await page.evaluate(async password => {
+      window.db = (await import('/kalam.js')).connect({});
+      await (password ? db.login('root', password) : db.token());
+    }, login);
+    return page;
+  };
+  const [first, second] = [await open(password), await open()];
+  if (await second.evaluate(async () => (await db.sql("CREATE TABLE tabs (id INT PRIMARY KEY); INSERT INTO tabs VALUES (7); SELECT id FROM tabs"))[0]?.id) !== 7) {
+    throw new Error('the rows of the last statement are missing');
+  }
+  await first.evaluate(() => db.logout());
+  await second.waitForFunction(() => db.user === null);
+});
 await check('rows come by SQL while no WebSocket opens', async tab => {
   await root.sql("CREATE TABLE polled (id TEXT PRIMARY KEY); INSERT INTO polled VALUES ('by sql')");
   const proxy = await proxyTo(url, data => !data.includes('GET /v1/ws') || proxy.connections.forEach(end => end()));

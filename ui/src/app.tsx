@@ -37,6 +37,8 @@ const views: View[] = [
   {path: '/ui/logs', title: 'Logs', view: Logs, admins: true}
 ];
 
+const RETRY_MILLIS = 3000;
+
 export function App() {
   const [state, setState] = useState<'asking' | 'setup' | 'login' | 'inside'>('asking');
   const [refusal, setRefusal] = useState('');
@@ -49,8 +51,14 @@ export function App() {
       await db.token();
       setState('inside');
     };
+    // The server cannot tell, as without a leader, and the login may still hold. db.onUser lets the user in.
+    const askAgain = (error: {status?: number}) => {
+      if (error.status === 401) return setRefusal('');
+      setRefusal(messageOf(error));
+      setTimeout(() => { if (login.mayBe() && !db.user) db.token().then(() => setRefusal(''), askAgain); }, RETRY_MILLIS);
+    };
     enter().catch(error => {
-      if (error.status !== 401) setRefusal(messageOf(error));  // the server cannot tell, and the login may still hold
+      if (error.status !== 401) askAgain(error);
       setState('login');
     });
     // The tabs of a browser share one login.

@@ -8,7 +8,7 @@ async function change(what: string, node: Row) {
   if (!outcome.success) throw new Error(outcome.error);
 }
 
-function actions(node: Row, again: () => void) {
+function actions(node: Row, again: () => void, nodes: Row[]) {
   if (node.status === 'offline') {
     return <Act label="Remove" ask={`Remove node ${node.node_id} from the cluster?`} done={again} action={() => change('REMOVE', node)} />;
   }
@@ -16,7 +16,7 @@ function actions(node: Row, again: () => void) {
   return (
     <>
       <Act label="Make leader" ask="Open transactions end when the leader changes. Go on?" done={again} action={() => change('TRANSFER-LEADER', node)} />
-      <Act label="Drain" done={again} action={() => change('DRAIN', node)} />
+      {nodes.some(other => other.role === 'learner') && <Act label="Drain" done={again} action={() => change('DRAIN', node)} />}
     </>
   );
 }

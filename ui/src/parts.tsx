@@ -151,7 +151,7 @@ export function Grid({caption, columns, rows, keyOf, fresh, order, sort, open, a
 
 /** A titled table of what a statement answers, kept up to date. */
 export function Listing({title, sql, seconds = 5, actions, identity}: {
-  title: string; sql: string; seconds?: number; identity?: string[]; actions?: (row: Row, again: () => void) => ComponentChildren;
+  title: string; sql: string; seconds?: number; identity?: string[]; actions?: (row: Row, again: () => void, all: Row[]) => ComponentChildren;
 }) {
   const [rows, problem, again] = useRows(sql, seconds);
   return (
@@ -159,7 +159,7 @@ export function Listing({title, sql, seconds = 5, actions, identity}: {
       <h2>{title}</h2>
       <Problem text={problem} />
       {rows && problem && <p><strong>These rows are from before the error, and may be wrong now.</strong></p>}
-      {rows && <Grid caption={title} columns={visible(rows.columns)} rows={rows} identity={identity} actions={actions && (row => actions(row, again))} />}
+      {rows && <Grid caption={title} columns={visible(rows.columns)} rows={rows} identity={identity} actions={actions && (row => actions(row, again, rows))} />}
     </section>
   );
 }
