@@ -17,6 +17,11 @@ groups:
         for: 10m
         labels: {severity: ticket}
         annotations: {summary: "A node is offline or far behind its leader {{ $labels.instance }}", page: "docs/operations.md#alert-node-missing"}
+      - alert: KalamDBFewVoters
+        expr: kalamdb_cluster_voters < 3 and kalamdb_cluster_is_leader == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations: {summary: "The cluster of {{ $labels.instance }} stops when one more node is lost", page: "docs/operations.md#alert-few-voters"}
       - alert: KalamDBDiskFails
         expr: kalamdb_rocksdb_writes_stopped == 1
         labels: {severity: page}

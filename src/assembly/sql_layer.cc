@@ -207,10 +207,11 @@ Status SqlLayer::Open() {
     KDB_ASSIGN_OR_RETURN(const auth::UserPtr account, users->Find(user));
     return account == nullptr || account->erased();
   };
-  backup::RegisterBackupJobs(services_.jobs.get(),
-                             {data_.store.get(), data_.catalog.get(), data_.storages.get(),
-                              &runtime_.clock, runtime_.data, &runtime_.stopping, is_erased},
-                             flush_jobs.get());
+  backup::RegisterBackupJobs(
+      services_.jobs.get(),
+      {data_.store.get(), data_.catalog.get(), data_.storages.get(), &runtime_.clock, runtime_.data,
+       &runtime_.stopping, is_erased, runtime_.node_id()},
+      flush_jobs.get());
   engine = std::make_unique<engine::Engine>(MakeEngineDeps());
   data_.catalog->set_definition_share(MakeDefinitionShare());
   file_service = std::make_unique<engine::FileService>(MakeEngineDeps());

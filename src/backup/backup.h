@@ -24,6 +24,7 @@ struct BackupSource {
   storage::DataDirectory data;
   const std::atomic<bool>* stopping = nullptr;  // of the server; may be null
   std::function<Result<bool>(const std::string& user)> is_erased_account;
+  int64_t node_id = 1;  // of the machine that gets the backup
 };
 
 // Returns the size of the backup in bytes. No flush, compaction or file collection may run

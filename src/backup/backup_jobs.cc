@@ -40,7 +40,8 @@ void RegisterBackupJobs(jobs::Jobs* jobs, const BackupSource& source, cold::Flus
     std::string message = fmt::format("Backup completed: '{}' ({:.2f} MB)", directory,
                                       static_cast<double>(bytes) / 1e6);
     if (source.storages->in_cluster())
-      message += fmt::format(", with the log at least up to entry {}", position);
+      message += fmt::format(" on node {}, with the log at least up to entry {}", source.node_id,
+                             position);
     return jobs::JobOutcome::Completed(std::move(message));
   };
   // The backup contains the record of this job, which must not run again after a restore.

@@ -228,6 +228,10 @@ void AddCluster(const ClusterState& cluster, int64_t self, Metrics* m) {
   m->Add("cluster_has_leader", int{cluster.leader != 0});
   m->Add("cluster_is_leader", int{cluster.leader == self});
   m->Add("cluster_nodes", cluster.members.size());
+  m->Add("cluster_voters",
+         std::ranges::count_if(cluster.members, [](const ClusterState::Member& member) {
+           return member.role != "learner";
+         }));
   if (cluster.leader != self) return;  // only the leader hears from all nodes
   for (const std::string_view status : {"offline", "catching_up"}) {
     m->Add(fmt::format("cluster_nodes_{}", status),

@@ -84,6 +84,7 @@ class Operators(KalamCase):
 
         until(lambda: [node["role"] for node in health(first)["nodes"]] == ["leader", "follower", "follower"], "all vote")
         shows("nodes_offline 0")
+        shows("voters 3")
         self.assertEqual(self.kalam("-c", "\\cluster remove 3").returncode, 1)
         third.kill()
         shows("nodes_offline 1")
