@@ -32,11 +32,12 @@ Status UnknownRelation(std::string_view ns, std::string_view name) {
 }
 
 Status SharedDenied(const catalog::TableOutline& table, Role role, std::string_view action) {
-  return Denied(
-      role, table.qualified(),
-      fmt::format("Shared table {} denied (access_level={}). CREATE POLICY lets users read "
-                  "and write rows; ACCESS_LEVEL = 'PUBLIC' lets them read all",
-                  action, AccessLevelTitle(table.options.access_level)));
+  const bool is_public = table.options.access_level == AccessLevel::kPublic;
+  return Denied(role, table.qualified(),
+                fmt::format("Shared table {} denied (access_level={}). CREATE POLICY lets users "
+                            "read and write rows{}",
+                            action, AccessLevelTitle(table.options.access_level),
+                            is_public ? "" : "; ACCESS_LEVEL = 'PUBLIC' lets them read all"));
 }
 
 Status CheckReadStored(const catalog::TableOutline& info, Role role) {

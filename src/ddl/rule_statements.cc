@@ -154,7 +154,8 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
                          LookInto(deps.sources, (*rules)->looked_up(), old->id, &seen));
     if (cycle) {
       return InvalidOperation(fmt::format(
-          "Policies of {} cannot look into the table itself, nor into one whose policies do",
+          "Policies of {} cannot look into the table itself, nor into one whose policies do; keep "
+          "the rights in a table whose own policies look into no other",
           old->qualified()));
     }
     KDB_RETURN_IF_ERROR(CheckAuthor(deps, scope, *old, wanted));
@@ -166,8 +167,10 @@ Result<catalog::TablePtr> Commit(const Deps& deps, const Scope& scope, const cat
         fmt::join(unindexed, ", "));
   }
   if (hint != nullptr && rules.ok()) {
+    std::set<TableId> named;
     for (const query::LookedUpTable& other : (*rules)->looked_up()) {
-      if (!query::PoliciesApply(*other.table, Role::kUser)) continue;
+      if (!query::PoliciesApply(*other.table, Role::kUser) || !named.insert(other.table->id).second)
+        continue;
       *hint += fmt::format(" (look-ups see all rows of {}, whatever its own policies say)",
                            other.table->qualified());
     }

@@ -268,8 +268,7 @@ TEST_F(SelectTest, RightsAreCheckedWhenItRuns) {
             "'PUBLIC' lets them read all");
   EXPECT_EQ(Error("INSERT INTO pub VALUES (1)"),
             "Access denied: Role 'User' cannot access table 'app.pub'. Shared table write denied "
-            "(access_level=Public). CREATE POLICY lets users read and write rows; ACCESS_LEVEL = "
-            "'PUBLIC' lets them read all");
+            "(access_level=Public). CREATE POLICY lets users read and write rows");
   role_ = Role::kAnonymous;
   EXPECT_TRUE(Run("SELECT * FROM pub").status.ok());
   EXPECT_EQ(Run("SELECT * FROM t").status.code(), ErrorCode::kPermissionDenied);
