@@ -97,19 +97,21 @@ struct CommonTableInfo {
 
 // What is true for one SELECT and everything of its level.
 struct LevelState {
-  bool in_where = false;                 // WHERE or ON is being written
-  std::vector<int> kept_scans;           // in ON: an outer join keeps their rows, whatever it says
-  bool in_select_list = false;           // set-returning functions are allowed
-  bool aggregates = false;               // one was seen outside a window
-  bool own_aggregates = false;           // one of these does not belong to an outer query
-  bool has_windows = false;              // a call with OVER was seen
-  bool has_series = false;               // a set-returning function was seen in the select list
-  bool groups = false;                   // it has GROUP BY
-  bool used_from_inside = false;         // a subquery has named one of its columns or tables
-  bool declared_columns = false;         // * leaves out what the server adds to each row
-  bool reads_sorted_subquery = false;    // and nothing else
-  RowOrder input_order;                  // of its only table
-  size_t column_uses = 0;                // of its columns, also by its subqueries
+  bool in_where = false;               // WHERE or ON is being written
+  std::vector<int> kept_scans;         // in ON: an outer join keeps their rows, whatever it says
+  bool in_select_list = false;         // set-returning functions are allowed
+  bool aggregates = false;             // one was seen outside a window
+  bool own_aggregates = false;         // one of these does not belong to an outer query
+  bool has_windows = false;            // a call with OVER was seen
+  bool has_window_keys = false;        // one of these has PARTITION BY or ORDER BY
+  bool lends_aggregates = false;       // a subquery has an aggregate that may belong to this query
+  bool has_series = false;             // a set-returning function was seen in the select list
+  bool groups = false;                 // it has GROUP BY
+  bool used_from_inside = false;       // a subquery has named one of its columns or tables
+  bool declared_columns = false;       // * leaves out what the server adds to each row
+  bool reads_sorted_subquery = false;  // and nothing else
+  RowOrder input_order;                // of its only table
+  size_t column_uses = 0;              // of its columns, also by its subqueries
   std::span<const sql::Window> windows;  // the named ones
   // ORDER BY, HAVING and DISTINCT ON may name these; their `sql` is the expression.
   const std::vector<ScopeColumn>* outputs = nullptr;

@@ -85,6 +85,7 @@ class SqlWriter {
   enum class Rows : uint8_t {
     kResult,    // they are the answer, in the order of their keys where no other was asked for
     kRelation,  // they are only counted, as by EXISTS
+    kElements,  // of an array, in their order; * as for kValues
     kTable,     // a table of another query, which learns their order
     kValues,    // they are compared with others, or stored: * stands for the declared columns
   };
@@ -117,9 +118,9 @@ class SqlWriter {
                               const std::vector<Fragment>& items,
                               const std::vector<ScopeColumn>& outputs) const;
   Status WriteOrderBy(const sql::Select& select, Scope* scope, Rows rows, Query* query);
-  // For a query without ORDER BY whose rows are rows of its only table.
-  void KeepInputOrder(const sql::Select& select, const LevelState& level, bool is_correlated,
-                      Rows rows, Query* query);
+  // For a query whose rows are rows of its only table.
+  void KeepInputOrder(const sql::Select& select, const Scope& scope, bool is_correlated, Rows rows,
+                      Query* query);
   // Returns the name of the new column.
   std::string AddHidden(std::string sql, Query* query);
   struct RowCounts {

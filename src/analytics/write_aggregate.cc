@@ -43,6 +43,9 @@ Status AssignToLevel(const sql::Expr& call, const Scope& scope, const ColumnUses
     if (scope.level != nullptr) scope.level->own_aggregates = true;
     return {};
   }
+  for (const Scope* outer = scope.parent; outer != nullptr; outer = outer->parent) {
+    if (outer->level != nullptr) outer->level->lends_aggregates = true;
+  }
   if (call.filter == nullptr && call.order_by.empty() && !HasSubquery(call)) return {};
   return NotImplemented(
       "an aggregate over columns of an outer query takes no FILTER, ORDER BY or subquery");
@@ -189,10 +192,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
                        percentile ? WritePercentileOrder(e, scope, guard, &args[0])
                                   : WriteOrderKeys(e.order_by, scope, guard));
   KDB_RETURN_IF_ERROR(AssignToLevel(e, scope, uses));
-  const bool takes_input_order = ListsRowsAsTheyCome(e) && scope.level != nullptr &&
-                                 !scope.level->input_order.empty() &&
-                                 CountColumnUses(scope).own != uses.own;
-  if (takes_input_order) order = OrderKey::Of(scope.level->input_order);
+  if (ListsRowsAsTheyCome(e) && scope.level != nullptr && CountColumnUses(scope).own != uses.own)
+    order = OrderKey::Of(scope.level->input_order);
   // The key that WriteOver adds counts only for a call without an order of its own.
   if (!order.empty() && !e.within_group && JoinsWholePartition(e, scope))
     order.push_back({.sql = fmt::format("{}()", kPositionFunction)});
@@ -207,9 +208,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
     behind += " OVER " + over;
   }
   if (e.name == "count") tainted_ = false;  // a count reveals nothing about the values
-  // The spelling for groups keeps rows with equal keys in one order for all aggregates.
   return SpellAggregate({e, function, std::move(args), std::move(order), std::move(behind),
-                         takes_input_order || (e.over == nullptr && MayBeGrouped(scope))});
+                         e.over == nullptr && MayBeGrouped(scope)});
 }
 
 // DuckDB turns a subquery that uses columns of a query around it into a grouping by them.

@@ -360,7 +360,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     if (window_names.insert(window.name).second) continue;
     return InvalidSql(fmt::format("window \"{}\" is already defined", window.name));
   }
-  level.declared_columns = rows == Rows::kValues || select.distinct ||
+  level.declared_columns = rows == Rows::kValues || rows == Rows::kElements || select.distinct ||
                            !RulesOf(options_.dialect).star_has_system_columns ||
                            (rows == Rows::kResult && options_.declared_columns);
   level.groups = !select.group_by.empty();
@@ -439,8 +439,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   if (!having.empty()) having.insert(0, " HAVING ");
   query.sql.insert(behind_groups, DependentGroups(select, scope, items, outputs) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
-  if (!grouped && select.order_by.empty())
-    KeepInputOrder(select, level, !watch.UsedLevels().empty(), rows, &query);
+  if (!grouped) KeepInputOrder(select, scope, !watch.UsedLevels().empty(), rows, &query);
   std::string hidden;
   for (const auto& [name, sql] : query.hidden) hidden += fmt::format(", {} AS {}", sql, name);
   query.sql.insert(behind_items, hidden);
@@ -535,13 +534,30 @@ std::string SqlWriter::AddHidden(std::string sql, Query* query) {
   return query->hidden.emplace_back(QuoteName(UniqueName("order")), std::move(sql)).name;
 }
 
-void SqlWriter::KeepInputOrder(const sql::Select& select, const LevelState& level,
-                               bool is_correlated, Rows rows, Query* query) {
-  if (level.input_order.empty() || level.has_windows || level.has_series || ComparesRows(select))
+void SqlWriter::KeepInputOrder(const sql::Select& select, const Scope& scope, bool is_correlated,
+                               Rows rows, Query* query) {
+  const LevelState& level = *scope.level;
+  if (level.input_order.empty() || level.lends_aggregates || level.has_window_keys ||
+      level.has_series || ComparesRows(select) || rows == Rows::kRelation)
     return;
-  // DuckDB makes joins of subqueries, and groups of DISTINCT ON. Without those the order stays.
-  if (is_correlated || JoinsSubquery(select) || !select.distinct_on.empty())
-    query->sql += " " + OrderBy(OrderKey::Of(level.input_order));
+  RowOrder keys = level.input_order;
+  // So that the pages of a LIMIT fit together where the keys are equal.
+  const std::vector<ScopeColumn>& input = scope.relations[0]->columns;
+  if (const auto key = std::ranges::find(input, OrderRole::kKey, &ScopeColumn::order);
+      key != input.end())
+    keys.push_back({key->sql});
+  const bool chooses_rows = !select.distinct_on.empty();
+  if (!select.order_by.empty()) {
+    if (!chooses_rows) return;
+    for (const OrderKey& key : OrderKey::Of(keys))
+      query->sql += fmt::format(", {} {}", key.sql, key.Direction());
+    return;
+  }
+  // DuckDB makes joins of subqueries, and groups of DISTINCT ON and ARRAY(). Without those, and
+  // without windows, the order stays.
+  if (is_correlated || JoinsSubquery(select) || chooses_rows || rows == Rows::kElements ||
+      level.has_windows)
+    query->sql += " " + OrderBy(OrderKey::Of(keys));
   if (rows != Rows::kTable) return;
   query->order = level.input_order;
   for (SortedColumn& column : query->order) column.sql = AddHidden(std::move(column.sql), query);
@@ -577,9 +593,18 @@ Status SqlWriter::WriteOrderBy(const sql::Select& select, Scope* scope, Rows row
       return InvalidSql("ORDER BY of a set operation names output columns or positions");
     } else {
       KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*item.expr, *scope));
-      tells_order = tells_order && !ComparesRows(select);
-      if (tells_order) column = AddHidden(key, query);
-      *sql += tells_order ? std::to_string(columns.size() + query->hidden.size()) : key;
+      const auto same = std::ranges::find(outputs, key, &ScopeColumn::sql);
+      tells_order = tells_order && (same != outputs.end() || !ComparesRows(select));
+      if (!tells_order) {
+        *sql += key;
+      } else if (same != outputs.end()) {
+        const auto index = static_cast<size_t>(same - outputs.begin());
+        column = columns[index].sql;
+        *sql += std::to_string(index + 1);
+      } else {
+        column = AddHidden(key, query);
+        *sql += std::to_string(columns.size() + query->hidden.size());
+      }
     }
     const OrderKey direction = OrderKey::Of(item);
     *sql += " " + direction.Direction();

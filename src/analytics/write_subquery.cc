@@ -110,7 +110,9 @@ Result<Fragment> SqlWriter::WriteSubquery(const sql::Expr& e, const Scope& scope
   const bool ordered = ordered_;
   const bool tainted = tainted_;
   if (++subquery_depth_ > kMaxSubqueryDepth) return InvalidSql("Subqueries are nested too deeply");
-  const Rows rows = e.sublink == sql::SubLink::kExists ? Rows::kRelation : Rows::kValues;
+  const Rows rows = e.sublink == sql::SubLink::kExists  ? Rows::kRelation
+                    : e.sublink == sql::SubLink::kArray ? Rows::kElements
+                                                        : Rows::kValues;
   const ColumnUses before = CountColumnUses(scope);
   const size_t tables_before = size_.tables;
   const bool joins = e.sublink == sql::SubLink::kAny || e.sublink == sql::SubLink::kAll;

@@ -155,7 +155,10 @@ bool JoinsWholePartition(const sql::Expr& call, const Scope& scope) {
 
 Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& scope) {
   KDB_ASSIGN_OR_RETURN(WindowClauses clauses, ClausesOf(*call.over, scope));
-  if (scope.level != nullptr) scope.level->has_windows = true;
+  if (scope.level != nullptr) {
+    scope.level->has_windows = true;
+    scope.level->has_window_keys |= clauses.partition != nullptr || clauses.order != nullptr;
+  }
   const bool shifts = IsOneOf(call.name, {"lag", "lead", "ntile"});
   if (shifts || Ranks(call)) clauses.frame = nullptr;  // they ignore it
   std::string sql;

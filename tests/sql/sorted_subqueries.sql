@@ -26,9 +26,9 @@ SELECT DISTINCT ON (k) i FROM (SELECT i, i % 2 AS k FROM generate_series(1, 1300
 
 # Rows with equal keys stand at the same place in all arrays.
 query
-SELECT array_agg(i) = array_agg(-j) FROM (SELECT i, -i AS j FROM generate_series(1, 130000) i ORDER BY i % 3) z
+SELECT array_agg(i) = array_agg(-j), string_agg(i::text, ',') = array_to_string(array_agg(i), ',') FROM (SELECT i, -i AS j FROM generate_series(1, 130000) i ORDER BY i % 3) z
 ----
-true
+true|true
 
 # The key need not be an output, and passes through a query between.
 query
@@ -64,3 +64,40 @@ query
 SELECT (SELECT array_length(array_agg(r.id), 1) FROM (SELECT 1 AS one ORDER BY 1) z) FROM r
 ----
 50
+
+query
+SELECT (SELECT max(y.i)) FROM (SELECT 1 AS i ORDER BY 1) y
+----
+1
+
+query
+SELECT DISTINCT ON (k) k, i FROM (SELECT i, i % 2 AS k FROM generate_series(1, 300000) i ORDER BY k, i DESC) z ORDER BY k
+----
+0|300000
+1|299999
+
+query
+WITH z AS (SELECT DISTINCT g.i FROM generate_series(1, 300000) g(i) ORDER BY g.i DESC) SELECT (ARRAY(SELECT i FROM z))[1], (SELECT (array_agg(i))[1] FROM z)
+----
+300000|300000
+
+query
+SELECT i, count(*) OVER () FROM (SELECT i FROM generate_series(1, 300000) i ORDER BY i DESC) z LIMIT 1
+----
+300000|300000
+
+# Without groups the aggregate is not bounded by the memory of a query any sooner.
+query
+SELECT cardinality(array_agg(i)) FROM (SELECT i FROM generate_series(1, 1000000) i ORDER BY i DESC) z
+----
+1000000
+
+# Pages fit together among equal keys.
+statement ok
+CREATE VIEW tied AS SELECT id, room FROM m WHERE id <= 30 ORDER BY id % 2
+
+query
+SELECT count(DISTINCT id) FROM ((SELECT id FROM tied WHERE room IN (SELECT id FROM r) LIMIT 10) UNION ALL
+  (SELECT id FROM tied WHERE room IN (SELECT id FROM r) LIMIT 10 OFFSET 10) UNION ALL (SELECT id FROM tied WHERE room IN (SELECT id FROM r) LIMIT 10 OFFSET 20)) z
+----
+30
