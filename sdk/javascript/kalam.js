@@ -54,9 +54,9 @@ function formOf(fields, files) {
   return form;
 }
 
-/** The account of an access token. */
-function subjectOf(token) {
-  try { return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'))).sub; } catch {}  // the server refuses it
+/** Of a token: `sub` is its account, and `sid` its login, of which an access token has the beginning. */
+function claimsOf(token) {
+  try { return JSON.parse(atob(token.split('.')[1].replace(/-/g, '+').replace(/_/g, '/'))); } catch { return {}; }  // the server refuses it
 }
 
 const loggedOut = () => new KalamError('Not logged in', 'unauthorized', 401);
@@ -80,9 +80,12 @@ class Database {
     this.#options = options;
     this.#base = new URL(options.url ?? location.origin).href.replace(/\/$/, '');
     if (!globalThis.document) return;
-    // A renewal shows whether that logout has ended the login of this tab too.
     this.#tabs = new BroadcastChannel(this.#key);
-    this.#tabs.onmessage = ({data}) => data === this.user?.id && this.token(true).catch(() => {});
+    this.#tabs.unref?.();  // Node would wait for it
+    this.#tabs.onmessage = ({data: ended}) => {
+      const {sid} = claimsOf(this.#token?.access);
+      if (sid && ended.startsWith(sid)) this.#leave();
+    };
   }
 
   get #key() { return `kalamdb ${this.#base}`; }
@@ -138,17 +141,21 @@ class Database {
   }
 
   async logout() {
+    const token = this.#refresh;
+    this.#leave();
+    this.#tabs?.postMessage(claimsOf(token).sid ?? '');
+    await this.#auth('logout', undefined, token);
+  }
+
+  #leave() {
     this.close();
     ++this.#asked;
     ++this.#changes;
-    const token = this.#refresh, user = this.user?.id;
     this.#options = {...this.#options, token: undefined};
     this.#left = true;
     this.#token = null;
     this.#setUser(null);
     this.#options.storage?.removeItem(this.#key);
-    await this.#auth('logout', undefined, token);
-    if (user) this.#tabs?.postMessage(user);
   }
 
   close() {
@@ -159,7 +166,9 @@ class Database {
     const {results, transaction} = await this.ask(text, args, options);
     const all = results.map(result => this.#rowsOf(result));
     // The server moves the counts of writes to the end, so the last result may not be the last statement's.
-    return Object.defineProperties(all.findLast(rows => rows.columns.length) ?? all.at(-1) ?? this.#rowsOf({}), {results: {value: all}, transaction: {value: transaction}});
+    const last = results.findLast(result => result.schema?.length) ?? results.at(-1);
+    const whole = {...last, job_ids: all.flatMap(rows => rows.jobs), namespace_id: all.findLast(rows => rows.namespace)?.namespace};
+    return Object.defineProperties(results.length === 1 ? all[0] : this.#rowsOf(whole), {results: {value: all}, transaction: {value: transaction}});
   }
 
   async ask(text, args, {namespace = this.#options.namespace, signal, files, ...more} = {}) {
@@ -237,7 +246,7 @@ class Database {
     if (token) {
       const former = this.#token;
       this.#token = {access: await auth(), until: Infinity};
-      if (former && subjectOf(former.access) !== subjectOf(this.#token.access)) this.#changeUser();
+      if (former && claimsOf(former.access).sub !== claimsOf(this.#token.access).sub) this.#changeUser();
       return;
     }
     if (this.#token || user === undefined) {  // in a browser the cookie of an earlier login does as well

@@ -62,8 +62,11 @@ await check('a logout of the library reaches the other tabs that share the login
   if (await second.evaluate(async () => (await db.sql("CREATE TABLE tabs (id INT PRIMARY KEY); INSERT INTO tabs VALUES (7); SELECT id FROM tabs"))[0]?.id) !== 7) {
     throw new Error('the rows of the last statement are missing');
   }
+  if (await second.evaluate(async () => (await db.sql('SELECT 1; USE default')).namespace) !== 'default') throw new Error('the namespace is missing');
+  const own = await open(password);
   await first.evaluate(() => db.logout());
   await second.waitForFunction(() => db.user === null);
+  if (await own.evaluate(async () => (await db.sql('SELECT 1 AS one')).length && db.user?.id) !== 'root') throw new Error('a login of its own has ended');
 });
 await check('rows come by SQL while no WebSocket opens', async tab => {
   await root.sql("CREATE TABLE polled (id TEXT PRIMARY KEY); INSERT INTO polled VALUES ('by sql')");

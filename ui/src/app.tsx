@@ -55,7 +55,7 @@ export function App() {
     const askAgain = (error: {status?: number}) => {
       if (error.status === 401) return setRefusal('');
       setRefusal(messageOf(error));
-      setTimeout(() => { if (login.mayBe() && !db.user) db.token().then(() => setRefusal(''), askAgain); }, RETRY_MILLIS);
+      setTimeout(() => { if (login.mayBe() && !db.user) db.token().catch(askAgain); }, RETRY_MILLIS);
     };
     enter().catch(error => {
       if (error.status !== 401) askAgain(error);
@@ -65,6 +65,7 @@ export function App() {
     addEventListener('storage', () => { if (db.user && !login.mayBe()) db.logout().catch(() => {}); });
     return db.onUser(now => {
       setUser(now?.id);
+      if (now) setRefusal('');
       setState(now ? 'inside' : 'login');
     });
   }, []);
