@@ -97,11 +97,12 @@ void LoginBook::NoteSuccess(const User& user, std::string_view network) {
     entry.failures = 0;
     entry.locked_until = 0;
     entry.last_login = clock_->WallMillis();
-    std::erase(entry.networks, network);
-    // The older half stays, so that a thief of the password cannot push out the owner's networks.
-    if (entry.networks.size() >= kMaxNetworks)
-      entry.networks.erase(entry.networks.begin() + kMaxNetworks / 2);
-    entry.networks.emplace_back(network);
+    if (!std::ranges::contains(entry.networks, network)) {
+      // The first half stays, so that a thief of the password cannot push these out.
+      if (entry.networks.size() >= kMaxNetworks)
+        entry.networks.erase(entry.networks.begin() + kMaxNetworks / 2);
+      entry.networks.emplace_back(network);
+    }
     Set(user.id, std::move(entry));
   }
   SaveSoon();

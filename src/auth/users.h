@@ -68,7 +68,7 @@ struct User {
   // one, access tokens from `oldest_access` on.
   uint32_t generation = 0;
   uint32_t oldest_access = 0;
-  // Networks from which the account logged in, the latest last, and the state of its refresh
+  // Networks from which the account logged in, the newest last, and the state of its refresh
   // tokens. Bounded; see LoginBook.
   std::vector<std::string> networks;
   std::vector<TokenFamily> families;

@@ -179,8 +179,8 @@ class MeRoute final : public AuthRoute {
 
 void AddAuthRoutes(Router* router) {
   router->Add(net::Method::kPost, "/v1/api/auth/login", std::make_unique<LoginRoute>());
-  router->Add(net::Method::kPost, "/v1/api/auth/refresh", std::make_unique<RefreshRoute>());
-  router->Add(net::Method::kPost, "/v1/api/auth/logout", std::make_unique<LogoutRoute>());
+  router->Add(net::Method::kPost, kRefreshPath, std::make_unique<RefreshRoute>());
+  router->Add(net::Method::kPost, kLogoutPath, std::make_unique<LogoutRoute>());
   router->Add(net::Method::kPost, kLogoutEverywherePath, std::make_unique<LogoutEverywhereRoute>());
   router->Add(net::Method::kGet, "/v1/api/auth/me", std::make_unique<MeRoute>());
   AddSetupRoutes(router);

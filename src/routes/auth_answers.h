@@ -55,6 +55,8 @@ std::optional<Response> TokenOfHeader(const net::RequestHead& head, std::string_
 inline constexpr std::string_view kAccessCookie = "kalamdb_auth";
 inline constexpr std::string_view kRefreshCookie = "kalamdb_refresh";
 
+inline constexpr char kRefreshPath[] = "/v1/api/auth/refresh";
+inline constexpr char kLogoutPath[] = "/v1/api/auth/logout";
 inline constexpr char kLogoutEverywherePath[] = "/v1/api/auth/logout/everywhere";
 // The refusal, if another page than the server's own or a listed one asks for that route with the
 // cookie alone. Browsers send it for every page of the same site, and without a preflight. A node

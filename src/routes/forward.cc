@@ -1,4 +1,5 @@
 // What a follower does with the requests that only the leader can answer.
+#include "base/ascii.h"
 #include "base/inflate.h"
 #include "cluster/gate.h"
 #include "routes/auth_answers.h"
@@ -41,7 +42,11 @@ std::optional<Response> Identify(Exchange* x) {
 workers::WorkerPool* PoolOf(const Exchange& x) {
   workers::Workers& all = *x.context->deps.workers;
   if (IsDownload(x.head)) return &all.downloads;
-  return x.identity.user.empty() ? &all.anonymous_forwards : &all.forwards;
+  if (!x.identity.user.empty()) return &all.forwards;
+  const bool has_no_password =
+      !IsForAuth(x.head) ||
+      IsOneOf(x.head.path(), {kRefreshPath, kLogoutPath, kLogoutEverywherePath});
+  return has_no_password ? &all.anonymous_forwards : &all.login_forwards;
 }
 
 // The leader does not hold a forwarded fetch of a topic, for that would hold a thread here. This

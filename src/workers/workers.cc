@@ -27,6 +27,7 @@ constexpr int kIdentityThreads = 4;
 constexpr int kDownloadsOfAccount = 2;
 constexpr int kUploadsOfAccount = 2;
 constexpr int kForwards = 64;
+constexpr int kAnonymousForwards = 32;
 constexpr int kForwardsOfAccount = 16, kForwardsOfAddress = 8;
 // Statements that one account may have waiting; further ones are refused.
 constexpr size_t kQueuedOfAccount = 256;
@@ -35,8 +36,8 @@ constexpr size_t kQueuedPasswords = 64;
 constexpr size_t kQueuedPasswordsOfAddress = 32;
 constexpr size_t kQueuedPasswordsOfAddressWhenBusy = 2;
 // More than the leader lets wait for their password check. So it refuses a flood of logins at once,
-// and threads remain here for known addresses, renewals and logouts.
-constexpr int kAnonymousForwards = kQueuedPasswords + 32;
+// and threads remain here for known addresses.
+constexpr int kLoginForwards = kQueuedPasswords + 32;
 
 // The most of `threads` that one account may have, so that others find a free one. A single thread
 // goes to the accounts in turn.
@@ -155,15 +156,15 @@ Workers::Workers(const ServerConfig& config, int topic_readers, Logger* log)
       uploads(UploadPool(log)),
       forwards(ForwardPool("forwards", kForwards, kForwardsOfAccount, log)),
       anonymous_forwards(ForwardPool("forwards-anon", kAnonymousForwards, kForwardsOfAddress, log)),
+      login_forwards(ForwardPool("forwards-login", kLoginForwards, kForwardsOfAddress, log)),
       topics(TopicPool(topic_readers, log)),
       jobs(JobPool(config, log)) {}
 
-std::array<WorkerPool*, 14> Workers::All() {
-  return {&statements,      &admin,      &passwords,
-          &known_passwords, &identities, &pages,
-          &answers,         &downloads,  &trusted_downloads,
-          &uploads,         &forwards,   &anonymous_forwards,
-          &topics,          &jobs};
+std::array<WorkerPool*, 15> Workers::All() {
+  return {&statements,        &admin,   &passwords, &known_passwords,
+          &identities,        &pages,   &answers,   &downloads,
+          &trusted_downloads, &uploads, &forwards,  &anonymous_forwards,
+          &login_forwards,    &topics,  &jobs};
 }
 
 void Workers::Stop() {

@@ -46,11 +46,13 @@ struct Workers {
   WorkerPool forwards;  // what the leader of the cluster answers, by account
   // Likewise without a good token, by client address: logins must not hold up statements.
   WorkerPool anonymous_forwards;
+  // Those of them that may wait for a password check, so that they hold up no renewal or logout.
+  WorkerPool login_forwards;
   WorkerPool topics;  // reads batches for consumers; the broker bounds how many at once
   WorkerPool jobs;    // what runs in the background
 
  private:
-  std::array<WorkerPool*, 14> All();
+  std::array<WorkerPool*, 15> All();
 };
 
 inline constexpr int kUploadThreads = 16;

@@ -18,11 +18,11 @@ def log_in(node, address, password=PASSWORD):
 
 
 class LoginFloods(unittest.TestCase):
-    def test_a_thief_does_not_push_out_the_networks_of_the_owner(self):
+    def test_a_thief_does_not_push_out_the_first_network_of_the_owner(self):
         with Server() as server:
             root = server.login()
             root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
-            self.assertEqual({log_in(server, address) for address in [HOME, *map(network, range(40))]}, {200})
+            self.assertEqual({log_in(server, address) for address in [HOME, *map(network, range(20)), HOME, *map(network, range(20, 60))]}, {200})
             root.sql("ALTER USER ann SET PASSWORD 'a new one'")
             self.assertIn(429, [log_in(server, network(100 + i // 4), "guess") for i in range(24)])
             self.assertEqual(log_in(server, HOME, "a new one"), 200)
