@@ -80,4 +80,9 @@ std::string RepeatedOperands::Wrap(std::string body) {
   return body;
 }
 
+bool JoinsSubquery(const sql::Select& select) {
+  const auto joins = [](const sql::ExprPtr& e) { return e != nullptr && HasSubquery(*e); };
+  return joins(select.where) || std::ranges::any_of(select.items, joins, &sql::SelectItem::expr);
+}
+
 }  // namespace kalamdb::analytics

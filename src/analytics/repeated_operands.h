@@ -17,6 +17,8 @@ namespace kalamdb::analytics {
 inline constexpr size_t kMaxRepeatedBytes = 256;
 
 bool HasSubquery(const sql::Expr& e);
+// Whether its WHERE or its select list has a subquery, of which DuckDB makes a join.
+bool JoinsSubquery(const sql::Select& select);
 // Whether a second evaluation would give another value, or have another effect.
 bool IsVolatile(const sql::Expr& e);
 // Whether `sql`, which was written for `operand`, may simply be written again.

@@ -2,11 +2,12 @@
 // and operator in the result was looked up in our own tables first; all names are quoted, all
 // values are literals written here or bound. Internal to the analytical engine.
 //
-//   write_select.cc     SELECT, VALUES, set operations, GROUP BY, ORDER BY
+//   write_select.cc     SELECT, VALUES, set operations, GROUP BY
+//   write_order.cc      ORDER BY, and the order of sorted tables
 //   write_limit.cc      LIMIT and OFFSET
 //   write_with.cc       WITH
 //   write_outputs.cc    the select list
-//   write_keys.cc       what primary keys add to GROUP BY and ORDER BY
+//   write_keys.cc       what primary keys add to GROUP BY
 //   write_from.cc       FROM: tables, joins, derived tables
 //   write_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
 //   write_expr.cc       columns, literals, operators, CASE
