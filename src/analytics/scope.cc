@@ -164,16 +164,6 @@ std::string ColumnName(std::string name) {
   return name;
 }
 
-Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clause) {
-  const int64_t n = e.value.datum().i;
-  if (n < 1 || static_cast<uint64_t>(n) > outputs) {
-    return InvalidSql(fmt::format("{} position {} is not in select list", clause, n),
-                      Reason::kPositionNotInSelectList)
-        .At(e.location);
-  }
-  return static_cast<size_t>(n);
-}
-
 bool NamesDifferentOutputs(const sql::Expr& e, const std::vector<ScopeColumn>& columns) {
   if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1) return false;
   const auto is_named = [&](const ScopeColumn& c) { return EqualsIgnoreCase(c.name, e.path[0]); };

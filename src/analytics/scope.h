@@ -172,9 +172,6 @@ Result<const Relation*> ResolveRelation(const Scope& scope, const std::vector<st
 // What DuckDB calls a column that the client named: # is for relations.
 std::string ColumnName(std::string name);
 
-// The position, from 1, that the whole number `e` names among so many outputs. `clause` is for the
-// error.
-Result<size_t> Ordinal(const sql::Expr& e, size_t outputs, std::string_view clause);
 // Whether `e` is a bare name that outputs with different expressions share.
 bool NamesDifferentOutputs(const sql::Expr& e, const std::vector<ScopeColumn>& columns);
 // The one output of that name, as a position from 1; 0 when there is none, or there are several

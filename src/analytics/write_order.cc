@@ -6,6 +6,7 @@
 
 #include "analytics/repeated_operands.h"
 #include "analytics/sql_writer.h"
+#include "sql/ordinal.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -69,7 +70,7 @@ Status SqlWriter::WriteOrderBy(const sql::Select& select, Scope* scope, Rows row
     *sql += i > 0 ? ", " : " ORDER BY ";
     size_t position = OutputPosition(*item.expr, outputs);
     if (item.expr->whole_number()) {
-      KDB_ASSIGN_OR_RETURN(position, Ordinal(*item.expr, columns.size(), "ORDER BY"));
+      KDB_ASSIGN_OR_RETURN(position, sql::Ordinal(*item.expr, columns.size(), "ORDER BY"));
     } else if (item.expr->kind == sql::ExprKind::kLiteral) {
       return InvalidSql("non-integer constant in ORDER BY");
     }

@@ -9,6 +9,7 @@
 #include "base/ascii.h"
 #include "query/row_plan.h"
 #include "scan/ranking.h"
+#include "sql/ordinal.h"
 
 namespace kalamdb::analytics {
 namespace {
@@ -372,7 +373,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
       const sql::Expr& on = *select.distinct_on[i];
       std::string text;
       if (on.whole_number()) {
-        KDB_ASSIGN_OR_RETURN(size_t ordinal, Ordinal(on, items.size(), "SELECT DISTINCT ON"));
+        KDB_ASSIGN_OR_RETURN(size_t ordinal, sql::Ordinal(on, items.size(), "SELECT DISTINCT ON"));
         text = NoPosition(items[ordinal - 1].sql);
       } else if (const size_t output = OutputPosition(on, outputs); output != 0) {
         text = NoPosition(items[output - 1].sql);  // as in ORDER BY, an output goes before an input
@@ -460,7 +461,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
                                const std::vector<ScopeColumn>& columns, std::string* sql) {
   if (select.group_by.empty()) return Status::Ok();
   auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
-    if (e.whole_number()) return Ordinal(e, items.size(), "GROUP BY");
+    if (e.whole_number()) return sql::Ordinal(e, items.size(), "GROUP BY");
     return GroupedOutputPosition(e, scope, columns);
   };
   if (CountGroupingSets(select.group_by) > kMostGroupingSets) {

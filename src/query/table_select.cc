@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "base/ascii.h"
+#include "sql/ordinal.h"
 
 namespace kalamdb::query {
 
@@ -43,14 +44,9 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
     if (work != nullptr && !work->Spend(e->size() * expr::kUnitsPerNode)) return work->status();
     return e;
   };
-  if (const std::optional<int64_t> number = ast.whole_number()) {
-    const int64_t position = *number;
-    if (position < 1 || static_cast<uint64_t>(position) > columns.size()) {
-      return InvalidSql(fmt::format("ORDER BY position {} is not in select list", position),
-                        Reason::kPositionNotInSelectList)
-          .At(ast.location);
-    }
-    return paid_output(static_cast<size_t>(position) - 1);
+  if (ast.whole_number()) {
+    KDB_ASSIGN_OR_RETURN(const size_t position, sql::Ordinal(ast, columns.size(), "ORDER BY"));
+    return paid_output(position - 1);
   }
   if (ast.kind == sql::ExprKind::kLiteral) return InvalidSql("non-integer constant in ORDER BY");
   ExprPtr named;
