@@ -1,6 +1,7 @@
 # kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]
-#          [AFTER targets...]):
-# the static library of src/<name>. AFTER names the targets that generate its headers. SELDOM names files whose
+#          [INTERFACES rooms...] [AFTER targets...]):
+# the static library of src/<name>. INTERFACES names optional rooms whose headers it may include, but which it does not link.
+# AFTER names the targets that generate its headers. SELDOM names files whose
 # speed nobody notices. A release optimises them little, which compiles them in three fifths of the time
 # (docs/decisions/027-what-runs-seldom.md).
 # kdb_unit_test(<room> [LINK ...]): the test program of tests/unit/<room>.
@@ -45,8 +46,9 @@ function(kdb_runs_seldom target)
 endfunction()
 
 function(kdb_room name)
-  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
-  list(JOIN R_DEPS " " calls)
+  cmake_parse_arguments(R "" "" "DEPS;INTERFACES;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
+  set(calls ${R_DEPS} ${R_INTERFACES})
+  list(JOIN calls " " calls)
   file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name} ${calls}\n")
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
   foreach(ex ${R_EXCLUDE})
