@@ -17,6 +17,7 @@
 #include "mcp/http_sessions.h"
 #include "mcp/threads.h"
 #include "mcp/transports.h"
+#include "mcp/waiting_room.h"
 
 namespace kalamdb::mcp {
 namespace {
@@ -25,7 +26,8 @@ using std::chrono::seconds;
 
 constexpr size_t kConnections = 128;
 constexpr size_t kConnectionsOfAddress = 64;   // of another machine
-constexpr size_t kStrangersOfAddress = 32;     // connections that have not shown a valid token yet
+constexpr size_t kWaiting = 48;                // connections whose first request has not arrived
+constexpr size_t kStrangersOfAddress = 32;     // first requests whose token is being checked
 constexpr size_t kKeptOfUser = 8, kKept = 64;  // connections that stay open after their request
 constexpr size_t kRequestsOfUser = 32;         // at a time, streams included
 constexpr seconds kRequestTime{10};            // from its first byte to its last
@@ -43,6 +45,7 @@ struct Shared {
   HttpSessions sessions = {};
   Quota requests{kRequestsOfUser, kConnections};
   Quota addresses{kConnectionsOfAddress, kConnections};
+  WaitingRoom waiting_room{kWaiting};
   Quota strangers{kStrangersOfAddress, kConnections};
   Quota kept{kKeptOfUser, kKept};
   TokenThrottle throttle = {};
@@ -90,28 +93,41 @@ class Connection {
  public:
   Connection(Shared* shared, int fd, const IpAddress& peer)
       : shared_(*shared), fd_(fd), peer_(peer), socket_(client::Socket::Adopt(fd)) {}
+  ~Connection() { shared_.waiting_room.Leave(fd_); }
 
   // False: the peer's address has too many connections. A peer on this machine may be a proxy for
   // all users, so only its connections without a token are bounded.
   bool Admit() {
     const std::string network = peer_.Network().ToString();
-    if (!peer_.loopback()) of_address_ = shared_.addresses.Take(network);
-    waiting_ = shared_.strangers.Take(network);
-    return waiting_ != nullptr && (peer_.loopback() || of_address_ != nullptr);
+    if (!peer_.loopback()) {
+      of_address_ = shared_.addresses.Take(network);
+      if (of_address_ == nullptr) return false;
+    }
+    shared_.waiting_room.Enter(fd_, network);
+    return true;
   }
 
   void Serve() {
-    for (seconds patience = kRequestTime; Read(patience); patience = kIdleTime) {
+    const bool arrived = Read(kRequestTime);
+    if (!shared_.waiting_room.Leave(fd_)) return TurnAway();
+    if (!arrived) return;
+    waiting_ = shared_.strangers.Take(peer_.Network().ToString());
+    if (waiting_ == nullptr) return TurnAway();
+    do {
       Route();
-      if (!request_.keep_alive) return;
-    }
+    } while (request_.keep_alive && Read(kIdleTime));
   }
 
+  void TurnAway() {
+    request_.keep_alive = false;
+    Refuse(503, "Too many connections.", RpcCode::kInternalError);
+  }
+
+ private:
   void Refuse(int status, std::string_view why, RpcCode code = RpcCode::kInvalidRequest) {
     Write(status, ErrorReply(id_, code, why).text);
   }
 
- private:
   bool Read(seconds patience) {
     request_ = {};
     headers_.clear();
@@ -396,7 +412,7 @@ class Connection {
   client::Socket socket_;
   // The slots are declared after the socket, so they are free before the peer sees it close.
   Quota::Slot of_address_;
-  Quota::Slot waiting_;  // the right to wait for a request: as a stranger, or kept for a user
+  Quota::Slot waiting_;  // as a stranger for the check of a token, or as a user for a request
   std::string input_;
   bool streaming_ = false;
   // Of the current request.
@@ -451,7 +467,7 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
     const auto connection =
         std::make_shared<Connection>(&shared, fd, IpAddress::FromSockaddr(peer));
     if (!connection->Admit() || !threads.Start([connection] { connection->Serve(); })) {
-      connection->Refuse(503, "Too many connections.", RpcCode::kInternalError);
+      connection->TurnAway();
     }
   }
   close(listener);

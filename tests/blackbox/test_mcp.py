@@ -463,7 +463,7 @@ class TestMcpHttp(McpCase):
 
     def test_idle_connections_leave_room_for_others(self):
         silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, ("127.0.0.2", 0))) for _ in range(130)]
-        self.assertIn(b" 503 ", silent[32].recv(100))
+        self.assertIn(b" 503 ", silent[0].recv(100))
         kept = 0
         for _ in range(130):
             connection = self.mcp.connect()
@@ -484,8 +484,19 @@ class TestMcpHttp(McpCase):
         of_bob = self.open(self.bob)
         sessions = [self.open(self.ann) for _ in range(17)]
         self.assertEqual([self.post(self.ann, sessions[0])[0], self.post(self.ann, sessions[1])[0], self.post(self.bob, of_bob)[0]], [404, 200, 200])
-        silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20)) for _ in range(140)]
-        self.assertIn(b" 503 ", silent[-1].recv(100))
+
+    def test_silent_connections_give_way_to_a_caller_of_their_own_address(self):
+        def connect(source):
+            return self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, (source, 0)))
+
+        slow = connect("127.0.0.3")
+        silent = [connect("127.0.0.1") for _ in range(140)]
+        for evicted in silent[:93]:
+            self.assertIn(b" 503 ", evicted.recv(100))
+        self.assertEqual(self.post(self.ann, method="initialize")[0], 200)
+        # The oldest connection has kept its place, because its address has no other.
+        slow.sendall(b"OPTIONS /mcp HTTP/1.1\r\nHost: here\r\n\r\n")
+        self.assertIn(b" 200 ", slow.recv(100))
 
 
 class TestMcpAddresses(KalamCase):
