@@ -49,6 +49,9 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
     rest.remove_prefix(end + 1);
   }
   if (!path.empty() && path.back() != '/') path += '/';
+  // A template has no "..", but ".{userId}" and the owner "." would make one.
+  for (size_t at; (at = ("/" + path).find("/../")) != std::string::npos;)
+    path.replace(at + 1, 1, "%2E");
   // No name of a user, a table or a namespace has such a character, so one part's directory never
   // lies in another's.
   path += "@" + std::to_string(table.id);

@@ -47,6 +47,18 @@ TEST(PathName, NoDirectoryBeginsWithADot) {
   }
 }
 
+TEST(SegmentDirectory, DotsOfATemplateAndOfAnOwnerDoNotLeaveTheStorage) {
+  catalog::StorageInfo storage;
+  catalog::TableInfo table;
+  table.kind = TableKind::kUser;
+  table.id = 12;
+  storage.user_template = ".{userId}/restore";
+  EXPECT_EQ(SegmentDirectory(storage, table, ".", 3), ".%2E/restore/@12-.");
+  EXPECT_EQ(SegmentDirectory(storage, table, ".a", 3), "..a/restore/@12-.a");
+  storage.user_template = "a/.{userId}";
+  EXPECT_EQ(SegmentDirectory(storage, table, ".", 3), "a/.%2E/@12-.");
+}
+
 TEST(SegmentDirectory, BelongsToOnePart) {
   catalog::StorageInfo storage;
   storage.shared_template = "{namespace}/{tableName}";
