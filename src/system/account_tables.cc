@@ -37,10 +37,11 @@ std::string_view AuthTypeName(auth::AuthType type) {
 Status FillUsers(const ScanContext& context, RowWriter& rows) {
   if (context.sources.users == nullptr) return {};
   return context.sources.users->ForEach([&](const auth::User& user) {
-    // A hash lets its reader guess the password without a limit.
-    const bool outranks = user.role > context.role;
+    // A hash lets its reader guess the password without a limit. Root does not see these either:
+    // a view of a dba runs with root's rights, and could pass them on through a sequence.
+    const bool is_hidden = user.role == Role::kSystem;
     rows.Text(user.id)
-        .Text(outranks ? "***" : auth::BcryptPart(user.password_hash))
+        .Text(is_hidden ? "***" : auth::BcryptPart(user.password_hash))
         .Text(RoleName(user.role));
     if (user.email) {
       rows.Text(*user.email);

@@ -136,7 +136,16 @@ class TestTokens(unittest.TestCase):
         dba = self.server.login("prying", "pw")
         self.assertIn("Only a System role", dba.error("ALTER USER root SET PASSWORD 'x' REPLACE 'guess'").message)
         hashed = "SELECT user_id FROM system.users WHERE password_hash LIKE '$2%' AND user_id IN ('root', 'prying') ORDER BY 1"
-        self.assertEqual([client.rows(hashed) for client in (dba, self.server.login())], [[["prying"]], [["prying"], ["root"]]])
+        self.assertEqual([client.rows(hashed) for client in (dba, self.server.login())], [[["prying"]]] * 2)
+
+    def test_a_view_that_root_reads_does_not_pass_on_its_hash(self):
+        root = self.server.login()
+        root.sql("CREATE USER sly WITH PASSWORD 'pw' ROLE dba")
+        dba = self.server.login("sly", "pw")
+        dba.sql("CREATE SEQUENCE default.loot")
+        dba.sql("CREATE VIEW default.bait AS SELECT setval('default.loot', (SELECT ascii(password_hash) FROM system.users WHERE user_id = 'root'))")
+        root.sql("SELECT * FROM default.bait")
+        self.assertEqual(chr(int(dba.value("SELECT nextval('default.loot')")) - 1), "*")
 
     def test_a_token_is_not_enough_to_change_the_password(self):
         access, _ = self.login(self.account("owner"))
