@@ -116,16 +116,14 @@ Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& f
     return Fragment::Of("unnest(" + WriteSeriesArray(args) + ")", element);
   }
   TypeTextBesideArray(function, asts, &args);
-  // DuckDB spells numbers with a fraction, bytes and whole arrays in its own way.
-  const DataType text = DataType::Of(TypeKind::kText);
-  if (e.name == "array_to_string") {
-    const TypeKind element = ElementType(args[0]).value_or(text).kind;
-    if (args[0].Is(TypeKind::kText) || IsFloating(element) || element == TypeKind::kBytes)
-      args[0] = CastToArray(*asts[0], std::move(args[0]), text, 1, false);
+  if (e.name == "array_to_string") args[0] = ElementsAsTexts(*asts[0], std::move(args[0]));
+  if (e.name.starts_with("to_json") || e.name.contains("_build_")) {
+    for (Fragment& arg : args) arg = ForJson(std::move(arg));
   }
+  // DuckDB spells whole arrays in its own way.
   if (IsOneOf(e.name, {"concat", "concat_ws", "format", "quote_literal", "quote_nullable"})) {
     for (Fragment& arg : args) {
-      if (arg.Is(TypeKind::kList)) arg = Cast(arg, text, false);
+      if (arg.Is(TypeKind::kList)) arg = Cast(arg, DataType::Of(TypeKind::kText), false);
     }
   }
   if (e.name == "date_bin") args[0] = AsInterval(std::move(args[0]));

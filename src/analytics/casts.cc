@@ -132,6 +132,30 @@ Fragment CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to,
   return Fragment::Of(native(sql, to), type);
 }
 
+Fragment ElementsAsTexts(const sql::Expr& operand, Fragment array) {
+  const std::optional<DataType> element = ElementType(array);
+  if (element && element->kind == TypeKind::kBoolean) {
+    array.sql = fmt::format(
+        "list_transform({}, lambda kdb_element: CASE kdb_element WHEN true THEN 't' WHEN false "
+        "THEN 'f' END)",
+        array.sql);
+    return Fragment::Of(std::move(array.sql), DataType::ListOf(DataType::Of(TypeKind::kText)));
+  }
+  const bool same = element ? IsTextual(element->kind) || IsInteger(element->kind)
+                            : !array.Is(TypeKind::kText) && !array.Is(TypeKind::kList);
+  if (same) return array;
+  return CastToArray(operand, std::move(array), DataType::Of(TypeKind::kText), 1, false);
+}
+
+Fragment ForJson(Fragment value) {
+  const std::optional<DataType> element = ElementType(value);
+  if (!element || !IsDateTimeKind(element->kind)) return value;
+  const DataType json = DataType::Of(TypeKind::kJson);
+  const std::string each = EvaluatedCall("to_json", {"kdb_element"}, json);
+  return Fragment::Of(fmt::format("list_transform({}, lambda kdb_element: {})", value.sql, each),
+                      DataType::ListOf(json));
+}
+
 std::string Unrounded(const std::string& value, const DataType& to, std::string_view what) {
   const bool list = to.kind == TypeKind::kList;
   // DuckDB makes an INTEGER of a bare NULL.

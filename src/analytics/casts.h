@@ -16,6 +16,10 @@ Fragment Cast(const Fragment& arg, const DataType& to, bool try_cast);
 // `arg` was written for `operand`. The array has `depth` dimensions, and elements of type `to`.
 Fragment CastToArray(const sql::Expr& operand, Fragment arg, const DataType& to, int depth,
                      bool try_cast);
+// The array with the texts that its elements have within its own text. DuckDB spells most types in another way.
+Fragment ElementsAsTexts(const sql::Expr& operand, Fragment array);
+// For an operand of a function that builds JSON: the instants of an array are spelled as a single one is.
+Fragment ForJson(Fragment value);
 // For a value of unknown type that DuckDB is going to cast to `to`. If the cast would round it, the
 // run fails with the message of NeedsKnownType(what).
 std::string Unrounded(const std::string& value, const DataType& to, std::string_view what);

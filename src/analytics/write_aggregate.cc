@@ -94,7 +94,7 @@ void WriteJsonArguments(const sql::Expr& call, Args* args) {
                          std::vector<size_t>(HoldsJson(arg) ? 1 : 0, 0));
   };
   Fragment& value = args->back();
-  value = Fragment::Of(fmt::format("coalesce({}, 'null')", as_json(value)), text);
+  value = Fragment::Of(fmt::format("coalesce({}, 'null')", as_json(ForJson(value))), text);
   if (args->size() < 2) return;
   Fragment& key = args->front();
   key = Fragment::Of(fmt::format("coalesce({}, error('field name must not be null'))",

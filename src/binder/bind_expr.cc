@@ -366,6 +366,13 @@ Result<ExprPtr> ExprBinder::BindOperator(const sql::Expr& ast) {
     name = any;
   }
   if (Unifies(name)) KDB_RETURN_IF_ERROR(UnifyDecimals(ast, &args));
+  for (size_t i = 0; name == "||" && args.size() == 2 && i < 2; ++i) {
+    // A literal or parameter that is cast to a text looks like a bare one, which would count as JSON.
+    if (ast.args[i]->kind == sql::ExprKind::kCast && IsTextual(args[i]->type().kind) &&
+        args[1 - i]->type().kind == TypeKind::kJson) {
+      KDB_ASSIGN_OR_RETURN(args[1 - i], expr::MakeCast(args[1 - i], args[i]->type(), false));
+    }
+  }
   if (name == "<@" && args.size() == 2) {
     std::swap(args[0], args[1]);
     name = "@>";

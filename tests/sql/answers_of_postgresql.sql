@@ -703,6 +703,27 @@ SELECT array_to_string(ARRAY[1::float8, 2.5], ','), array_to_string(ARRAY[y], ',
 1,2.5|\x6162|{1,2}!|é\x6162|8
 
 query
+SELECT array_to_string(ARRAY[n = 0, n = 1, NULL], ','), array_to_string(ARRAY[INTERVAL '14 months'], ','), array_to_string(ARRAY[m], ',') FROM v WHERE id = 1
+----
+t,f|1 year 2 mons|0.10
+
+query
+SELECT to_json(ARRAY[x, NULL]), json_build_object('a', ARRAY[x]), json_agg(ARRAY[x]) FROM (SELECT TIMESTAMP '2024-01-02 03:04:05' AS x) s GROUP BY x
+----
+["2024-01-02T03:04:05",null]|{"a":["2024-01-02T03:04:05"]}|[["2024-01-02T03:04:05"]]
+
+# A cast makes a text of a literal that reads as JSON, in both engines.
+query
+SELECT j || '1'::text, '1'::text || j, j || '1' FROM v WHERE id = 2
+----
+[1]1|1[1]|[1,1]
+
+query
+SELECT DISTINCT j || '1'::text, '1'::text || j, j || '1' FROM v WHERE id = 2
+----
+[1]1|1[1]|[1,1]
+
+query
 SELECT greatest(x, INTERVAL '40 days') = INTERVAL '40 days' FROM unnest(ARRAY[INTERVAL '1 month']) x
 ----
 true
