@@ -425,6 +425,7 @@ class TestHistory(ClusterTest):
         before = int(self.root.value("SELECT committed FROM system.cluster_groups"))
         job = ended(self.root, job_of(self.root.sql("BACKUP DATABASE TO '%s'" % self.enterContext(tempfile.TemporaryDirectory()))))
         self.assertGreaterEqual(int(re.search(r"entry (\d+)", job["message"])[1]), before)
+        self.assertIn("on node %s," % self.root.value("SELECT node_id FROM system.cluster WHERE is_leader"), job["message"])
 
     def test_a_follower_waits_for_an_account_that_is_new(self):
         leader, follower, _ = self.serve()

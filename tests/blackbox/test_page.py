@@ -8,6 +8,7 @@ import sys
 import unittest
 
 import npm
+from clusters import Cluster, until
 from kalamdb import GENEROUS, PASSWORD, Server, free_port
 from uploads import insert
 from test_jobs import wait_for
@@ -82,6 +83,14 @@ class Page(unittest.TestCase):
     def test_answers_that_are_lost_late_or_refused(self):
         with Server(extra=GENEROUS) as server:
             self.assertEqual(problems_of("faults.mjs", server, timeout=180), [])
+
+    def test_the_buttons_of_a_cluster(self):
+        with Cluster(5) as cluster:
+            cluster.settle()
+            until(lambda: [role for role, _ in cluster.members().values()] == ["leader", "follower", "follower", "learner", "learner"], "three vote")
+            cluster.nodes[4].kill()
+            self.assertEqual(problems_of("cluster.mjs", cluster.nodes[0], timeout=120), [])
+            self.assertEqual({number: role for number, (role, _) in cluster.members().items()}, {1: "follower", 2: "learner", 3: "follower", 4: "leader"})
 
     def test_the_example_of_notes(self):
         with open(os.path.join(npm.ROOT, "examples", "notes", "index.html")) as page:

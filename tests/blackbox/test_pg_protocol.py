@@ -147,6 +147,15 @@ class TestLogins(PgTest):
         with self.assertRaises(ConnectionError):
             Wire(self.server, "root", password="")
 
+    def test_the_first_answer_does_not_tell_which_accounts_exist(self):
+        self.db.execute("""CREATE USER guest WITH OAUTH '{"provider":"https://id.example","subject":"g"}' ROLE user""")
+        self.db.execute("CREATE USER gone WITH PASSWORD '%s' ROLE user" % PASSWORD)
+        self.db.execute("DROP USER gone")
+        for user in ("root", "guest", "gone", "nobody"):
+            with self.subTest(user), socket.create_connection(("127.0.0.1", self.server.pg_port), 20) as s:
+                s.sendall(message("", struct.pack("!i", 3 << 16), "user", user, ""))
+                self.assertEqual(s.recv(100), message("R", struct.pack("!i", 10), "SCRAM-SHA-256", ""))
+
     def test_an_older_password_is_asked_for_in_the_clear(self):
         with Server() as before:
             before.stop()
