@@ -17,6 +17,10 @@ namespace kalamdb {
   X(easy_strerror) X(slist_append) X(slist_free_all)
 // clang-format on
 
+// The most bytes of header lines in one answer. Each header callback must count them: libcurl keeps
+// all trailers of a chunked answer, and does not bound them.
+inline constexpr size_t kMostAnswerHeaderBytes = 64 << 10;
+
 // `curl.easy_init()` is curl_easy_init().
 struct CurlLibrary {
 #define KDB_DECLARE(name) decltype(&curl_##name) name = nullptr;

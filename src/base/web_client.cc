@@ -26,6 +26,11 @@ struct Body {
   }
 };
 
+// libcurl's header callback: any other value than `size` ends the transfer.
+size_t CountHeader(char*, size_t, size_t size, void* sum) {
+  return (*static_cast<size_t*>(sum) += size) > kMostAnswerHeaderBytes ? 0 : size;
+}
+
 // libcurl's progress callback: any result other than 0 ends the transfer.
 int OnProgress(void* stopping, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
   return static_cast<const std::atomic<bool>*>(stopping)->load() ? 1 : 0;
@@ -59,6 +64,9 @@ Result<WebAnswer> Ask(const WebRequest& request) {
   set(CURLOPT_TIMEOUT_MS, static_cast<long>(request.timeout_millis));
   set(CURLOPT_WRITEFUNCTION, &Body::Take);
   set(CURLOPT_WRITEDATA, &body);
+  size_t header_bytes = 0;
+  set(CURLOPT_HEADERFUNCTION, &CountHeader);
+  set(CURLOPT_HEADERDATA, &header_bytes);
   if (request.stopping != nullptr) {
     set(CURLOPT_NOPROGRESS, 0L);
     set(CURLOPT_XFERINFOFUNCTION, &OnProgress);

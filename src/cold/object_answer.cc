@@ -63,6 +63,11 @@ void Text(void* data, const XML_Char* text, int size) {
   });
 }
 
+// No store sends a document type. Its entities could make a text a hundred times as long.
+void RefuseDocumentType(void* data, const XML_Char*, const XML_Char*, const XML_Char*, int) {
+  XML_StopParser(static_cast<Reader*>(data)->parser, XML_FALSE);
+}
+
 }  // namespace
 
 Result<ObjectAnswer> ParseObjectAnswer(std::string_view xml) {
@@ -74,6 +79,7 @@ Result<ObjectAnswer> ParseObjectAnswer(std::string_view xml) {
   XML_SetUserData(parser.get(), &reader);
   XML_SetElementHandler(parser.get(), Begin, End);
   XML_SetCharacterDataHandler(parser.get(), Text);
+  XML_SetStartDoctypeDeclHandler(parser.get(), RefuseDocumentType);
   if (XML_Parse(parser.get(), xml.data(), static_cast<int>(xml.size()), 1) != XML_STATUS_OK) {
     return Corruption("an object store answered what is no XML");
   }

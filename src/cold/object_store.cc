@@ -66,6 +66,7 @@ struct ObjectStore::Request {
   Status stopped;
   long status = 0;  // of the answer, once it has ended
   uint64_t received = 0;
+  size_t header_bytes = 0;
   bool has_etag = false;
   std::optional<uint64_t> content_length;
   std::optional<uint64_t> range_begin;  // of the header Content-Range
@@ -120,6 +121,7 @@ struct ObjectStore::Request {
   }
   static size_t TakeHeader(char* data, size_t, size_t size, void* self) {
     auto* r = static_cast<Request*>(self);
+    if ((r->header_bytes += size) > kMostAnswerHeaderBytes) return 0;
     const std::string_view line(data, size);
     const std::string_view name = line.substr(0, line.find(':'));
     if (EqualsIgnoreCase(name, "etag")) r->has_etag = true;
@@ -261,9 +263,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
   const Result<ObjectAnswer> answer = ParseObjectAnswer(request->answer);
   const std::string why =
       answer.ok() && !answer->code.empty()
-          ? fmt::format(
-                "{}: {}", answer->code,
-                ToValidUtf8(WithoutSecrets(answer->text, settings_).substr(0, kReasonBytes)))
+          ? ToValidUtf8(WithoutSecrets(answer->code + ": " + answer->text, settings_)
+                            .substr(0, kReasonBytes))
           : "no reason";
   const std::string message = fmt::format("{} answered {} ({})", endpoint, status, why);
   // A missing bucket and a proxy without a route answer 404 too, and say nothing about the object.
