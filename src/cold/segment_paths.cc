@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include "base/id_source.h"
+#include "base/local_files.h"
+#include "cold/storage_health.h"
+#include "cold/storage_ownership.h"
 
 namespace kalamdb::cold {
 namespace {
@@ -10,11 +13,22 @@ namespace {
 // The length limit for one name in a path; file systems allow 255 bytes.
 constexpr size_t kMaxNameBytes = 200;
 
+// The text of a template and a name can together spell what neither may spell alone, as ".{userId}"
+// does with the owner ".". This escapes the last byte of such a part. `directory` ends in a slash.
+void EscapeReservedNames(std::string* directory) {
+  for (size_t begin = 0, end = 0; (end = directory->find('/', begin)) != std::string::npos;
+       begin = directory->find('/', begin) + 1) {
+    const std::string_view part = std::string_view(*directory).substr(begin, end - begin);
+    if (part == ".." || part == kOwnerMark || part == kHealthDirectory || IsLostAndFound(part))
+      directory->replace(end - 1, 1, fmt::format("%{:02X}", static_cast<int>(part.back())));
+  }
+}
+
 }  // namespace
 
 // Letters, digits, - _ and . stand for themselves, other bytes are written as %2F. A name that is
-// too long for one directory is split into nested ones; each part but the last ends in ~. No part
-// begins with a dot, so none is "." or "..".
+// too long for one directory is split into nested ones; each part but the last ends in ~. A dot
+// that would begin a part is escaped.
 void AppendPathName(std::string_view text, std::string* path) {
   size_t size = path->size() - (path->rfind('/') + 1);  // of the last part
   for (const char c : text) {
@@ -49,9 +63,7 @@ std::string SegmentDirectory(const catalog::StorageInfo& storage, const catalog:
     rest.remove_prefix(end + 1);
   }
   if (!path.empty() && path.back() != '/') path += '/';
-  // A template has no "..", but ".{userId}" and the owner "." would make one.
-  for (size_t at; (at = ("/" + path).find("/../")) != std::string::npos;)
-    path.replace(at + 1, 1, "%2E");
+  EscapeReservedNames(&path);
   // No name of a user, a table or a namespace has such a character, so one part's directory never
   // lies in another's.
   path += "@" + std::to_string(table.id);

@@ -47,7 +47,7 @@ TEST(PathName, NoDirectoryBeginsWithADot) {
   }
 }
 
-TEST(SegmentDirectory, DotsOfATemplateAndOfAnOwnerDoNotLeaveTheStorage) {
+TEST(SegmentDirectory, ATemplateAndAnOwnerTogetherSpellNoReservedName) {
   catalog::StorageInfo storage;
   catalog::TableInfo table;
   table.kind = TableKind::kUser;
@@ -57,6 +57,10 @@ TEST(SegmentDirectory, DotsOfATemplateAndOfAnOwnerDoNotLeaveTheStorage) {
   EXPECT_EQ(SegmentDirectory(storage, table, ".a", 3), "..a/restore/@12-.a");
   storage.user_template = "a/.{userId}";
   EXPECT_EQ(SegmentDirectory(storage, table, ".", 3), "a/.%2E/@12-.");
+  EXPECT_TRUE(
+      SegmentDirectory(storage, table, "kalamdb-owner", 3).starts_with("a/.kalamdb-owne%72/"));
+  storage.user_template = "lost+{userId}";
+  EXPECT_EQ(SegmentDirectory(storage, table, "found", 3), "lost+foun%64/@12-found");
 }
 
 TEST(SegmentDirectory, BelongsToOnePart) {
