@@ -24,14 +24,16 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr size_t kConnections = 128;
+constexpr size_t kConnections = 128;           // whose first request has arrived
 constexpr size_t kConnectionsOfAddress = 64;   // of another machine
 constexpr size_t kWaiting = 48;                // connections whose first request has not arrived
 constexpr size_t kStrangersOfAddress = 32;     // first requests whose token is being checked
 constexpr size_t kKeptOfUser = 8, kKept = 64;  // connections that stay open after their request
 constexpr size_t kRequestsOfUser = 32;         // at a time, streams included
-constexpr seconds kRequestTime{10};            // from its first byte to its last
-constexpr seconds kIdleTime{30};               // between requests of a caller who has shown a token
+// Waiting connections have threads of their own, and so have as many evicted ones while they end.
+constexpr size_t kThreads = kConnections + 2 * kWaiting;
+constexpr seconds kRequestTime{10};  // from its first byte to its last
+constexpr seconds kIdleTime{30};     // between requests of a caller who has shown a token
 constexpr seconds kWriteTime{10};
 constexpr seconds kStreamSilence{15};
 constexpr seconds kBetweenTokenChecks{10};  // of a stream
@@ -44,6 +46,7 @@ struct Shared {
   const int stop;
   HttpSessions sessions = {};
   Quota requests{kRequestsOfUser, kConnections};
+  Quota connections{kConnections, kConnections};
   Quota addresses{kConnectionsOfAddress, kConnections};
   WaitingRoom waiting_room{kWaiting};
   Quota strangers{kStrangersOfAddress, kConnections};
@@ -92,27 +95,16 @@ bool HeadersMatch(const IncomingRequest& request, const Message& message) {
 class Connection {
  public:
   Connection(Shared* shared, int fd, const IpAddress& peer)
-      : shared_(*shared), fd_(fd), peer_(peer), socket_(client::Socket::Adopt(fd)) {}
-  ~Connection() { shared_.waiting_room.Leave(fd_); }
-
-  // False: the peer's address has too many connections. A peer on this machine may be a proxy for
-  // all users, so only its connections without a token are bounded.
-  bool Admit() {
-    const std::string network = peer_.Network().ToString();
-    if (!peer_.loopback()) {
-      of_address_ = shared_.addresses.Take(network);
-      if (of_address_ == nullptr) return false;
-    }
-    shared_.waiting_room.Enter(fd_, network);
-    return true;
+      : shared_(*shared), fd_(fd), peer_(peer), socket_(client::Socket::Adopt(fd)) {
+    shared_.waiting_room.Enter(fd_, peer_.Network().ToString());
   }
+  ~Connection() { shared_.waiting_room.Leave(fd_); }
 
   void Serve() {
     const bool arrived = Read(kRequestTime);
     if (!shared_.waiting_room.Leave(fd_)) return TurnAway();
     if (!arrived) return;
-    waiting_ = shared_.strangers.Take(peer_.Network().ToString());
-    if (waiting_ == nullptr) return TurnAway();
+    if (!Admit()) return TurnAway();
     do {
       Route();
     } while (request_.keep_alive && Read(kIdleTime));
@@ -124,6 +116,17 @@ class Connection {
   }
 
  private:
+  // False: there are too many connections. A peer on this machine may be a proxy for all users, so
+  // its address is bounded only in those without a token.
+  bool Admit() {
+    const std::string network = peer_.Network().ToString();
+    of_all_ = shared_.connections.Take({});
+    if (!peer_.loopback()) of_address_ = shared_.addresses.Take(network);
+    of_stranger_ = shared_.strangers.Take(network);
+    return of_all_ != nullptr && of_stranger_ != nullptr &&
+           (peer_.loopback() || of_address_ != nullptr);
+  }
+
   void Refuse(int status, std::string_view why, RpcCode code = RpcCode::kInvalidRequest) {
     Write(status, ErrorReply(id_, code, why).text);
   }
@@ -185,7 +188,7 @@ class Connection {
   bool Event(std::string_view message) {
     if (!std::exchange(streaming_, true)) {
       request_.keep_alive = false;
-      waiting_ = nullptr;
+      kept_ = nullptr;
       if (!Put(Head(200) + "Content-Type: text/event-stream\r\nX-Accel-Buffering: no\r\n\r\n")) {
         return false;
       }
@@ -232,9 +235,9 @@ class Connection {
     if (slot == nullptr) {
       return Refuse(429, fmt::format("{} of your requests are running already.", kRequestsOfUser));
     }
-    waiting_ = nullptr;
-    if (keep_alive) waiting_ = shared_.kept.Take(user_);
-    request_.keep_alive = waiting_ != nullptr;
+    of_stranger_ = kept_ = nullptr;
+    if (keep_alive) kept_ = shared_.kept.Take(user_);
+    request_.keep_alive = kept_ != nullptr;
     Status status;
     if (method == "POST") {
       status = Post();
@@ -411,8 +414,9 @@ class Connection {
   const IpAddress peer_;
   client::Socket socket_;
   // The slots are declared after the socket, so they are free before the peer sees it close.
-  Quota::Slot of_address_;
-  Quota::Slot waiting_;  // as a stranger for the check of a token, or as a user for a request
+  Quota::Slot of_all_, of_address_;
+  Quota::Slot of_stranger_;  // until the first token is accepted
+  Quota::Slot kept_;         // the right to wait for a further request
   std::string input_;
   bool streaming_ = false;
   // Of the current request.
@@ -452,7 +456,7 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
   KDB_ASSIGN_OR_RETURN(const int listener, OpenListener(options.address));
   options.on_listening();
   Shared shared{*service, options, stop};
-  Threads threads(kConnections);
+  Threads threads(kThreads);
   while (Await(stop, listener, client::In(kBetweenSweeps)) != Awaited::kFirst) {
     shared.sessions.EndIdle();
     sockaddr_storage peer{};
@@ -466,9 +470,7 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
     }
     const auto connection =
         std::make_shared<Connection>(&shared, fd, IpAddress::FromSockaddr(peer));
-    if (!connection->Admit() || !threads.Start([connection] { connection->Serve(); })) {
-      connection->TurnAway();
-    }
+    if (!threads.Start([connection] { connection->Serve(); })) connection->TurnAway();
   }
   close(listener);
   return {};

@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace kalamdb::mcp {
 
@@ -10,9 +11,11 @@ void WaitingRoom::Enter(int fd, std::string network) {
   const std::lock_guard lock(mutex_);
   entries_.push_back({fd, std::move(network)});
   if (entries_.size() <= most_) return;
-  const auto evicted = std::ranges::max_element(entries_, {}, [this](const Entry& entry) {
-    return std::ranges::count(entries_, entry.network, &Entry::network);
+  auto evicted = std::ranges::find_if(entries_, [this](const Entry& entry) {
+    return std::cmp_greater(std::ranges::count(entries_, entry.network, &Entry::network),
+                            most_ / 2);
   });
+  if (evicted == entries_.end()) evicted = entries_.begin();
   shutdown(evicted->fd, SHUT_RD);
   entries_.erase(evicted);
 }

@@ -13,8 +13,8 @@ class WaitingRoom {
  public:
   explicit WaitingRoom(size_t most) : most_(most) {}
 
-  // If the room is full, this evicts the oldest connection of the network that has the most.
-  // That connection then reads the end of its input, and can still write.
+  // If the room is full, this evicts the oldest connection of a network that fills more than half
+  // of it, or else the oldest of all. That connection then reads the end of its input, and can still write.
   void Enter(int fd, std::string network);
   // False: the connection was evicted, or has left before.
   bool Leave(int fd);

@@ -498,6 +498,23 @@ class TestMcpHttp(McpCase):
         slow.sendall(b"OPTIONS /mcp HTTP/1.1\r\nHost: here\r\n\r\n")
         self.assertIn(b" 200 ", slow.recv(100))
 
+    def test_silent_connections_of_many_addresses_give_way_while_most_threads_are_busy(self):
+        def connect(source):
+            return self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, (source, 0)))
+
+        for n in range(6):
+            self.root.sql("CREATE USER busy%d WITH PASSWORD '%s' ROLE user" % (n, USER_PASSWORD))
+            user = self.server.login("busy%d" % n, USER_PASSWORD)
+            for _ in range(16):
+                self.assertEqual(self.stream(user, self.open(user)).status, 200)
+        silent = [connect("127.0.1.%d" % n) for n in range(1, 49)]
+        callers = [connect("127.0.0.1") for _ in range(8)]
+        for evicted in silent[:8]:
+            self.assertIn(b" 503 ", evicted.recv(100))
+        for caller in callers:
+            caller.sendall(b"OPTIONS /mcp HTTP/1.1\r\nHost: here\r\n\r\n")
+            self.assertIn(b" 200 ", caller.recv(100))
+
 
 class TestMcpAddresses(KalamCase):
     def test_the_database_counts_requests_for_the_callers_address(self):
