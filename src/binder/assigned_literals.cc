@@ -13,6 +13,7 @@
 #include "base/ascii.h"
 #include "expr/functions.h"
 #include "sql/build.h"
+#include "sql/expr_children.h"
 #include "types/convert.h"
 
 namespace kalamdb::query {
@@ -56,7 +57,7 @@ std::string WithoutExponent(std::string_view spelling) {
   return std::string(spelling.substr(0, sign)) + digits.insert(whole, ".");
 }
 
-// These clauses recognise an output by its expression, which therefore must not change.
+// These clauses recognise an output by its expression.
 bool ComparesOutputs(const sql::Select& s) {
   return !s.group_by.empty() || !s.distinct_on.empty() || (s.distinct && !s.order_by.empty());
 }
@@ -81,7 +82,7 @@ class AssignedLiterals {
   void Find(sql::Expr* e, sql::Select* select) {
     if (e == nullptr) return;
     if (e->kind == sql::ExprKind::kLiteral && e->value.datum().kind == TypeKind::kDouble) {
-      if (select == nullptr || !ComparesOutputs(*select)) Add(e);
+      if (select == nullptr || !MayBeRepeated(*e, *select)) Add(e);
     } else if (e->kind == sql::ExprKind::kCase) {
       for (size_t i = 1; i < e->args.size(); i += 2) Find(e->args[i].get(), select);
       Find(e->else_.get(), select);
@@ -172,6 +173,29 @@ class AssignedLiterals {
            spelling.substr(spelling.find('.') + 1 + column_.scale).starts_with("49");
   }
 
+  // Whether the literal may be part of an expression that stands twice in the query, and has to be
+  // recognised. A cast of one copy would prevent that.
+  bool MayBeRepeated(const sql::Expr& literal, const sql::Select& s) {
+    if (!ComparesOutputs(s)) return false;
+    const auto is_copy = [&](const sql::Expr& e) {
+      if (++compared_nodes_ > kMostSearchSteps || e.over != nullptr || e.subquery != nullptr)
+        return true;
+      return &e != &literal && e.kind == sql::ExprKind::kLiteral &&
+             e.value.datum().kind == TypeKind::kDouble &&
+             e.value.datum().d == literal.value.datum().d;
+    };
+    const auto has_copy = [&](const sql::ExprPtr& e) {
+      return e != nullptr && sql::AnyNode(*e, is_copy);
+    };
+    const auto groups_by_copy = [&](const sql::GroupItem& item) {
+      return !item.sets.empty() || has_copy(item.expr);
+    };
+    return std::ranges::any_of(s.items, has_copy, &sql::SelectItem::expr) ||
+           std::ranges::any_of(s.group_by, groups_by_copy) || has_copy(s.having) ||
+           std::ranges::any_of(s.distinct_on, has_copy) ||
+           std::ranges::any_of(s.order_by, has_copy, &sql::OrderItem::expr);
+  }
+
   void Add(sql::Expr* literal) {
     // Python writes small decimals as 1E-7. They share their type with the long ones.
     if (literal->text.find_first_of("eE") != std::string::npos) {
@@ -190,7 +214,9 @@ class AssignedLiterals {
         Find(rest->right.get(), output.index);
       Find(rest, output.index);
     } else if (select->values.empty()) {
-      Find(select->items[output.index].expr.get(), select);
+      // A literal that is a whole item needs no clause to recognise it.
+      sql::Expr* const item = select->items[output.index].expr.get();
+      Find(item, item->kind == sql::ExprKind::kLiteral ? nullptr : select);
     }
     for (const auto& row : select->values) {
       if (output.index < row.size()) Find(row[output.index].get(), nullptr);
@@ -283,7 +309,7 @@ class AssignedLiterals {
   bool meets_long_number_ = false;
   std::set<std::pair<const sql::Select*, size_t>> followed_;
   std::map<std::string, const sql::CommonTable*> common_tables_;
-  size_t steps_ = 0;
+  size_t steps_ = 0, compared_nodes_ = 0;
   int depth_ = 0;
 };
 
