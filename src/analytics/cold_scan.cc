@@ -358,9 +358,7 @@ Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& 
                              const query::RunContext& context) {
   // DuckDB knows nothing of policies.
   if (query::PoliciesApply(*spec.table, context) || spec.FetchesByKey()) return false;
-  std::string scope;
-  query::AppendVisiblePrefix(*spec.table, context, &scope);
-  return sources.store->HasColdRows(context.view.snapshot(), scope);
+  return query::HasVisibleColdRows(sources, *spec.table, context);
 }
 
 Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,

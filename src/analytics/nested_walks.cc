@@ -78,10 +78,8 @@ class NestedWalk {
     if (!values) return {};
     if (query::PoliciesApply(*to.table, context_)) {
       KDB_RETURN_IF_ERROR(DropHidden(&*values));
-      std::string scope;
-      query::AppendVisiblePrefix(*to.table, context_, &scope);
       KDB_ASSIGN_OR_RETURN(const bool cold,
-                           sources_.store->HasColdRows(context_.view.snapshot(), scope));
+                           query::HasVisibleColdRows(sources_, *to.table, context_));
       if (cold && values->size() > kMostColdWalks) return {};
     }
     FoundKeys keys;

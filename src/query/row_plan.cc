@@ -241,10 +241,7 @@ Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& 
   const bool few = !aggregated_ && sort_exprs_.empty() && limit.wanted() <= kFewRows &&
                    (scan_.predicate == nullptr || scan_.path.kind != AccessPath::Kind::kOwner);
   if (few) return false;
-  std::string scope;
-  AppendVisiblePrefix(*scan_.table, context, &scope);
-  KDB_ASSIGN_OR_RETURN(const bool cold,
-                       sources_.store->HasColdRows(context.view.snapshot(), scope));
+  KDB_ASSIGN_OR_RETURN(const bool cold, HasVisibleColdRows(sources_, *scan_.table, context));
   if (!cold) return false;
   // DuckDB takes values for rows that it then drops, and EngineFallback would take them again.
   if (ChangesSequences()) return false;

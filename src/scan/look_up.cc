@@ -100,10 +100,7 @@ class LookUpExpr final : public expr::Expr {
     constexpr size_t kFewRows = 256, kMostRows = 2000, kMostBytes = 256 << 10;
     if (!listing_) return ExprPtr();
     if (effort == Effort::kLow) {
-      std::string scope;
-      AppendVisiblePrefix(*scan_.table, context, &scope);
-      KDB_ASSIGN_OR_RETURN(const bool cold,
-                           sources_.store->HasColdRows(context.view.snapshot(), scope));
+      KDB_ASSIGN_OR_RETURN(const bool cold, HasVisibleColdRows(sources_, *scan_.table, context));
       if (cold) return ExprPtr();
     }
     KDB_ASSIGN_OR_RETURN(const RunContext inner, InnerContext(context, {}, work));

@@ -19,6 +19,13 @@ void AppendVisibleEntries(const catalog::TableInfo& table, const catalog::IndexI
                                table.owned() ? context.user : std::string_view());
 }
 
+Result<bool> HasVisibleColdRows(const Sources& sources, const catalog::TableInfo& table,
+                                const RunContext& context) {
+  std::string prefix;
+  AppendVisiblePrefix(table, context, &prefix);
+  return sources.store->HasColdRows(context.view.snapshot(), prefix);
+}
+
 Visibility::Visibility(const catalog::TableInfo& table, const RunContext& context,
                        bool include_deleted)
     // Deleted rows are visible to their owner, and to administrators in tables without owners.

@@ -16,6 +16,10 @@ void AppendVisiblePrefix(const catalog::TableInfo& table, const RunContext& cont
 void AppendVisibleEntries(const catalog::TableInfo& table, const catalog::IndexInfo& index,
                           const RunContext& context, std::string* key);
 
+// Whether some of those rows were flushed to segments.
+Result<bool> HasVisibleColdRows(const Sources& sources, const catalog::TableInfo& table,
+                                const RunContext& context);
+
 class Visibility {
  public:
   Visibility(const catalog::TableInfo& table, const RunContext& context, bool include_deleted);
