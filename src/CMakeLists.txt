@@ -136,7 +136,7 @@ target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one pri
 kdb_room(postgres DEPS engine sql
          SELDOM array_constants catalog_words column_labels errors group_keys rewriter "session_(commands|copy|statements)"
          set_functions settings translation)
-kdb_room(server DEPS engine auth topics jobs net config cluster INTERFACES live SELDOM file_budget foreign_page telemetry)
+kdb_room(server DEPS engine auth net config cluster INTERFACES live SELDOM file_budget foreign_page telemetry)
 kdb_room(postgres_server DEPS server postgres SELDOM leader_link login)
 kdb_room(routes DEPS server AFTER page
          SELDOM assets auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)

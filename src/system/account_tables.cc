@@ -1,6 +1,7 @@
 // system.users and system.audit_log.
 #include "auth/scram.h"
 #include "system/table_families.h"
+#include "types/masking.h"
 
 namespace kalamdb::system {
 
@@ -41,7 +42,8 @@ Status FillUsers(const ScanContext& context, RowWriter& rows) {
     // a view of a dba runs with root's rights, and could pass them on through a sequence.
     const bool is_hidden = user.role == Role::kSystem;
     rows.Text(user.id)
-        .Text(is_hidden ? "***" : auth::BcryptPart(user.password_hash))
+        .Text(is_hidden ? MaskOf(Datum::Text(user.password_hash)).text()
+                        : auth::BcryptPart(user.password_hash))
         .Text(RoleName(user.role));
     if (user.email) {
       rows.Text(*user.email);
