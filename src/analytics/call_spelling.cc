@@ -117,7 +117,8 @@ Result<Fragment> WriteScalarCall(const sql::Expr& e, const expr::FunctionInfo& f
   }
   TypeTextBesideArray(function, asts, &args);
   if (e.name == "array_to_string") args[0] = ElementsAsTexts(*asts[0], std::move(args[0]));
-  if (e.name.starts_with("to_json") || e.name.contains("_build_")) {
+  if (IsOneOf(e.name, {"to_json", "to_jsonb", "json_build_array", "jsonb_build_array",
+                       "json_build_object", "jsonb_build_object"})) {
     for (Fragment& arg : args) arg = ForJson(std::move(arg));
   }
   // DuckDB spells whole arrays in its own way.

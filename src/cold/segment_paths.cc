@@ -13,6 +13,8 @@ namespace {
 // The length limit for one name in a path; file systems allow 255 bytes.
 constexpr size_t kMaxNameBytes = 200;
 
+std::string Escaped(char c) { return fmt::format("%{:02X}", static_cast<unsigned char>(c)); }
+
 // The text of a template and a name can together spell what neither may spell alone, as ".{userId}"
 // does with the owner ".". This escapes the last byte of such a part. `directory` ends in a slash.
 void EscapeReservedNames(std::string* directory) {
@@ -20,7 +22,7 @@ void EscapeReservedNames(std::string* directory) {
        begin = directory->find('/', begin) + 1) {
     const std::string_view part = std::string_view(*directory).substr(begin, end - begin);
     if (part == ".." || part == kOwnerMark || part == kHealthDirectory || IsLostAndFound(part))
-      directory->replace(end - 1, 1, fmt::format("%{:02X}", static_cast<int>(part.back())));
+      directory->replace(end - 1, 1, Escaped(part.back()));
   }
 }
 
@@ -38,9 +40,7 @@ void AppendPathName(std::string_view text, std::string* path) {
       *path += "~/";
       size = 0;
     }
-    const std::string written = plain && !(c == '.' && size == 0)
-                                    ? std::string(1, c)
-                                    : fmt::format("%{:02X}", static_cast<unsigned char>(c));
+    const std::string written = plain && !(c == '.' && size == 0) ? std::string(1, c) : Escaped(c);
     *path += written;
     size += written.size();
   }
