@@ -399,6 +399,19 @@ class TestMcpHttp(McpCase):
         connection.request("GET", "/mcp", headers=self.headers(user, session))
         return self.enterContext(connection.getresponse())
 
+    def connect_from(self, source):
+        return self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, (source, 0)))
+
+    def hold_streams(self, name, count):
+        """Each stream keeps one connection busy. A user may have 16 sessions."""
+        for n in range(count):
+            if n % 16 == 0:
+                self.root.sql("CREATE USER %s%d WITH PASSWORD '%s' ROLE user" % (name, n, USER_PASSWORD))
+                user = self.server.login("%s%d" % (name, n), USER_PASSWORD)
+            session = self.open(user)
+            # The connection that opened the session may still count.
+            until(lambda: self.stream(user, session).status == 200, "the stream is admitted")
+
     def next_uri(self, stream):
         return next(json.loads(line[6:]) for line in stream if line.startswith(b"data: "))["params"]["uri"]
 
@@ -462,7 +475,7 @@ class TestMcpHttp(McpCase):
         self.assertEqual(self.post(self.ann, method="initialize", **{"X-Forwarded-For": "198.51.100.1"})[0], 200)
 
     def test_idle_connections_leave_room_for_others(self):
-        silent = [self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, ("127.0.0.2", 0))) for _ in range(130)]
+        silent = [self.connect_from("127.0.0.2") for _ in range(130)]
         self.assertIn(b" 503 ", silent[0].recv(100))
         kept = 0
         for _ in range(130):
@@ -485,12 +498,13 @@ class TestMcpHttp(McpCase):
         sessions = [self.open(self.ann) for _ in range(17)]
         self.assertEqual([self.post(self.ann, sessions[0])[0], self.post(self.ann, sessions[1])[0], self.post(self.bob, of_bob)[0]], [404, 200, 200])
 
-    def test_silent_connections_give_way_to_a_caller_of_their_own_address(self):
-        def connect(source):
-            return self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, (source, 0)))
+    def test_connections_with_a_request_are_bounded(self):
+        self.hold_streams("full", 128)
+        self.assertEqual(self.post(self.bob, method="initialize")[0], 503)
 
-        slow = connect("127.0.0.3")
-        silent = [connect("127.0.0.1") for _ in range(140)]
+    def test_silent_connections_give_way_to_a_caller_of_their_own_address(self):
+        slow = self.connect_from("127.0.0.3")
+        silent = [self.connect_from("127.0.0.1") for _ in range(140)]
         for evicted in silent[:93]:
             self.assertIn(b" 503 ", evicted.recv(100))
         self.assertEqual(self.post(self.ann, method="initialize")[0], 200)
@@ -499,16 +513,9 @@ class TestMcpHttp(McpCase):
         self.assertIn(b" 200 ", slow.recv(100))
 
     def test_silent_connections_of_many_addresses_give_way_while_most_threads_are_busy(self):
-        def connect(source):
-            return self.enterContext(socket.create_connection(("127.0.0.1", self.mcp.port), 20, (source, 0)))
-
-        for n in range(6):
-            self.root.sql("CREATE USER busy%d WITH PASSWORD '%s' ROLE user" % (n, USER_PASSWORD))
-            user = self.server.login("busy%d" % n, USER_PASSWORD)
-            for _ in range(16):
-                self.assertEqual(self.stream(user, self.open(user)).status, 200)
-        silent = [connect("127.0.1.%d" % n) for n in range(1, 49)]
-        callers = [connect("127.0.0.1") for _ in range(8)]
+        self.hold_streams("busy", 96)
+        silent = [self.connect_from("127.0.1.%d" % n) for n in range(1, 49)]
+        callers = [self.connect_from("127.0.0.1") for _ in range(8)]
         for evicted in silent[:8]:
             self.assertIn(b" 503 ", evicted.recv(100))
         for caller in callers:

@@ -29,9 +29,15 @@ TEST(ObjectAnswer, OtherTexts) {
   std::string deep;
   for (int i = 0; i < 100'000; ++i) deep += "<a>";
   const std::string entities =
+      "<!DOCTYPE l [<!ENTITY a 'aaaaaaaaaa'><!ENTITY b '&a;&a;&a;&a;&a;&a;&a;&a;&a;&a;'>"
+      "<!ENTITY c '&b;&b;&b;&b;&b;&b;&b;&b;&b;&b;'><!ENTITY d '&c;&c;&c;&c;&c;&c;&c;&c;&c;&c;'>"
+      "<!ENTITY e '&d;&d;&d;&d;&d;&d;&d;&d;&d;&d;'><!ENTITY f '&e;&e;&e;&e;&e;&e;&e;&e;&e;&e;'>"
+      "<!ENTITY g '&f;&f;&f;&f;&f;&f;&f;&f;&f;&f;'><!ENTITY h '&g;&g;&g;&g;&g;&g;&g;&g;&g;&g;'>]>"
+      "<Error><Message>&h;</Message></Error>";
+  const std::string one_entity =
       "<!DOCTYPE l [<!ENTITY a 'aaaaaaaaaa'>]><Error><Message>&a;&a;</Message></Error>";
   for (const std::string& xml : {std::string(), std::string("x"), std::string("<Error>"),
-                                 std::string("{\"a\": 1}"), deep, entities}) {
+                                 std::string("{\"a\": 1}"), deep, entities, one_entity}) {
     EXPECT_EQ(ParseObjectAnswer(xml).code(), ErrorCode::kCorruption) << xml.substr(0, 50);
   }
 }
