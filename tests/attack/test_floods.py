@@ -1,5 +1,7 @@
 """One ordinary account repeats, over many connections at once, requests that are each small enough to be answered where they
 arrive. Others, whose requests arrive there too, do not notice."""
+import concurrent.futures
+import contextlib
 import gzip
 import json
 import re
@@ -14,7 +16,10 @@ from bystanders import AttackTest, Bystanders
 from kalamdb import GENEROUS, PASSWORD, Server, msgpack, sized, websocket
 
 CONNECTIONS = 64
+# A flood lasts this long, and on a slow machine until it has had its answers.
 SECONDS = sized(1.5, 3)
+LEAST_ANSWERS = 10
+PATIENCE_SECONDS = 60
 
 
 def rows(count):
@@ -51,46 +56,66 @@ PACKED = "Content-Type: %s\r\nContent-Encoding: gzip\r\n"
 # Requests that take longer to read than to send.
 BODIES = {
     "blanks": (PACKED % "application/json", gzip.compress(b'{"sql":"SELECT 1"' + b" " * 2000000 + b"}")),
-    "a form": (PACKED % "multipart/form-data; boundary=b",
+    "form fields": (PACKED % "multipart/form-data; boundary=b",
                gzip.compress(form([(b"sql", b"SELECT 1")] + [(b"p%d" % i, b"x" * 500000) for i in range(19)]))),
     "many values": ("", json.dumps({"sql": "SELECT 1", "x": [[]] * 400000}, separators=(",", ":")).encode()),
 }
 
 
 class Flood:
-    """`with Flood(server, request)`: each connection asks again as soon as it has its answer."""
+    """`with Flood(server, request)`: each connection asks again as soon as it has its answer. The block ends when the server has
+    finished the last requests, so that no flood waits behind the one before it."""
 
     def __init__(self, server, request):
         self.request = request
         self.port = server.port
-        self.over = threading.Event()
         self.answers = 0
+        self.flows = threading.Event()  # set when it has had more than LEAST_ANSWERS answers
+        self.over = threading.Event()
 
     def _work(self):
-        with selectors.DefaultSelector() as selector:
-            connections = [socket.create_connection(("127.0.0.1", self.port), timeout=30) for _ in range(CONNECTIONS)]
+        with selectors.DefaultSelector() as selector, contextlib.ExitStack() as sockets:
+            connections = [sockets.enter_context(socket.create_connection(("127.0.0.1", self.port), timeout=PATIENCE_SECONDS))
+                           for _ in range(CONNECTIONS)]
             for c in connections:
                 selector.register(c, selectors.EVENT_READ)
-                c.sendall(self.request)
+                with contextlib.suppress(ConnectionError):
+                    c.sendall(self.request)
             while not self.over.is_set():
                 for key, _ in selector.select(0.1):
-                    # Answers of a flood are short, or their beginning is as good as their end.
-                    if not key.fileobj.recv(1 << 20):
+                    if not self._ask_again(key.fileobj):
                         selector.unregister(key.fileobj)
-                        continue
-                    self.answers += 1
-                    key.fileobj.sendall(self.request)
             for c in connections:
-                c.close()
+                with contextlib.suppress(OSError):  # the server has closed it
+                    c.shutdown(socket.SHUT_WR)
+            for c in connections:
+                with contextlib.suppress(ConnectionError):
+                    while c.recv(1 << 20):
+                        pass
+
+    def _ask_again(self, connection):
+        """False: the server has closed the connection, as it may after a refusal."""
+        try:
+            # Answers of a flood are short, or their beginning is as good as their end.
+            if not connection.recv(1 << 20):
+                return False
+            self.answers += 1
+            if self.answers > LEAST_ANSWERS:
+                self.flows.set()
+            connection.sendall(self.request)
+        except ConnectionError:
+            return False
+        return True
 
     def __enter__(self):
-        self.thread = threading.Thread(target=self._work)
-        self.thread.start()
+        self.pool = concurrent.futures.ThreadPoolExecutor(1)
+        self.work = self.pool.submit(self._work)
         return self
 
     def __exit__(self, *_):
         self.over.set()
-        self.thread.join()
+        self.pool.shutdown()
+        self.work.result()  # raises what ended the flood early
 
 
 class TestFloods(AttackTest):
@@ -114,13 +139,8 @@ class TestFloods(AttackTest):
         others = Bystanders(self.server)
         with Flood(self.server, request) as flood, others:
             time.sleep(SECONDS)
-        self.assertGreater(flood.answers, 10, "the flood did not flow")
+            self.assertTrue(flood.flows.wait(PATIENCE_SECONDS), "the flood did not flow")
         others.check(self)
-
-    def test_bodies_that_are_long_to_read(self):
-        for name, (headers, body) in BODIES.items():
-            with self.subTest(name):
-                self.flood(post(self.token, body, headers))
 
     def test_scripts_of_the_page_unpacked(self):
         page = self.server.request("GET", "/ui/", headers={"Accept-Encoding": "identity"})[2]
@@ -185,15 +205,17 @@ class TestFloods(AttackTest):
         others.check(self)
 
 
-def add_flood(name, sql):
+def add_flood(name, body, headers=""):
     def test(self):
-        self.flood(post(self.token, json.dumps({"sql": sql}).encode()))
+        self.flood(post(self.token, body, headers))
 
     setattr(TestFloods, "test_" + name.replace(" ", "_").replace("'", ""), test)
 
 
 for _name, _sql in FLOODS.items():
-    add_flood(_name, _sql)
+    add_flood(_name, json.dumps({"sql": _sql}).encode())
+for _name, (_headers, _body) in BODIES.items():
+    add_flood("a body of " + _name, _body, _headers)
 
 if __name__ == "__main__":
     unittest.main()
