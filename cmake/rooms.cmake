@@ -1,6 +1,6 @@
 # kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]
-#          [INTERFACES rooms...] [AFTER targets...]):
-# the static library of src/<name>. INTERFACES names optional rooms whose headers it may include, but which it does not link.
+#          [AFTER targets...]):
+# the static library of src/<name>, or an interface library if the room has only headers.
 # AFTER names the targets that generate its headers. SELDOM names files whose
 # speed nobody notices. A release optimises them little, which compiles them in three fifths of the time
 # (docs/decisions/027-what-runs-seldom.md).
@@ -46,11 +46,16 @@ function(kdb_runs_seldom target)
 endfunction()
 
 function(kdb_room name)
-  cmake_parse_arguments(R "" "" "DEPS;INTERFACES;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
-  set(calls ${R_DEPS} ${R_INTERFACES})
-  list(JOIN calls " " calls)
+  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
+  list(JOIN R_DEPS " " calls)
   file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name} ${calls}\n")
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
+  list(TRANSFORM R_DEPS PREPEND kdb_)
+  if(NOT sources)
+    add_library(kdb_${name} INTERFACE)
+    target_link_libraries(kdb_${name} INTERFACE ${R_DEPS})
+    return()
+  endif()
   foreach(ex ${R_EXCLUDE})
     list(FILTER sources EXCLUDE REGEX "/${ex}$")
   endforeach()
@@ -81,10 +86,7 @@ function(kdb_room name)
   if(KDB_SANITIZE MATCHES "fuzzer" AND name IN_LIST KDB_ROOMS_WITHOUT_FUZZING)
     target_compile_options(kdb_${name} PRIVATE -fsanitize-coverage-ignorelist=${CMAKE_SOURCE_DIR}/cmake/no-coverage.txt)
   endif()
-  foreach(dep ${R_DEPS})
-    target_link_libraries(kdb_${name} PUBLIC kdb_${dep})
-  endforeach()
-  target_link_libraries(kdb_${name} PUBLIC ${R_LINK} Threads::Threads)
+  target_link_libraries(kdb_${name} PUBLIC ${R_DEPS} ${R_LINK} Threads::Threads)
   target_precompile_headers(kdb_${name} REUSE_FROM kdb_pch)
 endfunction()
 

@@ -30,7 +30,7 @@ add_custom_command(OUTPUT ${web}/assets.S ${web}/assets.inc COMMAND ${CMAKE_SOUR
 add_custom_target(page DEPENDS ${web}/assets.S ${web}/assets.inc)
 
 # No fuzz target tests a parser of these rooms. Without the fuzzer's counters they compile faster, and their unit tests run faster.
-set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml libduckdb analytics system ddl admin engine assembly cli)
+set(KDB_ROOMS_WITHOUT_FUZZING config workers vectors jobs backup binder scan query dml libduckdb duckdb_sql analytics system ddl admin engine assembly cli)
 
 # Headers that most rooms read, directly or not. They are precompiled; tests/rooms.py still decides who may include them.
 set(KDB_COMMON_HEADERS base/json_text.h base/logging.h base/work_meter.h config/config.h types/row_codec.h
@@ -102,19 +102,20 @@ kdb_room(engine DEPS admin SELDOM describe explain file_service statement_action
 kdb_room(net DEPS config LINK libssl.a libcrypto.a)
 if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
-  kdb_room(analytics DEPS query libduckdb SELDOM "write_.*" ".*_spelling" "duckdb_(database|engine)" aggregate_call casts cold_scan
-           evaluated_calls explain fragment planning_size
-           interval_arithmetic limit_parameters nested_walks pages repeated_operands run_watch scope semi_joins short_scans vector_search)
+  kdb_room(duckdb_sql DEPS query SELDOM ".*")
+  kdb_room(analytics DEPS duckdb_sql libduckdb
+           SELDOM "duckdb_(database|engine)" cold_scan explain interval_arithmetic nested_walks pages run_watch semi_joins short_scans)
   # The C API's header only: the library is opened at run time, never linked.
   foreach(room libduckdb analytics)
     target_include_directories(kdb_${room} SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)
   endforeach()
   list(APPEND optional_rooms analytics)
 endif()
+kdb_room(live_api DEPS auth sql)
 if(KDB_LIVE)
-  kdb_room(live_protocol DEPS topics sql)
+  kdb_room(live_protocol DEPS live_api topics)
   kdb_room(live_answers DEPS live_protocol query config SELDOM "answer_(book|keys|query|runner)")
-  kdb_room(live DEPS live_answers auth)
+  kdb_room(live DEPS live_answers)
   list(APPEND optional_rooms live)
 endif()
 kdb_room(client DEPS types LINK libssl.a libcrypto.a libz.a SELDOM ".*")
@@ -136,7 +137,7 @@ target_include_directories(kdb_cluster SYSTEM PRIVATE ${raft}/..)  # for one pri
 kdb_room(postgres DEPS engine sql
          SELDOM array_constants catalog_words column_labels errors group_keys rewriter "session_(commands|copy|statements)"
          set_functions settings translation)
-kdb_room(server DEPS engine auth net config cluster INTERFACES live SELDOM file_budget foreign_page telemetry)
+kdb_room(server DEPS engine auth net config cluster live_api SELDOM file_budget foreign_page telemetry)
 kdb_room(postgres_server DEPS server postgres SELDOM leader_link login)
 kdb_room(routes DEPS server AFTER page
          SELDOM assets auth auth_answers download_conditions export files live media_types metrics oidc routers setup signup spooled_form sql_form web)

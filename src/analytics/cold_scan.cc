@@ -6,12 +6,11 @@
 #include <optional>
 #include <utility>
 
-#include "analytics/duckdb_spelling.h"
-#include "analytics/listed_filter.h"
-#include "analytics/scope.h"
 #include "base/ascii.h"
-#include "catalog/meta_keys.h"
 #include "cold/segment.h"
+#include "duckdb_sql/own_functions.h"
+#include "duckdb_sql/scope.h"
+#include "duckdb_sql/type_spelling.h"
 #include "libduckdb/file_patterns.h"
 #include "scan/probed_keys.h"
 #include "scan/row_rules.h"
@@ -21,7 +20,6 @@
 namespace kalamdb::analytics {
 namespace {
 
-constexpr std::string_view kScanCall = "kdb_scan(";
 // Bounds of PlainComparisons, whose SQL is repeated for each read of files.
 constexpr size_t kMaxComparisons = 16, kMaxComparedBytes = 256;
 
@@ -336,7 +334,7 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   for (const Column& column : table->schema->columns()) {
     columns += (columns.empty() ? "" : ", ") + QuoteName(column.name);
   }
-  std::string rows = fmt::format("(SELECT {} FROM kdb_scan({}){})", columns, n, *rest);
+  std::string rows = fmt::format("(SELECT {} FROM {}({}){})", columns, kScanFunction, n, *rest);
   if (fenced)
     rows = fmt::format("(SELECT {} FROM {} OFFSET 0)", WithoutDictionaries(*table->schema), rows);
   pay(rows.size());
@@ -344,15 +342,6 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
 }
 
 }  // namespace
-
-Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table) {
-  const std::string prefix = catalog::SegmentPrefix(storage::TablePrefix(table.id));
-  storage::Iterator it =
-      store.NewIterator(storage::Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
-  it.SeekToFirst();
-  KDB_RETURN_IF_ERROR(it.status());
-  return it.Valid();
-}
 
 Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& sources,
                              const query::RunContext& context) {
@@ -381,10 +370,11 @@ Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<Sc
   }
   // Texts and names of clients stand in quotes.
   char quote = '\0';
+  const std::string scan_call = fmt::format("{}(", kScanFunction);
   for (size_t i = 0; i < sql.size(); ++i) {
-    if (quote == '\0' && std::string_view(sql).substr(i).starts_with(kScanCall)) {
+    if (quote == '\0' && std::string_view(sql).substr(i).starts_with(scan_call)) {
       size_t n = 0;
-      const char* const digits = sql.data() + i + kScanCall.size();
+      const char* const digits = sql.data() + i + scan_call.size();
       const char* const end = std::from_chars(digits, sql.data() + sql.size(), n).ptr;
       if (n < expanded.size() && expanded[n]) {
         out.sql += *expanded[n];

@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "analytics/statement.h"
 #include "binder/context.h"
 #include "cold/storages.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 
@@ -19,9 +19,6 @@ struct ExpandedStatement {
   std::vector<cold::LocalFile> files;  // that it reads
   bool filters_files = false;          // the scan of some of them has a predicate
 };
-
-// Whether some rows of the table are in segments, whoever owns them.
-Result<bool> HasSegments(const storage::HotStore& store, const catalog::TableInfo& table);
 
 // Whether the run sees rows of the scan's table in segments, and DuckDB may read these itself. It
 // does so unless the path leads to few rows (query::LeadsToFew).

@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "analytics/duckdb_database.h"
-#include "analytics/duckdb_functions.h"
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/interval_arithmetic.h"
+#include "duckdb_sql/own_functions.h"
 #include "types/interval_text.h"
 
 namespace kalamdb::analytics {

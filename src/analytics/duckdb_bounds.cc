@@ -2,9 +2,9 @@
 // vectors only, and one long value may stand in every row of a vector without taking more memory.
 #include <algorithm>
 
-#include "analytics/duckdb_functions.h"
 #include "analytics/duckdb_registration.h"
 #include "analytics/duckdb_vector.h"
+#include "duckdb_sql/own_functions.h"
 #include "libduckdb/replaced_functions.h"
 
 namespace kalamdb::analytics {

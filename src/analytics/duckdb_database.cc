@@ -7,8 +7,8 @@
 #include <thread>
 #include <utility>
 
-#include "analytics/scope.h"
 #include "base/thread_priority.h"
+#include "duckdb_sql/scope.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/file_patterns.h"
 

@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "analytics/statement.h"
+#include "duckdb_sql/statement.h"
 #include "libduckdb/duckdb_library.h"
 
 namespace kalamdb::analytics {

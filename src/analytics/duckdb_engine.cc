@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "analytics/plan.h"
-#include "analytics/sql_writer.h"
 #include "base/process_memory.h"
+#include "duckdb_sql/sql_writer.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
 #include "libduckdb/parser_memory.h"

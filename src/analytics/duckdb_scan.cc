@@ -10,6 +10,7 @@
 
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_vector.h"
+#include "duckdb_sql/own_functions.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
 #include "scan/scan_cursor.h"
@@ -17,7 +18,6 @@
 namespace kalamdb::analytics {
 namespace {
 
-constexpr const char* kScanName = "kdb_scan";
 // A chunk of wide rows ends after this much text: all values computed from it are in memory at
 // once.
 constexpr size_t kMaxChunkBytes = 1 << 20;
@@ -242,7 +242,7 @@ Status RegisterScan(DuckDbDatabase* database, duckdb_connection connection) {
   const DuckDbApi& api = database->api();
   DuckDbHandle<duckdb_table_function> function(api.destroy_table_function,
                                                api.create_table_function());
-  api.table_function_set_name(function.get(), kScanName);
+  api.table_function_set_name(function.get(), kScanFunction.data());
   DuckDbType bigint(api.destroy_logical_type, api.create_logical_type(DUCKDB_TYPE_BIGINT));
   api.table_function_add_parameter(function.get(), bigint.get());
   api.table_function_set_extra_info(function.get(), database, nullptr);

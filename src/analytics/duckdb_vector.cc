@@ -10,6 +10,7 @@
 #include "base/id_source.h"
 #include "base/json_text.h"
 #include "base/whole_number.h"
+#include "duckdb_sql/own_functions.h"
 #include "types/convert.h"
 #include "types/json_cell.h"
 

@@ -34,8 +34,6 @@ duckdb_type PlainDuckDbType(TypeKind kind);
 // The caller destroys it.
 duckdb_logical_type MakeDuckDbType(const DuckDbApi& api, const DataType& type);
 
-inline constexpr std::string_view kEmbeddingField = "kdb_embedding_";
-
 // A DuckDB type, taken apart once per result.
 struct VectorType {
   duckdb_type id = DUCKDB_TYPE_INVALID;

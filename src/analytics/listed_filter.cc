@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "analytics/duckdb_registration.h"
+#include "duckdb_sql/own_functions.h"
 
 namespace kalamdb::analytics {
 namespace {

@@ -3,13 +3,9 @@
 // a hash table, which does not fit into a small memory budget.
 #pragma once
 
-#include <string_view>
-
 #include "analytics/duckdb_database.h"
 
 namespace kalamdb::analytics {
-
-inline constexpr std::string_view kListedFunction = "kdb_listed";
 
 Status RegisterListed(DuckDbDatabase* database, duckdb_connection connection);
 

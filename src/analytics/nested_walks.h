@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "analytics/statement.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 

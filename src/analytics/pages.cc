@@ -3,8 +3,8 @@
 #include <optional>
 
 #include "analytics/cold_scan.h"
-#include "analytics/limit_parameters.h"
 #include "base/whole_number.h"
+#include "duckdb_sql/limit_parameters.h"
 #include "scan/ordered_walk.h"
 #include "scan/row_rules.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/statement.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 

@@ -4,12 +4,12 @@
 #include <utility>
 #include <vector>
 
-#include "analytics/duckdb_spelling.h"
 #include "analytics/duckdb_vector.h"
-#include "analytics/listed_filter.h"
 #include "analytics/plan.h"
-#include "analytics/scope.h"
 #include "base/ascii.h"
+#include "duckdb_sql/own_functions.h"
+#include "duckdb_sql/scope.h"
+#include "duckdb_sql/type_spelling.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
 #include "libduckdb/file_patterns.h"
@@ -78,11 +78,11 @@ std::string CopyStatement(const Schema& schema, const std::string& path, int row
       2 * group_bytes / std::max<size_t>(schema.stored().size(), 8), 1, kMostDictionaryBytes);
   // In DuckDB's dictionaries -0 and 0 are one.
   return fmt::format(
-      "COPY (SELECT {}\"{}\", \"{}\" FROM kdb_scan(0)) TO {} (FORMAT parquet, COMPRESSION zstd, "
+      "COPY (SELECT {}\"{}\", \"{}\" FROM {}(0)) TO {} (FORMAT parquet, COMPRESSION zstd, "
       "COMPRESSION_LEVEL 1, ROW_GROUP_SIZE {}, STRING_DICTIONARY_PAGE_SIZE_LIMIT {},{} FIELD_IDS "
       "{{{}}})",
-      columns, kSeqColumn, kDeletedColumn, QuoteText(path), rows_of_group, dictionary_bytes,
-      floating ? " DICTIONARY_SIZE_LIMIT 0," : "", ids);
+      columns, kSeqColumn, kDeletedColumn, kScanFunction, QuoteText(path), rows_of_group,
+      dictionary_bytes, floating ? " DICTIONARY_SIZE_LIMIT 0," : "", ids);
 }
 
 std::string ReadStatement(const std::string& path, const Schema& schema,

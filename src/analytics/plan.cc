@@ -6,8 +6,8 @@
 
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_vector.h"
-#include "analytics/limit_parameters.h"
 #include "analytics/short_scans.h"
+#include "duckdb_sql/limit_parameters.h"
 #include "expr/placeholder.h"
 #include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"

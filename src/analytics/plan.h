@@ -15,9 +15,9 @@
 #include "analytics/duckdb_database.h"
 #include "analytics/duckdb_engine.h"
 #include "analytics/duckdb_vector.h"
-#include "analytics/limit_parameters.h"
 #include "analytics/run_watch.h"
-#include "analytics/statement.h"
+#include "duckdb_sql/limit_parameters.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 

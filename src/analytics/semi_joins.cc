@@ -25,10 +25,6 @@ constexpr size_t kMaxValueBytes = 2 << 20, kBytesPerValue = 192;
 // For a column other than the key. More values tend to match so many rows that a walk is faster.
 constexpr size_t kMaxValuesOfIndex = 512;
 
-const DataType& TypeOf(const ScanColumn& column, const std::vector<ScanSource>& scans) {
-  return scans[column.scan].schema().column(column.ordinal).type;
-}
-
 class SemiJoins {
  public:
   SemiJoins(std::vector<ScanSource>* scans, const query::Sources& sources,
@@ -128,7 +124,7 @@ class SemiJoins {
   // comes again if DuckDB needs the rows.
   Status Restrict(const SemiJoin& join) {
     ++reads_;
-    std::vector<expr::ExprPtr> operands{expr::MakeColumn(join.to.ordinal, TypeOf(join.to, scans_))};
+    std::vector<expr::ExprPtr> operands{expr::MakeColumn(join.to.ordinal, join.to.TypeIn(scans_))};
     const size_t most = IsKey(join.to) ? query::kFewRowsToFetch : kMaxValuesOfIndex;
     if (!AppendValues(join.from, most, &operands).ok()) return CheckStop();
     query::ScanSpec& spec = scans_[join.to.scan].spec;
@@ -169,7 +165,7 @@ class SemiJoins {
       bytes += kBytesPerValue + 2 * size;
       if (bytes > kMaxValueBytes || keys.size() > most)
         return LimitExceeded("too many values to look up");
-      out->push_back(expr::MakeConstant(Value(value), TypeOf(column, scans_)));
+      out->push_back(expr::MakeConstant(Value(value), column.TypeIn(scans_)));
     }
     value_bytes_ = bytes;
     return {};
@@ -191,16 +187,6 @@ class SemiJoins {
 };
 
 }  // namespace
-
-bool CanSemiJoin(const SemiJoin& join, const std::vector<ScanSource>& scans) {
-  if (join.from.scan == join.to.scan || scans[join.from.scan].lookup.table == nullptr ||
-      scans[join.to.scan].lookup.table == nullptr) {
-    return false;
-  }
-  const TypeKind from = TypeOf(join.from, scans).kind, to = TypeOf(join.to, scans).kind;
-  if (IsInteger(from)) return IsInteger(to);
-  return from == to && (from == TypeKind::kText || from == TypeKind::kUuid);
-}
 
 Result<std::vector<ScanSource>> ApplySemiJoins(std::vector<ScanSource> scans,
                                                const std::vector<SemiJoin>& joins,

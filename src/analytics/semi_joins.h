@@ -4,13 +4,10 @@
 
 #include <vector>
 
-#include "analytics/statement.h"
 #include "binder/context.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
-
-// Whether both columns are of stored tables, and their values are equal only if their keys are.
-bool CanSemiJoin(const SemiJoin& join, const std::vector<ScanSource>& scans);
 
 // The scans of one run, with the conditions that `joins` give them. The view of `context` has a
 // snapshot. Fails if the run is stopped, or the store cannot be read.

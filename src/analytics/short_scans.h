@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "analytics/statement.h"
+#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 

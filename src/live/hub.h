@@ -16,8 +16,8 @@
 #include "base/logging.h"
 #include "base/memory_guard.h"
 #include "live/interest.h"
-#include "live/session.h"
 #include "live_answers/answer_deps.h"
+#include "live_api/session.h"
 #include "shard/change_set.h"
 
 namespace kalamdb::topics {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "live/held_changes.h"
-#include "live_protocol/protocol.h"
+#include "live_api/protocol.h"
 
 namespace kalamdb::live {
 

@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "base/status.h"
-#include "live_protocol/protocol.h"
+#include "live_api/protocol.h"
 #include "topics/requests.h"
 
 namespace kalamdb::live {

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/send_memory.h"
-#include "live_protocol/outbox.h"
+#include "live_api/outbox.h"
 #include "live_protocol/server_messages.h"
 
 namespace kalamdb::live {

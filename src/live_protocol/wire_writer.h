@@ -10,7 +10,7 @@
 
 #include "base/json_text.h"
 #include "base/msgpack.h"
-#include "live_protocol/protocol.h"
+#include "live_api/protocol.h"
 #include "types/json_cell.h"
 #include "types/msgpack_cell.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/memory_share.h"
-#include "live/session.h"
+#include "live_api/session.h"
 #include "postgres/session.h"
 #include "server/stream.h"
 

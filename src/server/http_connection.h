@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/chunked_body.h"
-#include "live_protocol/protocol.h"
+#include "live_api/protocol.h"
 #include "net/request_parser.h"
 #include "server/answered_stream.h"
 #include "server/body_stream.h"

@@ -21,7 +21,7 @@
 #include "cluster/gate.h"
 #include "config/config.h"
 #include "engine/sql_service.h"
-#include "live/session.h"
+#include "live_api/session.h"
 #include "net/tls.h"
 #include "server/open_sockets.h"
 #include "server/session_port.h"

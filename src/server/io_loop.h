@@ -25,7 +25,7 @@
 
 #include "base/latency_histogram.h"
 #include "base/sha256.h"
-#include "live/loop.h"
+#include "live_api/loop.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/output_queue.h"

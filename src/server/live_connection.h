@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "live/session.h"
+#include "live_api/session.h"
 #include "server/stream.h"
 
 namespace kalamdb::server {

@@ -1,7 +1,7 @@
 // What DuckDB is not given because it could not be stopped in it, and what its texts may take.
-#include "analytics/planning_size.h"
 #include "analytics_fixture.h"
 #include "base/process_memory.h"
+#include "duckdb_sql/planning_size.h"
 
 namespace kalamdb::query {
 namespace {
