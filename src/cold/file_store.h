@@ -17,6 +17,7 @@ namespace kalamdb::cold {
 struct FileRead {
   uint64_t offset = 0, length = 0;
   std::function<Status(std::string_view piece)> take;
+  uint64_t file_bytes = 0;  // an object of another size is not this file
 };
 
 // Paths are relative to the storage's base directory, with '/' between their names. Each call

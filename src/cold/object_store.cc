@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <chrono>
 #include <cstdio>
 #include <filesystem>
 
@@ -24,7 +25,6 @@ constexpr size_t kIdleHandles = 2;
 constexpr size_t kMostListed = 100'000;
 constexpr size_t kMostPages = 1000;  // of one list
 constexpr size_t kRemovedInRound = 1000;
-constexpr size_t kMostRounds = 1000;  // of one call; the next call goes on
 // A request may take the time of a stall, and as long as its file takes at this speed.
 constexpr uint64_t kSlowestBytesPerSecond = 16 << 10;
 constexpr size_t kReasonBytes = 200;
@@ -69,7 +69,7 @@ struct ObjectStore::Request {
   size_t header_bytes = 0;
   bool has_etag = false;
   std::optional<uint64_t> content_length;
-  std::optional<uint64_t> range_begin;  // of the header Content-Range
+  std::optional<uint64_t> range_begin, object_bytes;  // of the header Content-Range
 
   // Only such a request can find its object missing; a PUT or a listing cannot.
   [[nodiscard]] bool NeedsObject() const {
@@ -86,7 +86,10 @@ struct ObjectStore::Request {
   // Whether the body has the bytes that were asked for, as far as the head tells.
   [[nodiscard]] bool AnswersWithObject(long code) const {
     if (read == nullptr) return code == 200 && has_etag;
-    if (code == 206) return range_begin == read->offset;
+    if (code == 206) {
+      return range_begin == read->offset &&
+             object_bytes.value_or(read->file_bytes) == read->file_bytes;
+    }
     // A store may answer a range with the whole file, which is fine if that was asked for.
     return code == 200 && has_etag && read->offset == 0 &&
            content_length.value_or(read->length) == read->length;
@@ -131,6 +134,7 @@ struct ObjectStore::Request {
     if (EqualsIgnoreCase(name, "content-range")) {  // bytes 5-9/100
       const std::string_view range = line.substr(line.rfind(' ') + 1);
       r->range_begin = ParseWhole<uint64_t>(range.substr(0, range.find('-')));
+      r->object_bytes = ParseWhole<uint64_t>(Trim(range.substr(range.find('/') + 1)));
     }
     return size;
   }
@@ -239,8 +243,8 @@ Status ObjectStore::Perform(Request* request, const StopToken* stop) {
     // A store that answers byte by byte must not hold a job for ever. Reads have no such limit,
     // because a client sets their pace.
     const uint64_t bytes = request->upload_bytes + request->most_bytes;
-    set(CURLOPT_TIMEOUT, static_cast<long>(settings_.connect_seconds + settings_.stall_seconds +
-                                           bytes / kSlowestBytesPerSecond));
+    set(CURLOPT_TIMEOUT,
+        static_cast<long>(settings_.request_seconds() + bytes / kSlowestBytesPerSecond));
   }
   const CURLcode done = curl_->easy_perform(handle);
   curl_->easy_getinfo(handle, CURLINFO_RESPONSE_CODE, &request->status);
@@ -344,11 +348,19 @@ Status ObjectStore::Remove(const std::string& path, const StopToken* stop) {
 }
 
 // Each round deletes the first objects, so a directory may hold more than one list can name.
+// Other jobs wait for the caller. So a call takes about as long as one request may, however many
+// objects the store lists, and the job's next attempt goes on.
 Status ObjectStore::RemoveAll(const std::string& directory, const StopToken* stop) {
+  const std::chrono::seconds most(settings_.request_seconds());
+  const auto began = std::chrono::steady_clock::now();
   KDB_ASSIGN_OR_RETURN(Listing listed, ListFirst(directory, kRemovedInRound, stop));
-  for (size_t round = 0; !listed.paths.empty(); ++round) {
-    if (round == kMostRounds) return EndlessList();
-    for (const std::string& path : listed.paths) KDB_RETURN_IF_ERROR(Remove(path, stop));
+  while (!listed.paths.empty()) {
+    for (const std::string& path : listed.paths) {
+      KDB_RETURN_IF_ERROR(Remove(path, stop));
+      if (std::chrono::steady_clock::now() - began < most) continue;
+      return StorageError(fmt::format("{} lists more objects than it deletes in {} seconds",
+                                      WithoutUserInfo(settings_.endpoint), most.count()));
+    }
     // An erasure relies on this, and a proxy can confirm a DELETE that never arrived.
     KDB_ASSIGN_OR_RETURN(Listing left, ListFirst(directory, kRemovedInRound, stop));
     std::ranges::sort(left.paths);
@@ -357,7 +369,6 @@ Status ObjectStore::RemoveAll(const std::string& directory, const StopToken* sto
       return StorageError(fmt::format("{} still lists an object that it has confirmed to delete",
                                       WithoutUserInfo(settings_.endpoint)));
     }
-    if (listed.whole) break;
     listed = std::move(left);
   }
   return {};

@@ -22,6 +22,8 @@ struct BucketSettings {
   std::string access_key, secret_key, session_token;
   uint64_t connect_seconds = 10;
   uint64_t stall_seconds = 60;  // a transfer in which nothing moves for so long has failed
+  // The time that a request without a file may take.
+  [[nodiscard]] uint64_t request_seconds() const { return connect_seconds + stall_seconds; }
 };
 
 class ObjectStore final : public FileStore {
