@@ -59,7 +59,8 @@ std::string WebAddress(const json::object& about, std::string_view name) {
   const std::string_view address = TextMember(about, name);
   const bool plain = TextMember(about, "issuer").starts_with("http://");
   const bool web = address.starts_with("https://") || (plain && address.starts_with("http://"));
-  return std::string(web ? address : std::string_view());
+  constexpr size_t kMostBytes = 2048;
+  return std::string(web && address.size() <= kMostBytes ? address : std::string_view());
 }
 
 }  // namespace

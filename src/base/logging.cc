@@ -202,7 +202,13 @@ std::string Logger::FormatLine(LogLevel level, std::string_view target,
 }
 
 void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
-  Line line{level, std::string(target), std::string(message), FormatLine(level, target, message)};
+  // A message may quote a client or another server.
+  constexpr size_t kMostMessageBytes = 16 << 10;
+  std::string text(message.substr(0, kMostMessageBytes));
+  if (text.size() < message.size())
+    text += fmt::format("... ({} more bytes)", message.size() - text.size());
+  std::string formatted = FormatLine(level, target, text);
+  Line line{level, std::string(target), std::move(text), std::move(formatted)};
   if (thread_must_not_block) return Enqueue(std::move(line));
   const std::lock_guard lock(mutex_);
   WriteQueued();  // those lines are older

@@ -1,10 +1,12 @@
 """Object stores and issuers whose answers are made to be expensive."""
 import json
+import pathlib
 import queue
 import unittest
 
 from kalamdb import GENEROUS, Server
 from scripted import Script, read_head
+from test_jobs import wait_for
 
 SECRET = "the-secret-key"
 
@@ -53,6 +55,18 @@ class HostilePeers(unittest.TestCase):
         with Server(extra=GENEROUS + '[auth.oidc]\nenabled = true\nissuer = "%s"\nclient_id = "k"\n' % peer.url) as server:
             server.request("GET", "/v1/api/auth/login-options")
             self.assertFalse(taken.get(timeout=20))
+
+    def test_an_issuer_cannot_fill_the_log_with_an_address(self):
+        def answer(connection):
+            body = json.dumps({"issuer": peer.url, "jwks_uri": "http://[" + "x" * 900000}).encode()
+            connection.sendall(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+        peer = self.peer(answer)
+        with Server(extra=GENEROUS + '[auth.oidc]\nenabled = true\nissuer = "%s"\nclient_id = "k"\n' % peer.url) as server:
+            server.request("GET", "/v1/api/auth/login-options")
+            log = pathlib.Path(server.directory, "logs", "server.log")
+            wait_for(lambda: "cannot be had" in log.read_text())
+            self.assertNotIn("x" * 100, log.read_text())
 
     def test_the_code_of_an_error_is_short_and_has_no_secret(self):
         for code in ("Odd" + "x" * 1000000, "Odd" + SECRET):
