@@ -513,6 +513,7 @@ void LookAtServer(Context* context, Report* report) {
         "server's machine, without --url.");
   }
   LookAtLeader(context, report);
+  constexpr std::string_view kNeedsLogin = "Without a login there is no more to see.";
   // A guess at root's password would stand in the audit log as a failed login.
   const Status login =
       Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
@@ -522,13 +523,14 @@ void LookAtServer(Context* context, Report* report) {
                          "The node reaches no leader. More than half of the voters must run and "
                          "reach each other.");
     }
-    return report->Note(login.message(), "Without a login there is no more to see.");
+    // A check that runs unattended must not pass with a password that has changed.
+    return context->options.user ? report->Bad(login.message(), kNeedsLogin)
+                                 : report->Note(login.message(), kNeedsLogin);
   }
   Server server(context);
   if (!server.Ask("SELECT 1")) {
     const std::string_view why = server.failure().message();
-    if (server.refused_token())
-      return report->Note(why, "Without a login there is no more to see.");
+    if (server.refused_token()) return report->Bad(why, kNeedsLogin);
     if (why.contains(error_words::kForwardFailed) && !report->IsNew("no leader")) return;
     return report->Bad(fmt::format("It answers no SQL: {}", why), "The server's log says more.");
   }

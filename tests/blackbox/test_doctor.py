@@ -24,6 +24,13 @@ class Doctor(KalamCase):
                        check=True, stderr=subprocess.DEVNULL)
         return cert, key
 
+    def test_a_refused_login_fails_the_check_and_a_missing_one_does_not(self):
+        with Server(extra=GENEROUS) as server:
+            for login, expected in ((("--user", "root", "--password", "not-the-password"), 1), (("--token", "a.b.c"), 1), ((), 0)):
+                code, text = self.examine(server, *login, login=False)
+                self.assertIn("Without a login", text)
+                self.assertEqual(code, expected, text)
+
     def test_what_it_says_of_a_server_in_order_and_of_one_that_is_down(self):
         with Server(extra=GENEROUS) as server:
             code, text = self.examine(server)
