@@ -10,6 +10,7 @@
 #include "binder/binder.h"
 #include "binder/relations.h"
 #include "live/row_encoding.h"
+#include "live_answers/answer_query.h"
 #include "query/view.h"
 #include "scan/row_rules.h"
 #include "sql/lexer.h"
@@ -301,8 +302,7 @@ std::variant<sql::SelectPtr, Binding> ParseOverTable(const query::Sources& sourc
   sql::TableRef& from = *(*parsed)->from[0];
   if (from.schema.empty()) from.schema = default_ns;
   if (from.schema.empty()) {
-    return ByText(Refusal::InvalidSql(
-        fmt::format("Query must use namespace.table format, got '{}'", from.table)));
+    return ByText(Refusal::InvalidSql(NeedsNamespace(from.table)));
   }
   Result<query::ThroughViews> through = query::ReadThroughViews(sources, **parsed, "");
   if (!through.ok()) return Binding(Refusal::Failed(through.status().message()));

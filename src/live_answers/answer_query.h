@@ -29,6 +29,9 @@ struct Question {
   auto operator<=>(const Question&) const = default;
 };
 
+// Why a live query is refused that names `table` without a namespace, and has no default one.
+std::string NeedsNamespace(std::string_view table);
+
 // Immutable.
 struct AnswerQuery {
   sql::SelectPtr select;  // with its keys

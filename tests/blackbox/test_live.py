@@ -146,6 +146,9 @@ class TestLive(unittest.TestCase):
             with self.assertRaises(SqlError) as caught:
                 live.subscribe(sql.replace("%s", t))
             self.assertEqual(caught.exception.code, "INVALID_SQL", sql[:60])
+        for sql in ("SELECT * FROM todo", "SELECT count(*) FROM todo"):
+            with self.assertRaisesRegex(SqlError, r"Query must use namespace\.table format.* default\.todo"):
+                live.subscribe(sql)
         with self.assertRaises(SqlError) as caught:
             live.subscribe("SELECT nocolumn FROM " + t)
         with self.assertRaises(SqlError) as caught:
