@@ -43,6 +43,11 @@ await check('a cell that lies about its size downloads no more than a thumbnail'
   await logIn(page, 'root');
   if ((await answer).status() !== 206) throw new Error('it has downloaded the whole file');
 });
+await check('a malformed link leaves the list of tables', async tab => {
+  const page = await tab('tables/default/%E0');
+  await logIn(page, 'root');
+  await page.getByRole('navigation', {name: 'Tables'}).getByRole('link', {name: 'notes'}).waitFor();
+});
 await check('a sort ends with its column', async tab => {
   const page = await tab('tables/default/sorted');
   await logIn(page, 'root');

@@ -6,14 +6,14 @@ import {Choice, Problem, useRows} from './parts';
 import {quote} from './server';
 
 const charts = [
-  {title: 'Memory', metric: 'memory_usage_mb', unit: 'MB'},
+  {title: 'Resident memory', metric: 'memory_usage_mb', unit: 'MB'},
   {title: 'Processor', metric: 'cpu_usage_percent', unit: '%'},
   {title: 'Connections', metric: 'active_connections', unit: ''},
   {title: 'Live queries', metric: 'active_subscriptions', unit: ''}
 ];
 const ranges: Record<string, number> = {'1 hour': 1, '6 hours': 6, '1 day': 24, '7 days': 168};
 const figures: [string, string][] = [
-  ['server_version', 'Version'], ['server_uptime_human', 'Up for'], ['memory_rss_mb', 'Memory, MB'], ['total_namespaces', 'Namespaces'],
+  ['server_version', 'Version'], ['server_uptime_human', 'Up for'], ['memory_rss_mb', 'Resident memory, MB'], ['total_namespaces', 'Namespaces'],
   ['total_tables', 'Tables'], ['total_users', 'Users'], ['active_connections', 'Connections'], ['active_subscriptions', 'Live queries'],
   ['jobs_running', 'Jobs running'], ['jobs_failed', 'Jobs failed']
 ];
@@ -37,7 +37,7 @@ function Chart({title, unit, hours, times, values}: {title: string; unit: string
   const latest = values.at(-1);
   return (
     <figure>
-      <figcaption>{title}{latest === undefined ? '' : `: ${Math.round(latest * 10) / 10} ${unit}`}</figcaption>
+      <figcaption>{title}{latest === undefined ? '' : `, last sample: ${Math.round(latest * 10) / 10} ${unit}`}</figcaption>
       <div ref={place} role="img" aria-label={`${title} over time`} />
     </figure>
   );
@@ -55,7 +55,7 @@ function Memory() {
     .filter(({bytes}) => bytes > all / 200).sort((a, b) => b.bytes - a.bytes);
   return (
     <section>
-      <h2>Memory: {mebibytes(all)}</h2>
+      <h2>Memory without mapped files: {mebibytes(all)}</h2>
       <Problem text={problem} />
       <ul class="shares">
         {shown.map(({name, bytes}) => (

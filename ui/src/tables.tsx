@@ -11,10 +11,15 @@ const RETRY_MILLIS = 5000;
 const isSystem = (schema: string) => schema === 'system' || schema === 'information_schema';
 const isBuiltIn = (schema: string) => isSystem(schema) || schema === 'dba';
 
+/** A link may be malformed: it then names a table that does not exist. */
+function nameInPath(part: string) {
+  try { return decodeURIComponent(part); } catch { return part; }
+}
+
 export function Tables() {
   const [tables, problem] = useRows('SELECT table_schema, table_name FROM information_schema.tables ORDER BY table_schema, table_name', 10);
   const [find, setFind] = useState('');
-  const [schema, table] = useLocation().path.split('/').slice(3).map(decodeURIComponent);
+  const [schema, table] = useLocation().path.split('/').slice(3).map(nameInPath);
   const groups = useMemo(() => {
     const found = new Map<string, string[]>();
     for (const row of tables ?? []) {
