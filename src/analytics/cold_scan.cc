@@ -22,6 +22,8 @@ namespace {
 
 // Bounds of PlainComparisons, whose SQL is repeated for each read of files.
 constexpr size_t kMaxComparisons = 16, kMaxComparedBytes = 256;
+// With fewer rows in segments, a second thread saves less than WithoutOrder costs to plan.
+constexpr uint64_t kRowsWorthThreads = 100'000;
 
 // Whether DuckDB converts each value of `from` as our rows do, whatever types lay between them.
 bool Widens(const DataType& from, const DataType& to) {
@@ -162,6 +164,7 @@ class ColdTable {
           text_bytes_ += file->size();
           in_use_->push_back(std::move(file));
           until_ = segment.until;
+          rows_ += segment.rows;
           return text_bytes_ <= most_bytes;
         }));
     return until_ != 0 && text_bytes_ <= most_bytes;
@@ -174,6 +177,9 @@ class ColdTable {
   [[nodiscard]] bool HasPartialFiles() const {
     return std::ranges::any_of(files_, [](const auto& files) { return files.first.until != kAll; });
   }
+
+  // Of the segments that were found.
+  [[nodiscard]] uint64_t rows() const { return rows_; }
 
   // Every row behind it is in the store.
   [[nodiscard]] int64_t until() const { return until_; }
@@ -259,6 +265,7 @@ class ColdTable {
   std::string scope_;
   std::map<Group, std::string> files_;  // paths, as DuckDB takes them
   int64_t until_ = 0;
+  uint64_t rows_ = 0;
   size_t text_bytes_ = 0;
 };
 
@@ -277,6 +284,15 @@ std::string WithoutDictionaries(const Schema& schema) {
     list += plain ? name : fmt::format("greatest({0}, {0}, {0}) AS {0}", name);
   }
   return list;
+}
+
+// One more side for a union, without rows. DuckDB passes rows through an OFFSET on one thread, to
+// keep their order. If one side is a grouping, they have no order, and it uses all its threads.
+std::string WithoutOrder(const Schema& schema) {
+  return fmt::format(
+      " UNION ALL SELECT {} FROM (VALUES (CAST(1 AS TINYINT)), (CAST(2 AS TINYINT))) AS v(k) "
+      "GROUP BY k HAVING count(*) = 0",
+      fmt::join(std::vector<std::string_view>(schema.size(), "NULL"), ", "));
 }
 
 // What stands in the place of kdb_scan(n) and may add scans; nothing: the scan itself reads all.
@@ -317,10 +333,12 @@ Result<std::optional<std::string>> Expand(size_t n, const query::Sources& source
   const bool fenced = excluded || cold.HasPartialFiles();
   std::vector<std::string> comparisons;
   if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);
-  KDB_ASSIGN_OR_RETURN(const std::optional<std::string> rest,
+  KDB_ASSIGN_OR_RETURN(std::optional<std::string> rest,
                        cold.Select(excluded, comparisons, most_bytes));
   pay(cold.text_bytes());
   if (!rest) return as_it_is;
+  if (fenced && (*scans)[n].is_aggregated && cold.rows() >= kRowsWorthThreads)
+    *rest += WithoutOrder(*table->schema);
   if (excluded) scans->emplace_back().numbers = superseded;
   query::ScanSpec& spec = (*scans)[n].spec;
   statement->filters_files |= spec.predicate != nullptr;

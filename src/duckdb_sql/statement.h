@@ -25,6 +25,8 @@ struct ScanSource {
   bool cold = false;
   // A subquery finds a page for each of its rows, so even a short scan is worth shortening.
   bool has_page_for_each_row = false;
+  // An aggregation takes all its rows, and nothing else does, so they may come in any order.
+  bool is_aggregated = false;
   // Our scan reads the segments too, so DuckDB sees no row that the predicate rejects.
   bool reads_segments_itself = false;
   // Of one run; 0: DuckDB is told nothing.

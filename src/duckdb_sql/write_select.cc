@@ -415,6 +415,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   query.sql.insert(behind_groups, DependentGroups(select, scope, items, outputs) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
   if (!grouped) KeepInputOrder(select, scope, !watch.UsedLevels().empty(), rows, &query);
+  if (grouped && scope.relations.size() == 1 && scope.relations[0]->scan >= 0)
+    statement_.scans[static_cast<size_t>(scope.relations[0]->scan)].is_aggregated = true;
   std::string hidden;
   for (const auto& [name, sql] : query.hidden) hidden += fmt::format(", {} AS {}", sql, name);
   query.sql.insert(behind_items, hidden);

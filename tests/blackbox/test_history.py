@@ -555,6 +555,22 @@ class History(unittest.TestCase):
         plan = self.root.rows("EXPLAIN SELECT count(*) FROM h.former WHERE id >= 3 AND body::int > 0")[-1][1]
         self.assertIn("id >= 3", plan[plan.index("READ_PARQUET"):], "a plain comparison reaches the file")
 
+    def test_an_aggregation_of_many_rows_in_files_meets_no_former_row(self):
+        # From 100 000 rows on, several threads read the files.
+        self.root.sql("CREATE TABLE h.large (id INT PRIMARY KEY, body TEXT, price DECIMAL(9, 2), e EMBEDDING(2), at TIMESTAMP) WITH (TYPE = 'SHARED')")
+        self.addCleanup(self.root.sql, "DROP TABLE h.large")
+        for first in range(1, 120001, 10000):
+            self.root.sql("INSERT INTO h.large SELECT i, CASE i WHEN 7 THEN 'secret' ELSE (i %% 3)::text END, 0.25, '[1, 2]', '2026-01-01' "
+                          "FROM generate_series(%d, %d) g(i)" % (first, first + 9999))
+        flush(self.root, "h.large")
+        self.root.sql("DELETE FROM h.large WHERE id = 7; UPDATE h.large SET body = '2' WHERE id = 3")
+        self.assertEqual(self.root.rows("SELECT body::int, count(*)::int, sum(price)::text, count(e)::int, min(at)::text FROM h.large GROUP BY 1 ORDER BY 1"),
+                         [[body, count, "%.2f" % (count / 4), count, "2026-01-01 00:00:00"] for body, count in enumerate((39999, 39999, 40001))])
+        self.assertEqual(self.root.rows("SELECT count(DISTINCT body)::int, count(*)::int FROM h.large WHERE body::int >= 0"), [[3, 119999]])
+        self.assertEqual(self.root.rows("SELECT n, (SELECT count(*)::int FROM h.large WHERE body::int > n) FROM (VALUES (1), (2)) v(n) ORDER BY n"),
+                         [[1, 40001], [2, 0]])
+        self.assertIn("count_star() = 0", self.root.rows("EXPLAIN SELECT sum(price) FROM h.large")[-1][1], "the side without an order")
+
     def test_no_function_meets_a_value_that_only_the_dictionary_of_a_file_has(self):
         # Few values in many rows, and no floating numbers: the file gets dictionaries.
         self.root.sql("CREATE TABLE h.coded (id INT PRIMARY KEY, good BOOLEAN, body TEXT, n INT) WITH (TYPE = 'SHARED');"
