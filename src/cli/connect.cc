@@ -183,6 +183,12 @@ Result<client::Endpoint> ChooseEndpoint(const Options& options, const Credential
   return client::ParseServerUrl(fmt::format("http://localhost:{}", port));
 }
 
+bool HasLogin(const Context& context) {
+  const Credential* const stored = context.store.Find(context.options.instance);
+  return context.options.user ||
+         (stored != nullptr && MaySendToken(stored->server_url, context.endpoint));
+}
+
 Status Authenticate(Context* context, Credentials which) {
   const Options& options = context->options;
   context->session = std::make_unique<client::Session>(context->endpoint, options.timeouts);

@@ -22,6 +22,9 @@ enum class Credentials {
 // same, and Login::Renew() tries again.
 Status Authenticate(Context* context, Credentials which = Credentials::kAny);
 
+// Whether the options name a user, or a login for this server is stored, however old it is.
+bool HasLogin(const Context& context);
+
 // From --password-file, --password or KALAMDB_PASSWORD; else asked for, or empty.
 Result<std::string> PasswordOf(const Options& options, bool may_ask);
 

@@ -524,8 +524,8 @@ void LookAtServer(Context* context, Report* report) {
                          "reach each other.");
     }
     // A check that runs unattended must not pass with a password that has changed.
-    return context->options.user ? report->Bad(login.message(), kNeedsLogin)
-                                 : report->Note(login.message(), kNeedsLogin);
+    return HasLogin(*context) ? report->Bad(login.message(), kNeedsLogin)
+                              : report->Note(login.message(), kNeedsLogin);
   }
   Server server(context);
   if (!server.Ask("SELECT 1")) {

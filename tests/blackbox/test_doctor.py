@@ -2,6 +2,8 @@
 import http.server
 import json
 import os
+import pathlib
+import re
 import subprocess
 import threading
 import unittest
@@ -30,6 +32,13 @@ class Doctor(KalamCase):
                 code, text = self.examine(server, *login, login=False)
                 self.assertIn("Without a login", text)
                 self.assertEqual(code, expected, text)
+            self.assertEqual(self.kalam("--save-credentials", "-c", "SELECT 1", url="127.0.0.1:%d" % server.port).returncode, 0)
+            server.login().sql("ALTER USER root LOGOUT")
+            (stored,) = pathlib.Path(self.home).rglob("credentials.toml")
+            stored.write_text(re.sub(r'(?m)^expires_at = "\d{4}', 'expires_at = "2020', stored.read_text()))
+            code, text = self.examine(server, login=False)
+            self.assertIn("have expired", text)
+            self.assertEqual(code, 1, text)
 
     def test_what_it_says_of_a_server_in_order_and_of_one_that_is_down(self):
         with Server(extra=GENEROUS) as server:
