@@ -286,7 +286,7 @@ std::string WithoutDictionaries(const Schema& schema) {
   return list;
 }
 
-// One more side for a union, without rows. DuckDB passes rows through an OFFSET on one thread, to
+// One more side for a union, without rows. DuckDB 2.0 passes rows through an OFFSET on one thread, to
 // keep their order. If one side is a grouping, they have no order, and it uses all its threads.
 std::string WithoutOrder(const Schema& schema) {
   return fmt::format(

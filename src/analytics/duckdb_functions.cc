@@ -16,7 +16,6 @@
 #include "binder/binder.h"
 #include "duckdb_sql/own_functions.h"
 #include "expr/expr.h"
-#include "expr/functions.h"
 #include "libduckdb/duckdb_errors.h"
 #include "types/convert.h"
 #include "types/decimal.h"

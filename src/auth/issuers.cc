@@ -53,7 +53,7 @@ Result<json::object> AskForObject(const WebRequest& request) {
   return std::move(value.get_object());
 }
 
-// Empty unless the member is an HTTP(S) address, because browsers are sent there. An issuer with
+// Empty unless the member is a short HTTP(S) address, because browsers are sent there. An issuer with
 // TLS needs it there too: keys and secrets travel to and from these addresses.
 std::string WebAddress(const json::object& about, std::string_view name) {
   const std::string_view address = TextMember(about, name);
@@ -125,7 +125,8 @@ Result<Issuers::Published> Issuers::Fetch(const std::string& issuer, int seconds
     return Unavailable(request.url + " speaks of another issuer");
   }
   request.url = WebAddress(about, "jwks_uri");
-  if (request.url.empty()) return Unavailable("its jwks_uri is missing, or lacks https://");
+  if (request.url.empty())
+    return Unavailable("its jwks_uri is missing, is too long, or lacks https://");
   KDB_ASSIGN_OR_RETURN(const WebAnswer answer, Ask(request));
   Result<KeySet> keys = KeySet::Parse(answer.body);
   if (answer.status / 100 != 2 || !keys.ok()) {
@@ -221,7 +222,7 @@ Result<std::string> Issuers::TradeCode(std::string_view issuer, const std::strin
   Issuer* const asked = Find(issuer);
   KDB_ASSIGN_OR_RETURN(const PublishedPtr published, Get(asked, {}, Patience::kSome));
   if (published->token_endpoint.empty())
-    return Unavailable("its token_endpoint is missing, or lacks https://");
+    return Unavailable("its token_endpoint is missing, is too long, or lacks https://");
   WebRequest request;
   request.url = published->token_endpoint;
   request.stopping = stopping_;

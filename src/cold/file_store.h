@@ -16,8 +16,8 @@ namespace kalamdb::cold {
 // error from it ends the read.
 struct FileRead {
   uint64_t offset = 0, length = 0;
+  uint64_t file_bytes = 0;  // of the whole file; an object store refuses an object of another size
   std::function<Status(std::string_view piece)> take;
-  uint64_t file_bytes = 0;  // an object of another size is not this file
 };
 
 // Paths are relative to the storage's base directory, with '/' between their names. Each call
@@ -43,7 +43,8 @@ class FileStore {
   virtual Status Read(const std::string& path, const FileRead& read, const StopToken* stop) = 0;
   // No error when there is none.
   virtual Status Remove(const std::string& path, const StopToken* stop) = 0;
-  // A directory and all in it.
+  // A directory and all in it. An object store fails if that takes longer than one request may;
+  // what it has deleted by then is gone.
   virtual Status RemoveAll(const std::string& directory, const StopToken* stop) = 0;
   // All files in and below `directory`, in no order.
   virtual Result<std::vector<std::string>> List(const std::string& directory,

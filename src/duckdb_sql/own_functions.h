@@ -77,14 +77,13 @@ inline constexpr std::string_view kEmbeddingField = "kdb_embedding_";
 
 // kdb_call_...('name', args): one function for each type of result, the name is a constant. Behind
 // a colon stand the positions of arguments that are JSON or arrays of it, behind a second one those
-// that are constants: 'to_json:0', 'similar to::1'.
+// that are constants: 'to_json:0', 'similar to::1'. Before the colons, kMarksFollow may stand, and
+// one digit for each argument: its TypeMark.
 struct CallFunction {
   TypeKind result;
   const char* function;
 };
 std::span<const CallFunction> CallFunctions();
-
-// In the name of an evaluated call, this is followed by one digit per argument: its TypeMark.
 inline constexpr char kMarksFollow = ';';
 
 // SQL that does what expr::MakeCall(name, args) does; `name` is one that the table of functions or

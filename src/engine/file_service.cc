@@ -169,7 +169,6 @@ Result<cold::Upload> FileService::Find(const FileReader& reader, const FileAddre
 Status FileService::Read(const cold::Upload& upload, const cold::FileRead& read,
                          const std::atomic<bool>& client_gone) const {
   cold::FileRead checked = read;
-  checked.file_bytes = upload.size;
   Sha256Stream hash;
   uint64_t left = upload.size;
   if (read.length == upload.size) {

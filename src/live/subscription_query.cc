@@ -302,7 +302,7 @@ std::variant<sql::SelectPtr, Binding> ParseOverTable(const query::Sources& sourc
   sql::TableRef& from = *(*parsed)->from[0];
   if (from.schema.empty()) from.schema = default_ns;
   if (from.schema.empty()) {
-    return ByText(Refusal::InvalidSql(NeedsNamespace(from.table)));
+    return ByText(Refusal::InvalidSql(DescribeBareName(from.table)));
   }
   Result<query::ThroughViews> through = query::ReadThroughViews(sources, **parsed, "");
   if (!through.ok()) return Binding(Refusal::Failed(through.status().message()));

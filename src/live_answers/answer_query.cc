@@ -140,7 +140,7 @@ Trigger TriggerOf(const AnswerQuery& bound, const Question& question, MemoryBudg
 
 }  // namespace
 
-std::string NeedsNamespace(std::string_view table) {
+std::string DescribeBareName(std::string_view table) {
   return fmt::format(
       "Query must use namespace.table format, got '{0}'. A table that was created without a "
       "namespace is default.{0}, or public.{0} if a client of PostgreSQL created it",
@@ -181,7 +181,7 @@ Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::Analytic
   options.work = work;
   const Status planned = PlanAnswer(sources, analytics, options, bound.get());
   if (planned.code() == ErrorCode::kTableNotFound && !walk.bare_name.empty()) {
-    return InvalidSql(NeedsNamespace(walk.bare_name));
+    return InvalidSql(DescribeBareName(walk.bare_name));
   }
   KDB_RETURN_IF_ERROR(planned);
   // A view that was created during planning may have replaced a table of the same name.

@@ -30,7 +30,7 @@ struct Question {
 };
 
 // Why a live query is refused that names `table` without a namespace, and has no default one.
-std::string NeedsNamespace(std::string_view table);
+std::string DescribeBareName(std::string_view table);
 
 // Immutable.
 struct AnswerQuery {

@@ -74,7 +74,7 @@ struct Download {
       return taken ? Status() : Status(ErrorCode::kUnavailable, "client gone");
     };
     const Status sent =
-        files->Read(file, {bytes.offset, bytes.length, take}, channel->client_gone());
+        files->Read(file, {bytes.offset, bytes.length, file.size, take}, channel->client_gone());
     if (sent.ok()) return channel->End();
     if (sent.code() != ErrorCode::kUnavailable) {
       log->Warn("files", "download from '{}': {}", file.storage_id, sent.message());
