@@ -202,13 +202,7 @@ std::string Logger::FormatLine(LogLevel level, std::string_view target,
 }
 
 void Logger::WriteLine(LogLevel level, std::string_view target, std::string_view message) {
-  // A message may quote a client or another server.
-  constexpr size_t kMostMessageBytes = 16 << 10;
-  std::string text(message.substr(0, kMostMessageBytes));
-  if (text.size() < message.size())
-    text += fmt::format("... ({} more bytes)", message.size() - text.size());
-  std::string formatted = FormatLine(level, target, text);
-  Line line{level, std::string(target), std::move(text), std::move(formatted)};
+  Line line{level, std::string(target), std::string(message), FormatLine(level, target, message)};
   if (thread_must_not_block) return Enqueue(std::move(line));
   const std::lock_guard lock(mutex_);
   WriteQueued();  // those lines are older

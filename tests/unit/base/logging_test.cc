@@ -138,19 +138,6 @@ TEST(Logger, WritesNothingThatATerminalObeys) {
   EXPECT_TRUE(Read(directory.path() + "/server.log").ends_with("a [2J  2J \u00a7 cut\ufffd\n"));
 }
 
-TEST(Logger, CutsALongMessage) {
-  const TempDir directory;
-  LogOptions options;
-  options.directory = directory.path();
-  options.console = false;
-  const auto log = Logger::Open(options);
-  ASSERT_TRUE(log.ok());
-  (*log)->Info("test", "{}", std::string((16 << 10) + 5000, 'x'));
-  const std::string written = Read(directory.path() + "/server.log");
-  EXPECT_TRUE(written.ends_with("x... (5000 more bytes)\n"));
-  EXPECT_LT(written.size(), 17u << 10);
-}
-
 TEST(Logger, CountsTheRepeatedLinesThatItLeavesOut) {
   ManualClock clock(0);
   LogOptions options;
