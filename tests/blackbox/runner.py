@@ -43,7 +43,10 @@ def run_module(name):
     """Every class Test* of a module. Returns how many cases passed and failed."""
     suite = unittest.defaultTestLoader.loadTestsFromModule(importlib.import_module(name))
     result = Result()
+    begun = os.times()
     suite.run(result)
+    ended = os.times()
+    print("ok   - %s took %.1f s, and %.1f s of processor time" % (name, ended.elapsed - begun.elapsed, sum(ended[:4]) - sum(begun[:4])), flush=True)
     return result.passed, result.failed
 
 
