@@ -86,15 +86,6 @@ Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
   return std::optional<Segment>(std::move(segment));
 }
 
-Result<bool> HasSegments(const storage::HotStore& store, TableId table) {
-  const std::string prefix = catalog::SegmentPrefix(storage::TablePrefix(table));
-  storage::Iterator it =
-      store.NewIterator(storage::Family::kMeta, prefix, storage::PrefixEnd(prefix), nullptr);
-  it.SeekToFirst();
-  KDB_RETURN_IF_ERROR(it.status());
-  return it.Valid();
-}
-
 Status ForEachSegment(
     const storage::HotStore& store, const storage::Snapshot* snapshot, std::string_view scope,
     const std::function<Result<bool>(std::string_view scope, const Segment&)>& visit) {

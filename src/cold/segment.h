@@ -54,8 +54,6 @@ Result<Segment> FindSegment(const storage::HotStore& store, const storage::Snaps
 Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
                                            const storage::Snapshot* snapshot,
                                            std::string_view scope);
-// Whether some rows of the table are in segments now, whoever owns them.
-Result<bool> HasSegments(const storage::HotStore& store, TableId table);
 // In order; of a whole table when `scope` is a TablePrefix. Stops when `visit` returns false.
 Status ForEachSegment(
     const storage::HotStore& store, const storage::Snapshot* snapshot, std::string_view scope,

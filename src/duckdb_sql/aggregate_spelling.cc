@@ -4,6 +4,7 @@
 #include "duckdb_sql/call_spelling.h"
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/repeated_operands.h"
+#include "duckdb_sql/type_spelling.h"
 #include "types/decimal.h"
 
 namespace kalamdb::analytics {
@@ -175,10 +176,10 @@ Result<Fragment> SpellMedian(const AggregateCall& call) {
     return SpellUsual(call);
   }
   // DuckDB's goes through doubles, and cuts the result to the scale. -0.5 counts from the top.
+  const std::string wide =
+      DuckDbTypeName(DataType::Decimal(kMaxDecimalPrecision, value.type->scale));
   const auto middle = [&](std::string_view fraction) {
-    return fmt::format("CAST({} AS DECIMAL({},{}))",
-                       Apply(call, "quantile_disc", value.sql, fraction), kMaxDecimalPrecision,
-                       value.type->scale);
+    return fmt::format("CAST({} AS {})", Apply(call, "quantile_disc", value.sql, fraction), wide);
   };
   return Fragment::Of(fmt::format("(({} + {}) * 0.5)", middle(", 0.5"), middle(", -0.5")),
                       DataType::Decimal(kMaxDecimalPrecision, value.type->scale + 1));

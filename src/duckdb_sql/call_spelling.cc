@@ -276,7 +276,9 @@ Result<std::string> ExpandTemplate(std::string_view function, std::string_view s
         return InvalidSql(
             fmt::format("wrong number of arguments for '{}': {}", function, args.size()));
       }
-      sql += sql.ends_with(fmt::format("{}(", kFewFunction)) ? ForAnything(args[k]) : args[k];
+      const bool is_counted = sql.ends_with('(') &&
+                              std::string_view(sql.data(), sql.size() - 1).ends_with(kFewFunction);
+      sql += is_counted ? ForAnything(args[k]) : args[k];
     } else {
       sql.push_back('$');
       sql.push_back(which);

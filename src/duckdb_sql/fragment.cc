@@ -49,12 +49,9 @@ Fragment SpelledFragment(const std::string& spelling) {
 }
 
 Fragment WithType(std::string sql, const DataType& type) {
-  if (type.kind == TypeKind::kDecimal && type.precision > 0) {
-    sql = fmt::format("CAST({} AS DECIMAL({},{}))", sql, type.precision, type.scale);
-  } else if (IsInteger(type.kind)) {
+  const bool is_exact_decimal = type.kind == TypeKind::kDecimal && type.precision > 0;
+  if (is_exact_decimal || IsInteger(type.kind) || IsFloating(type.kind)) {
     sql = fmt::format("CAST({} AS {})", sql, DuckDbTypeName(type));
-  } else if (IsFloating(type.kind)) {
-    sql = fmt::format("CAST({} AS {})", sql, type.kind == TypeKind::kFloat ? "FLOAT" : "DOUBLE");
   }
   return Fragment::Of(std::move(sql), type);
 }

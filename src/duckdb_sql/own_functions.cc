@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "duckdb_sql/type_spelling.h"
 #include "expr/functions.h"
 
 namespace kalamdb::analytics {
@@ -89,7 +90,7 @@ std::string EvaluatedCall(std::string_view name, const std::vector<std::string>&
   for (const std::string& arg : args) sql += ", " + ForAnything(arg);
   sql += ")";
   if (!decimal) return sql;
-  return fmt::format("CAST({} AS DECIMAL({},{}))", sql, type.precision, type.scale);
+  return fmt::format("CAST({} AS {})", sql, DuckDbTypeName(type));
 }
 
 const EvaluatedCast* FindEvaluatedCast(TypeKind to, bool try_cast) {

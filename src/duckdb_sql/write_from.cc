@@ -3,13 +3,14 @@
 
 #include "base/ascii.h"
 #include "base/characters.h"
-#include "cold/segment.h"
 #include "duckdb_sql/call_spelling.h"
 #include "duckdb_sql/casts.h"
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/sql_writer.h"
 #include "duckdb_sql/vector_search.h"
 #include "sql/expr_children.h"
+#include "storage/hot_store.h"
+#include "storage/keys.h"
 #include "types/masking.h"
 
 namespace kalamdb::analytics {
@@ -144,7 +145,8 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
   const Schema& schema = source.schema();
   const bool stored = source.lookup.table != nullptr;
   if (stored) {
-    KDB_ASSIGN_OR_RETURN(source.cold, cold::HasSegments(*sources_.store, source.lookup.table->id));
+    const std::string all_owners = storage::TablePrefix(source.lookup.table->id);
+    KDB_ASSIGN_OR_RETURN(source.cold, sources_.store->HasColdRows(nullptr, all_owners));
   }
   relation.ns = stored ? source.lookup.table->ns : std::string(source.lookup.virtual_table->ns());
   relation.table = table.table;

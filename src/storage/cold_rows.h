@@ -25,8 +25,8 @@ class ColdRows {
   // Reads files, so it may take long. Thread-safe. `stop` may be null.
   virtual Result<size_t> Fill(const Snapshot* snapshot, std::span<ColdRow* const> rows,
                               size_t most_bytes, const StopToken* stop) = 0;
-  // Whether some rows of `scope` (OwnerPrefix) are cold at that moment. Cheap while no table has
-  // cold rows.
+  // Whether some rows of `scope` (OwnerPrefix or TablePrefix) are cold at that moment. Cheap while
+  // no table has cold rows.
   virtual Result<bool> Has(const Snapshot* snapshot, std::string_view scope) const = 0;
 };
 

@@ -105,8 +105,7 @@ class LyingStore(unittest.TestCase):
 
     def test_a_range_of_another_object_is_refused(self):
         insert(self.ann, "default.t", 1)
-        reference = self.ann.rows("SELECT f FROM t")[0][0]
-        reference = json.loads(reference) if isinstance(reference, str) else reference
+        reference = json.loads(self.ann.rows("SELECT f FROM t")[0][0])
 
         def first_byte():
             return self.server.request("GET", "/v1/files/default/t/%(sub)s/%(id)s" % reference,
