@@ -11,7 +11,6 @@
 #include "base/id_source.h"
 #include "base/ip_address.h"
 #include "base/json_text.h"
-#include "base/percent.h"
 #include "binder/binder.h"
 #include "binder/relations.h"
 #include "cold/segment.h"
@@ -22,6 +21,7 @@
 #include "sql/names.h"
 #include "storage/keys.h"
 #include "types/masking.h"
+#include "web/percent.h"
 
 namespace kalamdb::admin {
 

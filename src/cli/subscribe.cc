@@ -10,12 +10,12 @@
 #include "base/ascii.h"
 #include "base/sql_scanner.h"
 #include "base/whole_number.h"
-#include "base/ws_frame.h"
 #include "cli/event_printer.h"
 #include "cli/terminal.h"
 #include "client/live_query.h"
 #include "client/mistakes.h"
 #include "client/statement_split.h"
+#include "web/ws_frame.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/chunked_body.h"
 #include "base/status.h"
+#include "web/chunked_body.h"
 
 namespace kalamdb::client {
 

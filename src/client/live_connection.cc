@@ -7,12 +7,12 @@
 
 #include "base/bytes.h"
 #include "base/id_source.h"
-#include "base/inflate.h"
 #include "base/json_text.h"
 #include "client/http_response.h"
 #include "client/json.h"
 #include "client/mistakes.h"
 #include "client/sql_reply.h"
+#include "web/inflate.h"
 
 namespace kalamdb::client {
 namespace json = boost::json;

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "base/ws_frame.h"
+#include "web/ws_frame.h"
 
 namespace kalamdb::client {
 

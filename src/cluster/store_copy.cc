@@ -15,7 +15,6 @@
 #include "base/descriptors.h"
 #include "base/durable_file.h"
 #include "base/local_files.h"
-#include "base/percent.h"
 #include "base/secret_file.h"
 #include "base/whole_number.h"
 #include "client/http_client.h"
@@ -25,6 +24,7 @@
 #include "cluster/peer_link.h"
 #include "cluster/question.h"
 #include "storage/data_directory.h"
+#include "web/percent.h"
 
 namespace kalamdb::cluster {
 namespace {

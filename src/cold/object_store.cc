@@ -10,11 +10,11 @@
 #include "base/durable_file.h"
 #include "base/json_text.h"
 #include "base/local_files.h"
-#include "base/percent.h"
-#include "base/web_client.h"
 #include "base/whole_number.h"
 #include "cold/checksum.h"
 #include "cold/object_answer.h"
+#include "web/percent.h"
+#include "web/web_client.h"
 
 namespace kalamdb::cold {
 namespace {

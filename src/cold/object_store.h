@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "base/curl_library.h"
 #include "cold/file_store.h"
+#include "web/curl_library.h"
 
 namespace kalamdb::cold {
 

@@ -5,8 +5,8 @@
 #include <atomic>
 #include <cstdint>
 
-#include "base/prometheus_text.h"
 #include "base/status.h"
+#include "web/prometheus_text.h"
 
 namespace kalamdb::engine {
 

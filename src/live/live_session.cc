@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/id_source.h"
-#include "base/inflate.h"
+#include "web/inflate.h"
 
 namespace kalamdb::live {
 

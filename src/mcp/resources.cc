@@ -7,11 +7,11 @@
 #include <thread>
 #include <vector>
 
-#include "base/percent.h"
 #include "client/json.h"
 #include "mcp/json_rpc.h"
 #include "mcp/table_changes.h"
 #include "mcp/tool.h"
+#include "web/percent.h"
 
 namespace kalamdb::mcp {
 namespace json = boost::json;

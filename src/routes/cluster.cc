@@ -1,7 +1,6 @@
 // /v1/api/cluster/*: what the nodes of a cluster tell each other. They show the cluster's key.
 #include <charconv>
 
-#include "base/percent.h"
 #include "base/snowflake.h"
 #include "cluster/gate.h"
 #include "cluster/peer_link.h"
@@ -12,6 +11,7 @@
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "types/convert.h"
+#include "web/percent.h"
 
 namespace kalamdb::server {
 

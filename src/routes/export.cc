@@ -2,13 +2,13 @@
 #include <cstdio>
 
 #include "backup/user_export.h"
-#include "base/percent.h"
 #include "engine/file_service.h"
 #include "routes/download_conditions.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
+#include "web/percent.h"
 
 namespace kalamdb::server {
 

@@ -3,7 +3,6 @@
 #include "base/ascii.h"
 #include "base/bytes.h"
 #include "base/json_text.h"
-#include "base/percent.h"
 #include "engine/file_service.h"
 #include "routes/download_conditions.h"
 #include "routes/media_types.h"
@@ -12,6 +11,7 @@
 #include "server/error_reply.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
+#include "web/percent.h"
 
 namespace kalamdb::server {
 namespace {

@@ -1,6 +1,5 @@
 // What a follower does with the requests that only the leader can answer.
 #include "base/ascii.h"
-#include "base/inflate.h"
 #include "cluster/gate.h"
 #include "routes/auth_answers.h"
 #include "routes/auth_route.h"
@@ -15,6 +14,7 @@
 #include "server/server_context.h"
 #include "server/staging_budget.h"
 #include "topics/wire.h"
+#include "web/inflate.h"
 
 namespace kalamdb::server {
 

@@ -1,7 +1,6 @@
 // The ways into live queries: the WebSocket, server-sent events, and tickets for those.
 
 #include "base/json_text.h"
-#include "base/percent.h"
 #include "base/whole_number.h"
 #include "cluster/question.h"
 #include "routes/auth_answers.h"
@@ -11,6 +10,7 @@
 #include "server/http_connection.h"
 #include "server/server_context.h"
 #include "server/websocket_upgrade.h"
+#include "web/percent.h"
 
 namespace kalamdb::server {
 

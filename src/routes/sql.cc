@@ -1,5 +1,4 @@
 // POST /v1/api/sql: token, rate, body; the statement itself is the engine's.
-#include "base/inflate.h"
 #include "routes/json_answer.h"
 #include "routes/routers.h"
 #include "routes/sql_body.h"
@@ -10,6 +9,7 @@
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "system/node_query.h"
+#include "web/inflate.h"
 
 namespace kalamdb::server {
 

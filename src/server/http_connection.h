@@ -13,7 +13,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/chunked_body.h"
 #include "live_api/protocol.h"
 #include "net/request_parser.h"
 #include "server/answered_stream.h"
@@ -21,6 +20,7 @@
 #include "server/response.h"
 #include "server/route.h"
 #include "server/session_port.h"
+#include "web/chunked_body.h"
 
 namespace kalamdb::server {
 

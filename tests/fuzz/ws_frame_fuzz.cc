@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "base/ws_frame.h"
+#include "web/ws_frame.h"
 
 namespace {
 

@@ -2,7 +2,6 @@
 #include <gtest/gtest.h>
 
 #include "base/memory_share.h"
-#include "base/ws_frame.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/multipart.h"
@@ -13,6 +12,7 @@
 #include "server/live_tickets.h"
 #include "server/rate_limiter.h"
 #include "server/response.h"
+#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 namespace {

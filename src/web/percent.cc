@@ -1,4 +1,4 @@
-#include "base/percent.h"
+#include "web/percent.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // Bounded inflation.
-#include "base/inflate.h"
+#include "web/inflate.h"
 
 #include <zlib.h>
 

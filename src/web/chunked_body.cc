@@ -1,5 +1,5 @@
 // Decoding chunks.
-#include "base/chunked_body.h"
+#include "web/chunked_body.h"
 
 #include <algorithm>
 #include "base/ascii.h"

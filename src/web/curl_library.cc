@@ -1,4 +1,4 @@
-#include "base/curl_library.h"
+#include "web/curl_library.h"
 
 #include <dlfcn.h>
 #include <fmt/format.h>

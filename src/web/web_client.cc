@@ -1,8 +1,8 @@
-#include "base/web_client.h"
+#include "web/web_client.h"
 
 #include <fmt/format.h>
 
-#include "base/curl_library.h"
+#include "web/curl_library.h"
 
 namespace kalamdb {
 namespace {

@@ -1,6 +1,6 @@
 // The low-level functions are deprecated since OpenSSL 3.0.
 #define OPENSSL_API_COMPAT 10100
-#include "base/sha1.h"
+#include "web/sha1.h"
 
 #include <openssl/sha.h>
 

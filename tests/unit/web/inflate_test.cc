@@ -1,5 +1,5 @@
 // Compressed bytes from outside.
-#include "base/inflate.h"
+#include "web/inflate.h"
 
 #include <gtest/gtest.h>
 
