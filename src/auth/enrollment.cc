@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
-
 #include "auth/password.h"
 #include "base/ascii.h"
 #include "catalog/table.h"
@@ -20,10 +18,10 @@ std::string_view BadChoiceReason(std::string_view user) {
   return IsOperatorsName(user) ? "This name is reserved" : "";
 }
 
-Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role, int cost) const {
+Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role) const {
   User user;
   user.id = applicant.user;
-  KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password, cost));
+  KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password, cost_));
   user.role = role;
   user.email = applicant.email;
   return user;
@@ -64,10 +62,9 @@ bool Enrollment::Invites(std::string_view ticket, std::string_view user) const {
 }
 
 Result<User> Enrollment::SetUp(const Applicant& admin, std::string_view root_password) const {
-  const int cost = std::max(cost_, kLeastCostOfFirstAccounts);
   KDB_ASSIGN_OR_RETURN(const std::string root_hash,
-                       authenticator_->HashPassword(root_password, cost));
-  KDB_ASSIGN_OR_RETURN(User user, NewAccount(admin, Role::kDba, cost));
+                       authenticator_->HashPassword(root_password, cost_));
+  KDB_ASSIGN_OR_RETURN(User user, NewAccount(admin, Role::kDba));
   user.storage_id = catalog::kLocalStorage;
   catalog::MetaChange with = Audited("SETUP", admin);
   const auto set_up = [&](User* root) -> Status {
@@ -82,7 +79,7 @@ Result<User> Enrollment::SetUp(const Applicant& admin, std::string_view root_pas
 
 Result<User> Enrollment::SignUp(const Applicant& applicant,
                                 std::optional<std::string_view> invitation) const {
-  KDB_ASSIGN_OR_RETURN(User user, NewAccount(applicant, Role::kUser, cost_));
+  KDB_ASSIGN_OR_RETURN(User user, NewAccount(applicant, Role::kUser));
   const auto invited = [&] {
     return !invitation || Invites(*invitation, applicant.user) ? Status()
                                                                : Unauthorized("no invitation");

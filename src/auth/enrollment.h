@@ -56,7 +56,7 @@ class Enrollment {
   [[nodiscard]] bool Invites(std::string_view ticket, std::string_view user) const;
 
  private:
-  [[nodiscard]] Result<User> NewAccount(const Applicant& applicant, Role role, int cost) const;
+  [[nodiscard]] Result<User> NewAccount(const Applicant& applicant, Role role) const;
   [[nodiscard]] catalog::MetaChange Audited(std::string action, const Applicant& applicant) const;
 
   int cost_;

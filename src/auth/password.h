@@ -15,10 +15,6 @@ inline constexpr size_t kBcryptBytes = 72;
 // What a request may send as a password.
 inline constexpr size_t kMaxSentPasswordBytes = 256;
 
-// Root's first password and that of the administrator whom the setup creates get at least this
-// cost, however low auth.bcrypt_cost is.
-inline constexpr int kLeastCostOfFirstAccounts = 12;
-
 // "$2b$<cost>$...". kInvalidOperation for a password with a NUL in it (bcrypt would stop there) and
 // for a cost outside 4..31. 2^cost rounds: some 200 ms at 12.
 Result<std::string> HashBcrypt(std::string_view password, int cost);

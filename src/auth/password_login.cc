@@ -150,13 +150,11 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
 }
 
 Status Authenticator::EnsureRoot(std::string_view root_password) {
-  const int cost = std::max(impl_->bcrypt_cost.load(), kLeastCostOfFirstAccounts);
-  impl_->bcrypt_cost = cost;
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
   if (existing != nullptr && (root_password.empty() || !existing->password_hash.empty())) return {};
   std::string hash;
   if (!root_password.empty()) {
-    KDB_ASSIGN_OR_RETURN(hash, HashPassword(root_password, cost));
+    KDB_ASSIGN_OR_RETURN(hash, HashPassword(root_password, impl_->bcrypt_cost));
   }
   if (existing != nullptr) {
     return impl_->users->Change(kRootUser, [&](User* root) {

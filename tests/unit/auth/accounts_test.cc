@@ -406,7 +406,7 @@ TEST_F(Accounts, RootTakesTheFirstPasswordThatALaterStartGives) {
 TEST_F(Accounts, RootTakesThePasswordOfTheFirstStart) {
   ASSERT_TRUE(auth_->EnsureRoot("rootpw").ok());
   EXPECT_FALSE(*auth_->NeedsSetup());
-  EXPECT_TRUE((*users_->Find("root"))->password_hash.starts_with("$2b$12$"));
+  EXPECT_TRUE((*users_->Find("root"))->password_hash.starts_with("$2b$04$"));
   EXPECT_EQ(Login("root", "rootpw", false), AuthFailure::kNone);
 }
 
