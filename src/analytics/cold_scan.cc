@@ -22,7 +22,7 @@ namespace {
 
 // Bounds of PlainComparisons, whose SQL is repeated for each read of files.
 constexpr size_t kMaxComparisons = 16, kMaxComparedBytes = 256;
-// An estimate of the rows in segments from which a second thread saves more than WithoutOrder costs to plan.
+// An estimate: with fewer rows in segments, a second thread saves less than WithoutOrder costs.
 constexpr uint64_t kRowsWorthThreads = 100'000;
 
 // Whether DuckDB converts each value of `from` as our rows do, whatever types lay between them.

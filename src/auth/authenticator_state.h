@@ -19,8 +19,7 @@ inline constexpr size_t kMaxTokenCacheBytes = 1 << 20;
 struct Authenticator::Impl {
   std::string secret;
   int64_t expiry_hours;
-  // The highest bcrypt cost among the hashes that were seen or can be expected.
-  std::atomic<int> bcrypt_cost;
+  int bcrypt_cost;  // as configured
   Users* users;
   const Clock* clock;
   LoginBook logins;
@@ -36,7 +35,11 @@ struct Authenticator::Impl {
   AuditLog* audit = nullptr;                                       // null in some tests
   std::function<bool(std::string_view)> leader_refuses = nullptr;  // empty: this is no follower
   int64_t oldest_token_seconds = 0;                                // see set_oldest_token
+  // Among the hashes that were seen or can be expected. Every wrong password takes that long.
+  std::atomic<int> highest_cost{bcrypt_cost};
 
+  // Raises highest_cost to `cost`, and returns it.
+  int NoteCost(int cost);
   [[nodiscard]] int64_t now_seconds() const { return clock->WallMicros() / 1'000'000; }
   // The earliest time of issue that a token of ours may have now.
   [[nodiscard]] int64_t OldestIssue() const;

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "auth/password.h"
 #include "base/ascii.h"
 #include "catalog/table.h"

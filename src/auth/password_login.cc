@@ -24,13 +24,18 @@ std::string_view HashOf(const UserPtr& user) {
 
 }  // namespace
 
+int Authenticator::Impl::NoteCost(int cost) {
+  int highest = highest_cost.load();
+  while (cost > highest && !highest_cost.compare_exchange_weak(highest, cost)) {
+  }
+  return std::max(cost, highest);
+}
+
 bool Authenticator::Impl::Compare(std::string_view password, const std::string& hash) {
   const int cost = BcryptCost(hash);
+  const int highest = NoteCost(cost);
   const bool matches = cost != 0 && MatchesBcrypt(password, hash);
   if (matches && !password.empty()) return true;
-  int highest = bcrypt_cost.load();
-  while (cost > highest && !bcrypt_cost.compare_exchange_weak(highest, cost)) {
-  }
   if (cost == 0) (void)MatchesBcrypt(password, DecoyHash(highest));
   for (int c = cost; c != 0 && c < highest; ++c) (void)MatchesBcrypt(password, DecoyHash(c));
   return false;
@@ -151,6 +156,8 @@ std::optional<ScramExchange> Authenticator::BeginScram(const std::string& user,
 
 Status Authenticator::EnsureRoot(std::string_view root_password) {
   KDB_ASSIGN_OR_RETURN(const UserPtr existing, impl_->users->Find(kRootUser));
+  // Root is the oldest account, so it is the likeliest to have a cost from before it was lowered.
+  impl_->NoteCost(BcryptCost(BcryptPart(HashOf(existing))));
   if (existing != nullptr && (root_password.empty() || !existing->password_hash.empty())) return {};
   std::string hash;
   if (!root_password.empty()) {

@@ -1,4 +1,4 @@
-"""Runs the test classes of a folder and prints one line a case; the last line is "N passed, N failed"."""
+"""Runs the test classes of a folder and prints one line a case and the time of each module; the last line is "N passed, N failed"."""
 import contextlib
 import glob
 import importlib
@@ -46,7 +46,7 @@ def run_module(name):
     begun = os.times()
     suite.run(result)
     ended = os.times()
-    print("ok   - %s took %.1f s, and %.1f s of processor time" % (name, ended.elapsed - begun.elapsed, sum(ended[:4]) - sum(begun[:4])), flush=True)
+    print("time - %s: %.1f s, and %.1f s of processor time" % (name, ended.elapsed - begun.elapsed, sum(ended[:4]) - sum(begun[:4])), flush=True)
     return result.passed, result.failed
 
 

@@ -83,7 +83,8 @@ class Site:
         self.last_trouble = float("-inf")  # when it ended; infinite while there is one
         self.loop = Loop()
         self.bucket = S3Server()
-        self.server = PgServer(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 5\n")
+        # Passwords take long enough that kills and stops meet some of them.
+        self.server = PgServer(extra=GENEROUS + "[flush]\ncheck_interval_seconds = 5\n", bcrypt_cost=10)
         self.backup = self.server.directory + "/backup"
         self.clock = self.server.directory + "/clock"
         self.server.env.update(LD_PRELOAD=faketime_library(), FAKETIME_TIMESTAMP_FILE=self.clock, FAKETIME_CACHE_DURATION="1",

@@ -241,6 +241,27 @@ TEST_F(Accounts, RefusalsTakeTheSameTimeForEveryName) {
   }
 }
 
+TEST_F(Accounts, RefusalsLearnTheirTimeFromRootAndFromLoginsThatSucceed) {
+  const auto micros_of_refusal = [&](const std::string& id) {
+    const int64_t begun = ThreadMicros();
+    EXPECT_EQ(Login(id, "x"), AuthFailure::kInvalid);
+    return ThreadMicros() - begun;
+  };
+  const std::string dear = *auth_->HashPassword("secret", 11);
+  Add("dear", Role::kUser, "");
+  Set("dear", [&](User* u) { u->password_hash = dear; });
+  ASSERT_EQ(Login("dear", "secret"), AuthFailure::kNone);
+  const int64_t after_login = micros_of_refusal("nobody");
+  const int64_t expected = micros_of_refusal("dear");
+  EXPECT_GT(after_login, expected / 3);
+
+  ASSERT_TRUE(auth_->EnsureRoot("secret").ok());
+  Set("root", [&](User* u) { u->password_hash = dear; });
+  auth_ = std::make_unique<Authenticator>(config_, users_.get(), &clock_);
+  ASSERT_TRUE(auth_->EnsureRoot("").ok());
+  EXPECT_GT(micros_of_refusal("nobody"), expected / 3);
+}
+
 TEST_F(Accounts, ALoginWhoseHashIsReplacedMeanwhileIsDecidedByThePassword) {
   Add("alice", Role::kUser, "secret");
   std::atomic<bool> stop{false};

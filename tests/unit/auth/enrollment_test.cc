@@ -38,6 +38,8 @@ TEST_F(Enrolling, ASetupWhoseNameIsTakenChangesNothing) {
   EXPECT_TRUE(*auth_->NeedsSetup());
   ASSERT_TRUE(enrollment_->SetUp({"boss", "pw"}, "secret").ok());
   EXPECT_FALSE(*auth_->NeedsSetup());
+  for (const char* id : {"root", "boss"})
+    EXPECT_TRUE((*users_->Find(id))->password_hash.starts_with("$2b$04$")) << id;
   EXPECT_EQ((*users_->Find("boss"))->role, Role::kDba);
   EXPECT_EQ(enrollment_->SetUp({"other", "pw"}, "secret").code(), ErrorCode::kConflict);
   EXPECT_EQ(AuditedActions(), "SETUP;");
