@@ -42,9 +42,9 @@ if(KDB_HAS_SELDOM)
 endif()
 
 kdb_room(base LINK libz.a libcrypto.a)
-kdb_room(web DEPS base)
+kdb_room(http DEPS base LINK libz.a libcrypto.a)
 # They ask OpenSSL for an older interface than their neighbours.
-set_source_files_properties(web/sha1.cc base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_source_files_properties(http/sha1.cc base/sha256.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 kdb_room(config DEPS base LINK libssl.a libcrypto.a SELDOM ".*")
 kdb_room(workers DEPS config)
 kdb_room(types DEPS base LINK libboost_json.a)
@@ -85,10 +85,10 @@ target_link_options(kdb_sql INTERFACE -Wl,--undefined=pg_query__node__init)
 kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog)
-kdb_room(cold DEPS jobs shard catalog web LINK libexpat.a libz.a
+kdb_room(cold DEPS jobs shard catalog http LINK libexpat.a libz.a
          SELDOM bucket_settings "file_.*" flush_job "manifest.*" ".*_store" object_answer restored_files "segment_(paths|remover)" "storage.*" "upload.*")
 kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
-kdb_room(auth DEPS catalog shard config web LINK libssl.a libcrypto.a libcrypt.a
+kdb_room(auth DEPS catalog shard config http LINK libssl.a libcrypto.a libcrypt.a
          SELDOM audit enrollment external_link issuers key_set "login_.*" "password.*" scram)
 kdb_room(binder DEPS sql shard catalog
          SELDOM assigned_literals expr_text own_rows parameter_rules parameter_types stored_view)
@@ -119,7 +119,7 @@ if(KDB_LIVE)
   kdb_room(live DEPS live_answers)
   list(APPEND optional_rooms live)
 endif()
-kdb_room(client DEPS types web LINK libssl.a libcrypto.a libz.a SELDOM ".*")
+kdb_room(client DEPS types http LINK libssl.a libcrypto.a libz.a SELDOM ".*")
 # The consensus library (scripts/fetch-raft.sh): a state machine without threads, sockets or files.
 set(raft ${CMAKE_SOURCE_DIR}/build/deps/raft)
 set(raft_parts byte.c client.c compress.c configuration.c convert.c election.c entry.c err.c heap.c
@@ -151,9 +151,9 @@ configure_file(assembly/features.h.in ${CMAKE_BINARY_DIR}/generated/assembly/fea
 target_include_directories(kdb_assembly PUBLIC ${CMAKE_BINARY_DIR}/generated)
 # For programs of others (docs/client.md).
 add_library(kalamdb::client ALIAS kdb_client)
-install(TARGETS kdb_client kdb_types kdb_web kdb_base ARCHIVE DESTINATION lib COMPONENT client
+install(TARGETS kdb_client kdb_types kdb_http kdb_base ARCHIVE DESTINATION lib COMPONENT client
         EXCLUDE_FROM_ALL)
-install(DIRECTORY client web base DESTINATION include/kalamdb COMPONENT client EXCLUDE_FROM_ALL
+install(DIRECTORY client http base DESTINATION include/kalamdb COMPONENT client EXCLUDE_FROM_ALL
         FILES_MATCHING PATTERN "*.h" PATTERN "pch.h" EXCLUDE)
 configure_file(client/kalamdb-client.pc.in ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc @ONLY)
 install(FILES ${CMAKE_BINARY_DIR}/generated/kalamdb-client.pc DESTINATION lib/pkgconfig

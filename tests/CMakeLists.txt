@@ -1,5 +1,5 @@
 find_package(GTest REQUIRED)
-foreach(room base web config types expr storage catalog sql shard cluster jobs topics cold auth query live system ddl engine server client cli)
+foreach(room base http config types expr storage catalog sql shard cluster jobs topics cold auth query live system ddl engine server client cli)
   kdb_unit_test(${room})
 endforeach()
 # Its fixture is a whole HTTP server, so it also tests the two rooms above.

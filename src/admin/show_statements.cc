@@ -15,13 +15,13 @@
 #include "binder/relations.h"
 #include "cold/segment.h"
 #include "ddl/table_access.h"
+#include "http/percent.h"
 #include "query/view.h"
 #include "scan/row_rules.h"
 #include "shard/table_stats.h"
 #include "sql/names.h"
 #include "storage/keys.h"
 #include "types/masking.h"
-#include "web/percent.h"
 
 namespace kalamdb::admin {
 

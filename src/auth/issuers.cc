@@ -10,9 +10,9 @@
 #include "auth/key_set.h"
 #include "base/exception_status.h"
 #include "base/json_text.h"
+#include "http/percent.h"
+#include "http/web_client.h"
 #include "types/json_member.h"
-#include "web/percent.h"
-#include "web/web_client.h"
 
 namespace kalamdb::auth {
 namespace {

@@ -15,7 +15,7 @@
 #include "client/live_query.h"
 #include "client/mistakes.h"
 #include "client/statement_split.h"
-#include "web/ws_frame.h"
+#include "http/ws_frame.h"
 
 namespace kalamdb::cli {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/status.h"
-#include "web/chunked_body.h"
+#include "http/chunked_body.h"
 
 namespace kalamdb::client {
 

@@ -12,7 +12,7 @@
 #include "client/json.h"
 #include "client/mistakes.h"
 #include "client/sql_reply.h"
-#include "web/inflate.h"
+#include "http/inflate.h"
 
 namespace kalamdb::client {
 namespace json = boost::json;

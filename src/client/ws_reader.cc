@@ -1,4 +1,4 @@
-// Copies what the codec of web/ws_frame.h finds.
+// Copies what the codec of http/ws_frame.h finds.
 #include "client/ws_reader.h"
 
 namespace kalamdb::client {

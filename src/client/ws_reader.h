@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/status.h"
-#include "web/ws_frame.h"
+#include "http/ws_frame.h"
 
 namespace kalamdb::client {
 

@@ -23,8 +23,8 @@
 #include "cluster/node.h"
 #include "cluster/peer_link.h"
 #include "cluster/question.h"
+#include "http/percent.h"
 #include "storage/data_directory.h"
-#include "web/percent.h"
 
 namespace kalamdb::cluster {
 namespace {

@@ -13,8 +13,8 @@
 #include "base/whole_number.h"
 #include "cold/checksum.h"
 #include "cold/object_answer.h"
-#include "web/percent.h"
-#include "web/web_client.h"
+#include "http/percent.h"
+#include "http/web_client.h"
 
 namespace kalamdb::cold {
 namespace {

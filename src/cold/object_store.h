@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "cold/file_store.h"
-#include "web/curl_library.h"
+#include "http/curl_library.h"
 
 namespace kalamdb::cold {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "base/status.h"
-#include "web/prometheus_text.h"
+#include "http/prometheus_text.h"
 
 namespace kalamdb::engine {
 

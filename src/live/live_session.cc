@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/id_source.h"
-#include "web/inflate.h"
+#include "http/inflate.h"
 
 namespace kalamdb::live {
 

@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "http/ws_frame.h"
 #include "live/answer_delivery.h"
 #include "live/delivery.h"
 #include "live/loop_hub.h"
@@ -23,7 +24,6 @@
 #include "live/topic_consumers.h"
 #include "live_protocol/client_message.h"
 #include "live_protocol/frame_writer.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::live {
 

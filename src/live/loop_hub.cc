@@ -1,8 +1,8 @@
 #include "live/loop_hub.h"
 
 #include "base/withheld_errors.h"
+#include "http/ws_frame.h"
 #include "live/live_session.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::live {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "http/ws_frame.h"
 #include "live/live_session.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::live {
 

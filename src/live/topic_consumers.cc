@@ -6,9 +6,9 @@
 
 #include "base/id_source.h"
 #include "base/json_text.h"
+#include "http/ws_frame.h"
 #include "topics/broker.h"
 #include "topics/wire.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::live {
 namespace {

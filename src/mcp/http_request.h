@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "web/chunked_body.h"
+#include "http/chunked_body.h"
 
 namespace kalamdb::mcp {
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "client/json.h"
+#include "http/percent.h"
 #include "mcp/json_rpc.h"
 #include "mcp/table_changes.h"
 #include "mcp/tool.h"
-#include "web/percent.h"
 
 namespace kalamdb::mcp {
 namespace json = boost::json;

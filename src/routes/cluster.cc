@@ -6,12 +6,12 @@
 #include "cluster/peer_link.h"
 #include "cluster/question.h"
 #include "cluster/store_copy.h"
+#include "http/percent.h"
 #include "routes/routers.h"
 #include "server/http_connection.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "types/convert.h"
-#include "web/percent.h"
 
 namespace kalamdb::server {
 

@@ -3,12 +3,12 @@
 
 #include "backup/user_export.h"
 #include "engine/file_service.h"
+#include "http/percent.h"
 #include "routes/download_conditions.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
-#include "web/percent.h"
 
 namespace kalamdb::server {
 

@@ -4,6 +4,7 @@
 #include "base/bytes.h"
 #include "base/json_text.h"
 #include "engine/file_service.h"
+#include "http/percent.h"
 #include "routes/download_conditions.h"
 #include "routes/media_types.h"
 #include "routes/routers.h"
@@ -11,7 +12,6 @@
 #include "server/error_reply.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
-#include "web/percent.h"
 
 namespace kalamdb::server {
 namespace {

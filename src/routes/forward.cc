@@ -1,6 +1,7 @@
 // What a follower does with the requests that only the leader can answer.
 #include "base/ascii.h"
 #include "cluster/gate.h"
+#include "http/inflate.h"
 #include "routes/auth_answers.h"
 #include "routes/auth_route.h"
 #include "routes/forwarder.h"
@@ -14,7 +15,6 @@
 #include "server/server_context.h"
 #include "server/staging_budget.h"
 #include "topics/wire.h"
-#include "web/inflate.h"
 
 namespace kalamdb::server {
 

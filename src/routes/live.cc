@@ -3,6 +3,7 @@
 #include "base/json_text.h"
 #include "base/whole_number.h"
 #include "cluster/question.h"
+#include "http/percent.h"
 #include "routes/auth_answers.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
@@ -10,7 +11,6 @@
 #include "server/http_connection.h"
 #include "server/server_context.h"
 #include "server/websocket_upgrade.h"
-#include "web/percent.h"
 
 namespace kalamdb::server {
 

@@ -1,11 +1,11 @@
 // /metrics and /metrics/memory: what operators and their tools ask. They need the token of an
 // administrator, or to come from this machine.
 #include "base/heap_profile.h"
+#include "http/prometheus_text.h"
 #include "routes/routers.h"
 #include "server/bearer.h"
 #include "server/foreign_page.h"
 #include "server/server_context.h"
-#include "web/prometheus_text.h"
 
 namespace kalamdb::server {
 

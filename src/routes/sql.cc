@@ -1,4 +1,5 @@
 // POST /v1/api/sql: token, rate, body; the statement itself is the engine's.
+#include "http/inflate.h"
 #include "routes/json_answer.h"
 #include "routes/routers.h"
 #include "routes/sql_body.h"
@@ -9,7 +10,6 @@
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "system/node_query.h"
-#include "web/inflate.h"
 
 namespace kalamdb::server {
 

@@ -4,10 +4,10 @@
 #include <memory>
 #include <mutex>
 
+#include "http/inflate.h"
 #include "routes/assets.h"
 #include "routes/routers.h"
 #include "server/server_context.h"
-#include "web/inflate.h"
 
 namespace kalamdb::server {
 

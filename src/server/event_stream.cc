@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 
 #include "base/json_text.h"
+#include "http/ws_frame.h"
 #include "server/server_context.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 

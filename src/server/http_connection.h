@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "http/chunked_body.h"
 #include "live_api/protocol.h"
 #include "net/request_parser.h"
 #include "server/answered_stream.h"
@@ -20,7 +21,6 @@
 #include "server/response.h"
 #include "server/route.h"
 #include "server/session_port.h"
-#include "web/chunked_body.h"
 
 namespace kalamdb::server {
 

@@ -1,11 +1,11 @@
 // The part of an HTTP connection that takes the body of a request, within its bounds of size and
 // time.
+#include "http/inflate.h"
 #include "server/bearer.h"
 #include "server/http_connection.h"
 #include "server/protection.h"
 #include "server/router.h"
 #include "server/server_context.h"
-#include "web/inflate.h"
 
 namespace kalamdb::server {
 

@@ -1,8 +1,8 @@
 #include "server/live_connection.h"
 
+#include "http/ws_frame.h"
 #include "server/server_context.h"
 #include "server/websocket_upgrade.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 

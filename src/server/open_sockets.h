@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "http/chunked_body.h"
 #include "net/client_address.h"
 #include "net/output_queue.h"
 #include "net/transport.h"
-#include "web/chunked_body.h"
 
 namespace kalamdb::server {
 

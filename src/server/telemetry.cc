@@ -7,7 +7,7 @@
 
 #include "base/id_source.h"
 #include "base/json_text.h"
-#include "web/web_client.h"
+#include "http/web_client.h"
 
 namespace kalamdb::server {
 namespace {

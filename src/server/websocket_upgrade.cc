@@ -2,12 +2,12 @@
 #include "server/websocket_upgrade.h"
 
 #include "base/ascii.h"
+#include "http/percent.h"
 #include "server/bearer.h"
 #include "server/foreign_page.h"
 #include "server/protection.h"
 #include "server/server_context.h"
 #include "server/ws_connection.h"
-#include "web/percent.h"
 
 namespace kalamdb::server {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "base/memory_share.h"
+#include "http/ws_frame.h"
 #include "server/live_connection.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "http/prometheus_text.h"
 #include "system/sources.h"
-#include "web/prometheus_text.h"
 
 namespace kalamdb::system {
 

@@ -4,13 +4,13 @@
 #include <cstdlib>
 #include <string>
 
+#include "http/chunked_body.h"
+#include "http/inflate.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/request_parser.h"
 #include "routes/auth_answers.h"
 #include "server/cors.h"
-#include "web/chunked_body.h"
-#include "web/inflate.h"
 
 namespace {
 

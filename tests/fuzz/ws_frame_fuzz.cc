@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "web/ws_frame.h"
+#include "http/ws_frame.h"
 
 namespace {
 

@@ -1,10 +1,10 @@
 // Connections that negotiated MessagePack: they hear what JSON connections hear.
 #include "../base/msgpack_json.h"
+#include "http/inflate.h"
 #include "live_fixture.h"
 #include "live_protocol/gzip.h"
 #include "live_protocol/wire_writer.h"
 #include "shard/shard_map.h"
-#include "web/inflate.h"
 
 namespace kalamdb::live {
 namespace {

@@ -1,7 +1,7 @@
 // HTTP as clients see it: framing, limits, timeouts, order.
 #include <sys/resource.h>
 
-#include "../web/gzip.h"
+#include "../http/gzip.h"
 #include "server/reply_channel.h"
 #include "server/server_context.h"
 #include "server/stream.h"

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "base/memory_share.h"
+#include "http/ws_frame.h"
 #include "net/client_address.h"
 #include "net/known_heads.h"
 #include "net/multipart.h"
@@ -12,7 +13,6 @@
 #include "server/live_tickets.h"
 #include "server/rate_limiter.h"
 #include "server/response.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 namespace {

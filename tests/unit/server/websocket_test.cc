@@ -2,9 +2,9 @@
 #include <boost/beast/core/buffers_to_string.hpp>
 #include <boost/beast/websocket.hpp>
 
+#include "http/ws_frame.h"
 #include "server/websocket_upgrade.h"
 #include "server_fixture.h"
-#include "web/ws_frame.h"
 
 namespace kalamdb::server {
 namespace {

@@ -1,4 +1,4 @@
-#include "web/percent.h"
+#include "http/percent.h"
 
 #include <fmt/format.h>
 

@@ -1,5 +1,5 @@
 // The frame codec.
-#include "web/ws_frame.h"
+#include "http/ws_frame.h"
 
 #include <algorithm>
 #include <cstring>
@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/characters.h"
 #include "base/json_text.h"
-#include "web/sha1.h"
+#include "http/sha1.h"
 
 namespace kalamdb::ws {
 

@@ -1,5 +1,5 @@
 // Compressed bytes from outside.
-#include "web/inflate.h"
+#include "http/inflate.h"
 
 #include <gtest/gtest.h>
 

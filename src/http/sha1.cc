@@ -1,6 +1,6 @@
 // The low-level functions are deprecated since OpenSSL 3.0.
 #define OPENSSL_API_COMPAT 10100
-#include "web/sha1.h"
+#include "http/sha1.h"
 
 #include <openssl/sha.h>
 

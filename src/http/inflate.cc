@@ -1,5 +1,5 @@
 // Bounded inflation.
-#include "web/inflate.h"
+#include "http/inflate.h"
 
 #include <zlib.h>
 

@@ -1,8 +1,8 @@
-#include "web/web_client.h"
+#include "http/web_client.h"
 
 #include <fmt/format.h>
 
-#include "web/curl_library.h"
+#include "http/curl_library.h"
 
 namespace kalamdb {
 namespace {

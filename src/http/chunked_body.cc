@@ -1,5 +1,5 @@
 // Decoding chunks.
-#include "web/chunked_body.h"
+#include "http/chunked_body.h"
 
 #include <algorithm>
 #include "base/ascii.h"
