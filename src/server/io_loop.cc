@@ -362,13 +362,19 @@ bool IoLoop::CloseOldest(std::initializer_list<DeadlineClass> classes) {
 
 void IoLoop::WatchStranger(Stream* stream) {
   constexpr size_t kSpared = 32;  // so that an administrator gets in when others hold the memory
-  constexpr int64_t kSweepMillis = 1000;
-  if (stream->watched_ || stream->closed() || !stream->IsStranger() || !context_->MemoryIsShort())
+  constexpr int64_t kSweepMillis = 1000, kSoonestSweepMillis = 10;
+  if (stream->watched_ || stream->closed() || !stream->IsStranger()) return;
+  if (!context_->MemoryIsShort()) {
+    has_unwatched_strangers_ = true;
     return;
+  }
   strangers_.push_back(stream);
   stream->watched_ = true;
-  if (const int64_t now = NowMillis(); now >= next_sweep_millis_) {
-    next_sweep_millis_ = now + kSweepMillis;
+  // A flood can use up the memory that a sweep has freed several times in a second.
+  const int64_t pause = has_unwatched_strangers_ ? kSoonestSweepMillis : kSweepMillis;
+  if (const int64_t now = NowMillis(); now >= swept_millis_ + pause) {
+    swept_millis_ = now;
+    has_unwatched_strangers_ = false;
     CloseSilentStrangers();
   }
   if (strangers_.size() <= kSpared) return;

@@ -186,7 +186,9 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::vector<Stream*> unread_;
   std::list<Stream*> handshakes_;
   std::vector<Stream*> strangers_;  // of WatchStranger, the oldest first; all are open
-  int64_t next_sweep_millis_ = 0;   // for CloseSilentStrangers
+  int64_t swept_millis_ = 0;        // by CloseSilentStrangers
+  bool has_unwatched_strangers_ =
+      false;  // since then some have been read while memory was not short
   Stream* first_closed_ = nullptr;
   // Streams whose answers wait. They need no reference: they are sent before the turn frees any.
   std::array<Stream*, 16> held_{};

@@ -272,7 +272,8 @@ class TestBudget(MemoryTest):
                     stranger.recv(1)
             wait_until_asleep(server)
 
-        self.say("peak of strangers", self.peak_of(server, stall), BUDGET)
+        # Above seven eighths, the server would refuse statements.
+        self.say("peak of strangers", self.peak_of(server, stall), BUDGET * 7 / 8)
         root.sql("SELECT * FROM m.rows WHERE id = 1")
 
     def test_copies_of_parameters_and_constants_are_bounded(self):
