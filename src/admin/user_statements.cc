@@ -31,8 +31,7 @@ Result<std::string> HashNewPassword(const Deps& deps, std::string_view password)
   if (deps.config->auth.enforce_password_complexity) {
     KDB_RETURN_IF_ERROR(auth::CheckPassword(password, /*complexity=*/true));
   }
-  return deps.authenticator->HashPassword(password,
-                                          static_cast<int>(deps.config->auth.bcrypt_cost));
+  return deps.authenticator->HashPassword(password);
 }
 
 // The stored form of an OAuth account's link; the payload names the provider and the subject.

@@ -165,7 +165,8 @@ class Authenticator {
   // and an unknown name take the same time and get the same answer. Returns no tokens when the
   // attempt only confirms.
   LoginResult Login(const LoginAttempt& attempt);
-  Result<std::string> HashPassword(std::string_view password, int cost);
+  // What an account stores of its password, with the configured cost. Worker threads only.
+  Result<std::string> HashPassword(std::string_view password);
   // Starts a SCRAM exchange; an unknown name looks the same to the client. Returns nothing if the
   // account has no SCRAM secret and `may_say_password` is set (nobody can eavesdrop): the client
   // then has to send its password.

@@ -23,7 +23,7 @@ std::string_view BadChoiceReason(std::string_view user) {
 Result<User> Enrollment::NewAccount(const Applicant& applicant, Role role) const {
   User user;
   user.id = applicant.user;
-  KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password, cost_));
+  KDB_ASSIGN_OR_RETURN(user.password_hash, authenticator_->HashPassword(applicant.password));
   user.role = role;
   user.email = applicant.email;
   return user;
@@ -64,8 +64,7 @@ bool Enrollment::Invites(std::string_view ticket, std::string_view user) const {
 }
 
 Result<User> Enrollment::SetUp(const Applicant& admin, std::string_view root_password) const {
-  KDB_ASSIGN_OR_RETURN(const std::string root_hash,
-                       authenticator_->HashPassword(root_password, cost_));
+  KDB_ASSIGN_OR_RETURN(const std::string root_hash, authenticator_->HashPassword(root_password));
   KDB_ASSIGN_OR_RETURN(User user, NewAccount(admin, Role::kDba));
   user.storage_id = catalog::kLocalStorage;
   catalog::MetaChange with = Audited("SETUP", admin);
@@ -92,8 +91,7 @@ Result<User> Enrollment::SignUp(const Applicant& applicant,
 }
 
 Result<User> Enrollment::ResetPassword(const Applicant& applicant, std::string_view ticket) const {
-  KDB_ASSIGN_OR_RETURN(const std::string hash,
-                       authenticator_->HashPassword(applicant.password, cost_));
+  KDB_ASSIGN_OR_RETURN(const std::string hash, authenticator_->HashPassword(applicant.password));
   const auto reset = [&](User* user) -> Status {
     const std::optional<Ticket> read = authenticator_->ReadTicket(TicketPurpose::kReset, ticket);
     if (!read || read->user != user->id || read->generation != user->generation ||

@@ -33,11 +33,8 @@ std::string_view BadChoiceReason(std::string_view user);
 // and wait for the disk: worker threads only.
 class Enrollment {
  public:
-  Enrollment(const AuthConfig& config, Users* users, Authenticator* authenticator, AuditLog* audit)
-      : cost_(static_cast<int>(config.bcrypt_cost)),
-        users_(users),
-        authenticator_(authenticator),
-        audit_(audit) {}
+  Enrollment(Users* users, Authenticator* authenticator, AuditLog* audit)
+      : users_(users), authenticator_(authenticator), audit_(audit) {}
 
   // Gives root its password and creates the first administrator. kConflict: root has a password
   // already. kAlreadyExists: the name is taken.
@@ -59,7 +56,6 @@ class Enrollment {
   [[nodiscard]] Result<User> NewAccount(const Applicant& applicant, Role role) const;
   [[nodiscard]] catalog::MetaChange Audited(std::string action, const Applicant& applicant) const;
 
-  int cost_;
   Users* users_;
   Authenticator* authenticator_;
   AuditLog* audit_;

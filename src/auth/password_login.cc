@@ -139,8 +139,8 @@ LoginResult Authenticator::Login(const LoginAttempt& attempt) {
   return result;
 }
 
-Result<std::string> Authenticator::HashPassword(std::string_view password, int cost) {
-  KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, cost));
+Result<std::string> Authenticator::HashPassword(std::string_view password) {
+  KDB_ASSIGN_OR_RETURN(std::string hash, HashBcrypt(password, impl_->bcrypt_cost));
   if (impl_->scram_secrets) hash += ' ' + MakeScramSecret(password);
   return hash;
 }
@@ -161,7 +161,7 @@ Status Authenticator::EnsureRoot(std::string_view root_password) {
   if (existing != nullptr && (root_password.empty() || !existing->password_hash.empty())) return {};
   std::string hash;
   if (!root_password.empty()) {
-    KDB_ASSIGN_OR_RETURN(hash, HashPassword(root_password, impl_->bcrypt_cost));
+    KDB_ASSIGN_OR_RETURN(hash, HashPassword(root_password));
   }
   if (existing != nullptr) {
     return impl_->users->Change(kRootUser, [&](User* root) {

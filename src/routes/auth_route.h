@@ -12,7 +12,7 @@
 namespace kalamdb::server {
 
 inline auth::Enrollment EnrollmentOf(const ServerDeps& deps) {
-  return {deps.config->auth, deps.users, deps.authenticator, deps.audit};
+  return {deps.users, deps.authenticator, deps.audit};
 }
 
 // The refusal of a name that no new account may have; nothing if it is fine.

@@ -77,7 +77,7 @@ class Accounts : public testing::Test {
     User user;
     user.id = id;
     user.role = role;
-    if (!password.empty()) user.password_hash = *auth_->HashPassword(password, 4);
+    if (!password.empty()) user.password_hash = *auth_->HashPassword(password);
     const Status s = users_->Create(std::move(user));
     ASSERT_TRUE(s.ok()) << s.message();
   }

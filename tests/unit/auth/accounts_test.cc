@@ -1,5 +1,6 @@
 // Accounts, logins and the audit log.
 #include "accounts_fixture.h"
+#include "auth/password.h"
 
 namespace kalamdb::auth {
 namespace {
@@ -160,7 +161,7 @@ TEST_F(Accounts, GuessesFromElsewhereDoNotReachWhereAnAccountLoggedInBefore) {
   Close();
   Open();
   auth_ = std::make_unique<Authenticator>(config_, users_.get(), &clock_);
-  const std::string hash = *auth_->HashPassword("new", 4);
+  const std::string hash = *auth_->HashPassword("new");
   Set("alice", [&](User* u) { u->password_hash = hash; });
   attack();
   EXPECT_EQ(LoginFrom("192.0.2.1", "alice", "new"), AuthFailure::kNone);
@@ -175,7 +176,7 @@ TEST_F(Accounts, ANewPasswordEndsTheWaiting) {
   }
   for (int i = 0; i < 20; ++i) (void)LoginFrom("203.0.113." + std::to_string(i), "alice", "x");
   EXPECT_EQ(LoginFrom("192.0.2.1", "alice", "old"), AuthFailure::kTooMany);
-  const std::string hash = *auth_->HashPassword("new", 4);
+  const std::string hash = *auth_->HashPassword("new");
   Set("alice", [&](User* u) { u->password_hash = hash; });
   EXPECT_EQ(Login("alice", "new"), AuthFailure::kNone);
   EXPECT_EQ(LoginFrom("192.0.2.1", "alice", "new"), AuthFailure::kNone);
@@ -217,49 +218,48 @@ int64_t ThreadMicros() {
   return now.tv_sec * 1'000'000 + now.tv_nsec / 1000;
 }
 
-TEST_F(Accounts, RefusalsTakeTheSameTimeForEveryName) {
+class Refusals : public Accounts {
+ protected:
+  // Of this thread's computing, so that it does not matter what else the machine does.
+  int64_t MicrosOf(const std::string& id, const std::string& password = "x") {
+    const int64_t begun = ThreadMicros();
+    EXPECT_EQ(Login(id, password), AuthFailure::kInvalid);
+    return ThreadMicros() - begun;
+  }
+};
+
+TEST_F(Refusals, TakeTheSameTimeForEveryName) {
   Add("dear", Role::kUser, "");
   Add("cheap", Role::kUser, "secret");
   Add("inside", Role::kSystem, "");
-  const std::string dear = *auth_->HashPassword("secret", 11);
+  const std::string dear = *HashBcrypt("secret", 11);
   Set("dear", [&](User* u) { u->password_hash = dear; });
   // The first look at it tells how long.
   EXPECT_EQ(Login("dear", "x"), AuthFailure::kInvalid);
-  // Of this thread's computing, so that it does not matter what else the machine does.
-  const auto seconds = [&](const std::string& id, const std::string& password) {
-    const int64_t begun = ThreadMicros();
-    EXPECT_EQ(Login(id, password), AuthFailure::kInvalid);
-    return static_cast<double>(ThreadMicros() - begun) / 1e6;
-  };
-  const double expected = seconds("dear", "x");
+  const int64_t expected = MicrosOf("dear");
   for (const char* id : {"cheap", "inside", "nobody"}) {
     for (const char* password : {"x", ""}) {
-      const double measured = seconds(id, password);
+      const int64_t measured = MicrosOf(id, password);
       EXPECT_GT(measured, expected / 3) << id;
       EXPECT_LT(measured, expected * 3) << id;
     }
   }
 }
 
-TEST_F(Accounts, RefusalsLearnTheirTimeFromRootAndFromLoginsThatSucceed) {
-  const auto micros_of_refusal = [&](const std::string& id) {
-    const int64_t begun = ThreadMicros();
-    EXPECT_EQ(Login(id, "x"), AuthFailure::kInvalid);
-    return ThreadMicros() - begun;
-  };
-  const std::string dear = *auth_->HashPassword("secret", 11);
+TEST_F(Refusals, LearnTheirTimeFromRootAndFromLoginsThatSucceed) {
+  const std::string dear = *HashBcrypt("secret", 11);
   Add("dear", Role::kUser, "");
   Set("dear", [&](User* u) { u->password_hash = dear; });
   ASSERT_EQ(Login("dear", "secret"), AuthFailure::kNone);
-  const int64_t after_login = micros_of_refusal("nobody");
-  const int64_t expected = micros_of_refusal("dear");
+  const int64_t after_login = MicrosOf("nobody");
+  const int64_t expected = MicrosOf("dear");
   EXPECT_GT(after_login, expected / 3);
 
   ASSERT_TRUE(auth_->EnsureRoot("secret").ok());
   Set("root", [&](User* u) { u->password_hash = dear; });
   auth_ = std::make_unique<Authenticator>(config_, users_.get(), &clock_);
   ASSERT_TRUE(auth_->EnsureRoot("").ok());
-  EXPECT_GT(micros_of_refusal("nobody"), expected / 3);
+  EXPECT_GT(MicrosOf("nobody"), expected / 3);
 }
 
 TEST_F(Accounts, ALoginWhoseHashIsReplacedMeanwhileIsDecidedByThePassword) {
@@ -267,7 +267,7 @@ TEST_F(Accounts, ALoginWhoseHashIsReplacedMeanwhileIsDecidedByThePassword) {
   std::atomic<bool> stop{false};
   std::thread setter([&] {
     while (!stop) {
-      const std::string hash = *auth_->HashPassword("secret", 4);
+      const std::string hash = *auth_->HashPassword("secret");
       Set("alice", [&](User* u) { u->password_hash = hash; });
     }
   });
@@ -334,7 +334,7 @@ TEST_F(Accounts, ANewPasswordCountsFromTheNextLoginOnAndEndsRefreshTokens) {
   Add("alice", Role::kUser, "old");
   const Tokens tokens = auth_->Issue(**users_->Find("alice"));
   const Tokens next = auth_->Refresh(tokens.refresh).tokens;
-  const std::string hash = *auth_->HashPassword("new", 4);
+  const std::string hash = *auth_->HashPassword("new");
   Set("alice", [&](User* u) { u->password_hash = hash; });
   EXPECT_EQ(Login("alice", "old"), AuthFailure::kInvalid);
   EXPECT_EQ(Login("alice", "new"), AuthFailure::kNone);
@@ -435,7 +435,7 @@ TEST_F(Accounts, OauthAccountsHaveNoPasswordLogin) {
   User user;
   user.id = "sub";
   user.auth_type = AuthType::kOauth;
-  user.password_hash = *auth_->HashPassword("pw", 4);
+  user.password_hash = *auth_->HashPassword("pw");
   ASSERT_TRUE(users_->Create(user).ok());
   EXPECT_EQ(Login("sub", "pw"), AuthFailure::kInvalid);
 }

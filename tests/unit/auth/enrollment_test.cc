@@ -11,7 +11,7 @@ class Enrolling : public Accounts {
   void SetUp() override {
     Accounts::SetUp();
     audit_.emplace(store_.get(), disk_.get(), &clock_);
-    enrollment_.emplace(config_, users_.get(), auth_.get(), &*audit_);
+    enrollment_.emplace(users_.get(), auth_.get(), &*audit_);
     Add("backend", Role::kService);
   }
   std::string TicketFor(TicketPurpose purpose, const Ticket& ticket) {

@@ -296,7 +296,7 @@ class ServerTest : public testing::Test {
     auth::User user;
     user.id = "alice";
     user.role = Role::kUser;
-    user.password_hash = *authenticator_->HashPassword("wonderland", 4);
+    user.password_hash = *authenticator_->HashPassword("wonderland");
     user.created_millis = user.updated_millis = 1'767'225'600'123;
     ASSERT_TRUE(users_->Create(user).ok());
     token_ = authenticator_->Issue(user).access;
