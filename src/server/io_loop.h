@@ -187,8 +187,8 @@ class IoLoop final : public live::Loop, public std::enable_shared_from_this<IoLo
   std::list<Stream*> handshakes_;
   std::vector<Stream*> strangers_;  // of WatchStranger, the oldest first; all are open
   int64_t swept_millis_ = 0;        // by CloseSilentStrangers
-  bool has_unwatched_strangers_ =
-      false;  // since then some have been read while memory was not short
+  // Since that sweep, some strangers have been read while memory was not short.
+  bool has_unwatched_strangers_ = false;
   Stream* first_closed_ = nullptr;
   // Streams whose answers wait. They need no reference: they are sent before the turn frees any.
   std::array<Stream*, 16> held_{};
