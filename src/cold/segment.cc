@@ -75,6 +75,14 @@ Result<Segment> FindSegment(const storage::HotStore& store, const storage::Snaps
   return Corruption(fmt::format("no segment has the row with the _seq {}", seq));
 }
 
+Result<bool> HasSegment(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                        std::string_view scope) {
+  storage::Iterator it = Walk(store, snapshot, catalog::SegmentPrefix(scope));
+  it.SeekToLast();
+  KDB_RETURN_IF_ERROR(it.status());
+  return it.Valid();
+}
+
 Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
                                            const storage::Snapshot* snapshot,
                                            std::string_view scope) {

@@ -50,6 +50,9 @@ Result<Segment> DecodeSegment(std::string_view key, std::string_view record);
 // The segment that has the row `seq`; kCorruption when there is none.
 Result<Segment> FindSegment(const storage::HotStore& store, const storage::Snapshot* snapshot,
                             std::string_view scope, int64_t seq);
+// It reads no record, so a damaged one fails only those who need it.
+Result<bool> HasSegment(const storage::HotStore& store, const storage::Snapshot* snapshot,
+                        std::string_view scope);
 // The newest one; nothing: all rows are in the store.
 Result<std::optional<Segment>> LastSegment(const storage::HotStore& store,
                                            const storage::Snapshot* snapshot,

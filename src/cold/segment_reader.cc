@@ -24,8 +24,7 @@ SegmentReader::SegmentReader(const storage::HotStore* store, catalog::Catalog* c
 
 Result<bool> SegmentReader::Has(const storage::Snapshot* snapshot, std::string_view scope) const {
   if (!any_.load(std::memory_order_acquire)) return false;
-  KDB_ASSIGN_OR_RETURN(const auto last, LastSegment(*store_, snapshot, scope));
-  return last.has_value();
+  return HasSegment(*store_, snapshot, scope);
 }
 
 Result<size_t> SegmentReader::Fill(const storage::Snapshot* snapshot,
