@@ -1,5 +1,5 @@
 // Words in messages by which our own clients recognise an error that has no code of its own on the
-// wire. The server and the clients both use these constants, so that they cannot drift apart.
+// wire. The server and the client library both use these constants, so that they cannot drift apart.
 #pragma once
 
 #include <string_view>
@@ -20,7 +20,5 @@ inline constexpr std::string_view kRateLimit = "rate_limit.max_";
 inline constexpr std::string_view kLastRowsOfAnswer = "last_rows is for the rows of one table";
 // Begins the message of kNotImplemented.
 inline constexpr std::string_view kNotImplemented = "Not implemented: ";
-// Is the refusal of a node that reaches no leader.
-inline constexpr std::string_view kForwardFailed = "Failed to forward request to cluster leader";
 
 }  // namespace kalamdb::error_words

@@ -67,6 +67,8 @@ enum class Reason : unsigned char {
   kNameRefused,      // likewise, because of the name of the object
   kRowTooExpensive,  // for the expression of an index or a route
   kPageOfSegments,   // the row engine declines a run whose LIMIT or OFFSET may exclude rows
+  kNoLeader,         // a client has reached a node that reaches no leader
+  kTooMuchAtOnce,    // a client may succeed with fewer rows in each statement
   kReported,         // the shell has printed the error already
   kOutputLost,       // the shell could not write an answer
   kQueryMemory,      // the analytical engine has reached its limit

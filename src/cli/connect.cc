@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/ascii.h"
-#include "base/error_words.h"
 #include "base/ip_address.h"
 #include "cli/terminal.h"
 #include "cli/user_files.h"
@@ -242,7 +241,7 @@ Status Probe(Context* context) {
   if (reply.ok() || reply.http_status == 403) return Status::Ok();
   if (reply.http_status == 400) return Status::Ok();
   // Such a node still answers about itself, and its operator needs the prompt most now.
-  if (reply.ToStatus().message().contains(error_words::kForwardFailed)) {
+  if (reply.ToStatus().reason() == Reason::kNoLeader) {
     PrintDiagnostic(
         "Warning: this node reaches no leader. It answers only administrators, and only about "
         "itself: try \\cluster list");

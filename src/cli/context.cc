@@ -5,7 +5,6 @@
 
 #include <thread>
 
-#include "base/error_words.h"
 #include "cli/cluster_commands.h"
 #include "cli/spinner.h"
 #include "cli/subscribe.h"
@@ -193,11 +192,12 @@ Status PrintReply(Context* context, const client::SqlReply& reply) {
 Status WithDiagnostics(const Context& context, const Status& status) {
   if (!client::IsNetworkError(status.code())) return status;
   const std::string url = context.endpoint.Url();
-  if (status.message().contains(error_words::kForwardFailed)) {
+  if (status.reason() == Reason::kNoLeader) {
     return {status.code(),
             fmt::format("{}\n\nThe node answers, but reaches no leader. A cluster needs a majority "
                         "of its voters.\n\nTry: curl {}/v1/api/cluster/health",
-                        status.message(), url)};
+                        status.message(), url),
+            status.reason()};
   }
   if (client::IsLostWrite(status)) {
     return {status.code(), fmt::format("No answer from {}: {}.{}", url, status.message(),

@@ -15,7 +15,6 @@
 
 #include "base/ascii.h"
 #include "base/bytes.h"
-#include "base/error_words.h"
 #include "base/sql_scanner.h"
 #include "cli/progress_line.h"
 #include "cli/terminal.h"
@@ -70,18 +69,51 @@ std::optional<FileFormat> FormatByName(std::string_view name) {
   return std::nullopt;
 }
 
+// Takes the options behind the file off `text`: a format's name, or as psql's users write them,
+// [WITH] CSV HEADER and [WITH] (FORMAT CSV, HEADER). Nothing: they name no format.
+Result<std::optional<FileFormat>> TakeFormat(std::string_view* text) {
+  std::optional<FileFormat> format;
+  const auto take = [text](const auto& is_wanted) {
+    std::string_view rest = *text;
+    bool quoted = false;
+    if (const std::string word = AsciiLower(TakeLastWord(&rest, &quoted));
+        !quoted && is_wanted(word))
+      *text = rest;
+  };
+  *text = Trim(*text);
+  const size_t open = text->rfind('(');
+  if (text->ends_with(')') && open != std::string_view::npos &&
+      (text->substr(0, open).ends_with(' ') ||
+       AsciiLower(text->substr(0, open)).ends_with(" with"))) {
+    const std::string_view list = text->substr(open);
+    for (SqlScanner scanner(list); !scanner.AtEnd();) {
+      std::string word = AsciiLower(Trim(scanner.Next().In(list)));
+      std::erase(word, '\'');
+      if (const auto named = FormatByName(word)) {
+        format = named;
+      } else if (!IsOneOf(word, {"", "(", ")", ",", "format", "header", "true", "on", "1"})) {
+        return client::ParseError(
+            "the only options of \\copy are FORMAT and HEADER, and CSV always has a header");
+      }
+    }
+    *text = text->substr(0, open);
+  } else {
+    take([](const std::string& word) { return word == "header"; });
+    take([&](const std::string& word) { return (format = FormatByName(word)).has_value(); });
+  }
+  take([](const std::string& word) { return word == "with"; });
+  return format;
+}
+
 Result<CopyRequest> ParseCopy(std::string_view text) {
-  const Status usage =
-      client::ParseError("\\copy TABLE FROM FILE, or \\copy TABLE|(SELECT ...) TO FILE");
+  const Status usage = client::ParseError(
+      "\\copy TABLE FROM FILE, or \\copy TABLE|(SELECT ...) TO FILE; csv, json or jsonl may "
+      "follow");
   text = client::WithoutSemicolon(text);
   CopyRequest request;
+  KDB_ASSIGN_OR_RETURN(std::optional<FileFormat> format, TakeFormat(&text));
   bool quoted = false;
-  std::string_view word = TakeLastWord(&text, &quoted);
-  std::optional<FileFormat> format;
-  // As psql's users write it: FROM stdin csv header.
-  if (!quoted && AsciiLower(word) == "header") word = TakeLastWord(&text, &quoted);
-  if (!quoted) format = FormatByName(AsciiLower(word));
-  if (format) word = TakeLastWord(&text, &quoted);
+  const std::string_view word = TakeLastWord(&text, &quoted);
   request.path = ExpandHome(std::string(word));
   if (!quoted && AsciiLower(word) == "stdin") request.path = console::kStandardInput;
   if (!quoted && AsciiLower(word) == "stdout") request.path = kStandardOutput;
@@ -334,12 +366,7 @@ class Batch {
       const bool may_repeat = count > 1 && !context_->transaction.open();
       const Result<client::SqlReply> reply = Execute(context_, InsertOf(count));
       const Status status = reply.ok() ? reply->ToStatus() : reply.status();
-      const auto says = [&status](std::string_view words) {
-        return status.message().contains(words);
-      };
-      const bool too_much = says(error_words::kTooManyWrites) || says(error_words::kBodyTooLarge) ||
-                            says(error_words::kNeverFits);
-      if (may_repeat && too_much) {
+      if (may_repeat && status.reason() == Reason::kTooMuchAtOnce) {
         most_rows_ = count / 2;
         continue;
       }

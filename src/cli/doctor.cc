@@ -12,7 +12,6 @@
 #include <sstream>
 #include <vector>
 
-#include "base/error_words.h"
 #include "base/logging.h"
 #include "cli/connect.h"
 #include "cli/doctor_report.h"
@@ -518,7 +517,7 @@ void LookAtServer(Context* context, Report* report) {
   const Status login =
       Authenticate(context, context->options.user ? Credentials::kAny : Credentials::kGivenOnly);
   if (!login.ok()) {
-    if (login.message().contains(error_words::kForwardFailed) && report->IsNew("no leader")) {
+    if (login.reason() == Reason::kNoLeader && report->IsNew("no leader")) {
       return report->Bad(login.message(),
                          "The node reaches no leader. More than half of the voters must run and "
                          "reach each other.");
@@ -531,7 +530,7 @@ void LookAtServer(Context* context, Report* report) {
   if (!server.Ask("SELECT 1")) {
     const std::string_view why = server.failure().message();
     if (server.refused_token()) return report->Bad(why, kNeedsLogin);
-    if (why.contains(error_words::kForwardFailed) && !report->IsNew("no leader")) return;
+    if (server.failure().reason() == Reason::kNoLeader && !report->IsNew("no leader")) return;
     return report->Bad(fmt::format("It answers no SQL: {}", why), "The server's log says more.");
   }
   LookAtStats(&server, report);

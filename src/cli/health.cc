@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include "client/json.h"
+#include "client/server_error.h"
 
 namespace kalamdb::cli {
 namespace {
@@ -89,8 +90,7 @@ Status ShowHealth(Context* context) {
   const bool described = cluster.status == 200 && document.ok() && document->is_object();
   if (described) PrintCluster(document->get_object());
   if (health.status != 200 && !(described && health.status == kForbidden)) {
-    return {ErrorCode::kUnavailable,
-            fmt::format("Server error ({}): {}", health.status, client::ErrorText(health.body))};
+    return client::ServerError(ErrorCode::kUnavailable, health.status, health.body);
   }
   if (described) {
     const std::string_view status = StringMember(document->get_object(), "status");

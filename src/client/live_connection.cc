@@ -11,7 +11,7 @@
 #include "client/http_response.h"
 #include "client/json.h"
 #include "client/mistakes.h"
-#include "client/sql_reply.h"
+#include "client/server_error.h"
 #include "http/inflate.h"
 
 namespace kalamdb::client {
@@ -109,8 +109,8 @@ Status LiveConnection::Upgrade(const Endpoint& endpoint, std::string_view token,
   const HttpResponse response = parser.Take();
   if (response.status != 101) {
     const bool refused = response.status == 401 || response.status == 403;
-    return {refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
-            fmt::format("Server error ({}): {}", response.status, ErrorText(response.body))};
+    return ServerError(refused ? ErrorCode::kUnauthorized : ErrorCode::kUnavailable,
+                       response.status, response.body);
   }
   const std::string* accept = response.Header("sec-websocket-accept");
   if (accept == nullptr || *accept != ws::AcceptOf(key)) {

@@ -6,9 +6,7 @@
 #include <algorithm>
 #include <climits>
 
-#include "base/error_words.h"
-#include "client/json.h"
-#include "client/sql_reply.h"
+#include "client/server_error.h"
 
 namespace kalamdb::client {
 namespace {
@@ -20,12 +18,7 @@ constexpr std::string_view kLostWrite =
 bool IsOverRatePerSecond(const HttpResponse& response) {
   if (response.status != 429) return false;
   const std::string* const wait = response.Header("retry-after");
-  if (wait == nullptr || *wait != "1") return false;
-  if (ErrorText(response.body).contains(error_words::kRateLimit)) return true;
-  // The routes for logins have a code in place of the limit's name.
-  const Result<boost::json::value> body = ParseJson(response.body);
-  return body.ok() && body->is_object() &&
-         StringMember(body->get_object(), "error") == "rate_limited";
+  return wait != nullptr && *wait == "1" && CameTooSoon(response.body);
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "base/json_text.h"
 #include "client/json.h"
 #include "client/retry.h"
+#include "client/server_error.h"
 #include "client/statement_split.h"
 #include "client/text.h"
 
@@ -107,7 +108,8 @@ Status Session::Login(std::string_view user, std::string_view password) {
   const std::string text = ErrorText(response.body);
   const bool invalid = text.contains("Invalid credentials");
   return {CodeOfFailedLogin(response.status),
-          fmt::format("Login failed: {}", invalid ? "invalid credentials" : text)};
+          fmt::format("Login failed: {}", invalid ? "invalid credentials" : text),
+          ReasonOf(response.body)};
 }
 
 Status Session::Refresh() {
@@ -121,7 +123,7 @@ Status Session::Refresh() {
   KDB_ASSIGN_OR_RETURN(const HttpResponse response, SendWithinRate(&http_, request));
   if (response.status != 200) {
     return {CodeOfFailedLogin(response.status),
-            fmt::format("Refresh failed: {}", ErrorText(response.body))};
+            fmt::format("Refresh failed: {}", ErrorText(response.body)), ReasonOf(response.body)};
   }
   return ReadTokens(response);
 }
@@ -135,16 +137,14 @@ Status Session::SetUp(std::string_view user, std::string_view password,
   if (response.status == 200) return Status::Ok();
   if (response.status == 409)
     return {ErrorCode::kAlreadyExists, "the server is already configured"};
-  return {ErrorCode::kInvalidInput,
-          fmt::format("Server error ({}): {}", response.status, ErrorText(response.body))};
+  return ServerError(ErrorCode::kInvalidInput, response.status, response.body);
 }
 
 Result<bool> Session::NeedsSetup() {
   KDB_ASSIGN_OR_RETURN(const HttpResponse response, Get("/v1/api/auth/status"));
   const Result<boost::json::value> document = ParseJson(response.body);
   if (response.status != 200 || !document.ok() || !document->is_object()) {
-    return Status(ErrorCode::kUnavailable,
-                  fmt::format("Server error ({}): {}", response.status, ErrorText(response.body)));
+    return ServerError(ErrorCode::kUnavailable, response.status, response.body);
   }
   return BoolMember(document->get_object(), "needs_setup");
 }

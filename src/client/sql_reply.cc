@@ -4,17 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 
-#include "base/characters.h"
 #include "client/json.h"
-#include "client/text.h"
+#include "client/server_error.h"
 
 namespace kalamdb::client {
 namespace json = boost::json;
 namespace {
-
-constexpr size_t kMaxQuotedBody = 500;
 
 std::string TypeName(const json::value* type) {
   if (type == nullptr) return "Text";
@@ -50,20 +46,6 @@ SqlResult ReadResult(json::object fields) {
   result.as_user = StringMember(fields, "as_user");
   result.fields = std::move(fields);
   return result;
-}
-
-// Takes "Statement 2 failed: " off the message and returns the number; 0 if it is not there.
-size_t TakeStatementNumber(std::string_view* message) {
-  constexpr std::string_view kStatement = "Statement ";
-  constexpr std::string_view kFailed = " failed: ";
-  if (!message->starts_with(kStatement)) return 0;
-  size_t number = 0;
-  const char* const end = message->data() + message->size();
-  const std::string_view rest(std::from_chars(message->data() + kStatement.size(), end, number).ptr,
-                              end);
-  if (number == 0 || !rest.starts_with(kFailed)) return 0;
-  *message = rest.substr(kFailed.size());
-  return number;
 }
 
 // The message without its generated prefixes: the class of the error, which `code` also gives, and
@@ -153,7 +135,8 @@ Status SqlReply::ToStatus() const {
     text += "\n" + error->excerpt;
   }
   if (error->code == "OUTCOME_UNKNOWN") return {ErrorCode::kOutcomeUnknown, std::move(text)};
-  return {http_status == 401 ? ErrorCode::kUnauthorized : ErrorCode::kExecution, std::move(text)};
+  return {http_status == 401 ? ErrorCode::kUnauthorized : ErrorCode::kExecution, text,
+          ReasonOf(error->code, error->message)};
 }
 
 Result<SqlReply> ParseSqlReply(int http_status, std::string_view body) {
@@ -161,8 +144,8 @@ Result<SqlReply> ParseSqlReply(int http_status, std::string_view body) {
   json::object* root = document.ok() ? document->if_object() : nullptr;
   if (root == nullptr || StringMember(*root, "status").empty()) {
     // A proxy may have given up on a request that the server has done.
-    return Status(http_status >= 500 ? ErrorCode::kOutcomeUnknown : ErrorCode::kExecution,
-                  fmt::format("Server error ({}): {}", http_status, ErrorText(body)));
+    return ServerError(http_status >= 500 ? ErrorCode::kOutcomeUnknown : ErrorCode::kExecution,
+                       http_status, body);
   }
   SqlReply reply;
   reply.http_status = http_status;
@@ -182,26 +165,6 @@ Result<SqlReply> ParseSqlReply(int http_status, std::string_view body) {
     }
   }
   return reply;
-}
-
-std::string ErrorText(std::string_view body) {
-  const Result<json::value> document = ParseJson(body);
-  if (document.ok() && document->is_object()) {
-    const json::object& root = document->get_object();
-    if (const json::object* error = ObjectMember(root, "error")) {
-      if (const auto message = StringMember(*error, "message"); !message.empty())
-        return std::string(message);
-    }
-    for (const char* name : {"message", "error"}) {
-      if (const auto text = StringMember(root, name); !text.empty()) return std::string(text);
-    }
-  }
-  std::string text(CutAtCharacter(body, kMaxQuotedBody));
-  for (char& c : text) {
-    if (static_cast<unsigned char>(c) < ' ' || c == 0x7f) c = ' ';
-  }
-  const std::string_view trimmed = Trim(text);
-  return trimmed.empty() ? "empty answer" : std::string(trimmed);
 }
 
 }  // namespace kalamdb::client

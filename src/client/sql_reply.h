@@ -65,16 +65,12 @@ struct SqlReply {
   // The reply for people who asked for JSON: members in the order status, results, took, error,
   // absent ones left out.
   [[nodiscard]] boost::json::object Document() const;
-  // What went wrong in one plain line, and the place below it, when error is set.
+  // What went wrong in one plain line, and the place below it, when error is set. Its reason is that of ReasonOf (server_error.h).
   [[nodiscard]] Status ToStatus() const;
 };
 
 // Reads the body of an answer. An error when it is no SQL reply at all; the text then quotes its
 // beginning.
 Result<SqlReply> ParseSqlReply(int http_status, std::string_view body);
-
-// What an error answer of any route says: error.message, message, error, or the body itself, on one
-// line.
-std::string ErrorText(std::string_view body);
 
 }  // namespace kalamdb::client

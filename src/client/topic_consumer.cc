@@ -12,6 +12,7 @@
 #include "base/json_text.h"
 #include "base/whole_number.h"
 #include "client/json.h"
+#include "client/server_error.h"
 #include "client/text.h"
 
 namespace kalamdb::client {
@@ -106,24 +107,23 @@ Result<TopicBatch> ParseTopicBatch(std::string_view body) {
 }
 
 Status TopicConsumer::Failure(const HttpResponse& response) const {
-  const std::string text =
-      fmt::format("Server error ({}): {}", response.status, ErrorText(response.body));
+  const auto as = [&](ErrorCode code) { return ServerError(code, response.status, response.body); };
   switch (response.status) {
     case 400:
-      return {ErrorCode::kInvalidInput, text};
+      return as(ErrorCode::kInvalidInput);
     case 401:
-      return {ErrorCode::kUnauthorized, text};
+      return as(ErrorCode::kUnauthorized);
     case 403:
-      return {ErrorCode::kPermissionDenied, text};
+      return as(ErrorCode::kPermissionDenied);
     case 404:
       return {ErrorCode::kNotFound,
               fmt::format("Topic '{}' not found ({})", topic_, ErrorText(response.body))};
     case 429:
-      return {ErrorCode::kTooMany, text};
+      return as(ErrorCode::kTooMany);
     case 501:
-      return {ErrorCode::kNotImplemented, text};
+      return as(ErrorCode::kNotImplemented);
     default:
-      return {ErrorCode::kExecution, text};
+      return as(ErrorCode::kExecution);
   }
 }
 

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include "base/bytes.h"
-#include "base/error_words.h"
 #include "client/json.h"
 #include "client/statement_split.h"
 
@@ -35,7 +34,7 @@ std::string WhatStays(const std::vector<std::string>& statements, const client::
   if (not_parsed) return kNothing;
   // The server finds some of what it does not support before any statement runs, and some later.
   if (failed == 0 || failed > statements.size() || reply.http_status == 500 ||
-      error.message.contains(fmt::format("failed: {}", error_words::kNotImplemented))) {
+      reply.ToStatus().reason() == Reason::kUnsupportedSyntax) {
     return "Statements before the one that failed may be committed. Check before you repeat them.";
   }
   size_t done = 0;
@@ -58,13 +57,12 @@ Status RefusalOf(const Statement& statement, const client::SqlReply& reply) {
   if (statement.writes && !statement.atomic && refusal.code() != ErrorCode::kUnauthorized) {
     if (const auto statements = client::SplitStatements(statement.sql); statements.size() > 1) {
       refusal = Status(refusal.code(),
-                       fmt::format("{}\n{}", refusal.message(), WhatStays(statements, reply)));
+                       fmt::format("{}\n{}", refusal.message(), WhatStays(statements, reply)),
+                       refusal.reason());
     }
   }
-  // The server has no code of its own for an unknown table, only these words (docs/http.md). They
-  // choose the error code of a resource and nothing else.
-  if (!refusal.message().starts_with(error_words::kUnknownTable)) return refusal;
-  return Status(ErrorCode::kTableNotFound, refusal.message());
+  if (refusal.reason() != Reason::kUndefinedTable) return refusal;
+  return std::move(refusal).As(ErrorCode::kTableNotFound);
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 
 #include "base/ascii.h"
 #include "client/json.h"
+#include "client/server_error.h"
 #include "mcp/callers.h"
 #include "mcp/http_request.h"
 #include "mcp/http_sessions.h"

@@ -8,6 +8,7 @@
 #include "base/ascii.h"
 #include "client/cell_text.h"
 #include "client/json.h"
+#include "client/server_error.h"
 #include "mcp/tool.h"
 #include "types/data_type.h"
 

@@ -100,6 +100,8 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kVectorDimensions:
     case Reason::kVectorSearchArguments:
     case Reason::kPageOfSegments:
+    case Reason::kNoLeader:
+    case Reason::kTooMuchAtOnce:
     case Reason::kReported:
     case Reason::kOutputLost:
     case Reason::kQueryMemory:

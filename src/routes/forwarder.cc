@@ -1,6 +1,5 @@
 #include "routes/forwarder.h"
 
-#include "base/error_words.h"
 #include "server/error_reply.h"
 #include "server/protection.h"
 
@@ -53,7 +52,9 @@ void Forwarder::Stop(ServerPhase phase) {
                                                          : LeaderWatch::kHandOverGrace);
 }
 
-Response Forwarder::Failed() { return Refusal(503, "FORWARD_FAILED", error_words::kForwardFailed); }
+Response Forwarder::Failed() {
+  return Refusal(503, "FORWARD_FAILED", "Failed to forward request to cluster leader");
+}
 
 void Forwarder::Ask(ForwardedRequest request, ReplyChannel* reply) {
   LeaderWatch& watch = gate_->watch();

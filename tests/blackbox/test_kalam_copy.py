@@ -159,6 +159,9 @@ class TestCopy(ServedCase):
         self.assertEqual(self.ok("-c", "\\copy default.copy FROM stdin csv header", text=text), "2 rows copied\n")
         self.assertEqual(self.rows("copy"), self.rows("origin"))
         self.assertEqual(self.ok("-c", "\\copy (SELECT id, b FROM default.copy WHERE id = 2) TO stdout csv"), 'id,b\n2,""\n')
+        for options in ("WITH CSV HEADER", "with (format csv, header true)", "(FORMAT csv)", "WITH(FORMAT 'csv', HEADER on)"):
+            self.assertEqual(self.ok("-c", "\\copy (SELECT 1 AS a) TO stdout " + options), "a\n1\n")
+        self.assertIn("FORMAT and HEADER", self.fails("-c", "\\copy (SELECT 1 AS a) TO stdout WITH (FORMAT csv, HEADER false)"))
         self.assertIn("Standard input has the commands", self.kalam(text="\\copy default.copy FROM stdin csv\n").stderr)
         self.assertIn("Failed to read", self.fails("-c", "\\copy default.copy FROM %s csv" % self.home))
         self.assertIn("Two columns", self.fails("-c", "\\copy (SELECT 1 AS a, 2 AS a) TO stdout json"))
