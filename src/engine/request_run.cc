@@ -32,6 +32,9 @@ class RequestRun {
   bool ParseAll();
   bool RunNumber(size_t i);
   bool RunParsed(size_t i, const sql::Statement& statement);
+  // Between two statements: lets others use the worker. kTimeout: the batch could not give way to
+  // them for as long as one statement may take.
+  Status AwaitTurn();
   // Apply the request's transaction options, before its first statement and after its last.
   Status EnterTransaction();
   Status LeaveTransaction();
@@ -43,9 +46,10 @@ class RequestRun {
   MemoryClaim syntax_memory_{call_.deps.sources.syntax_memory};  // of the largest statement
   // The first statements of the batch. The others are parsed again when their turn comes.
   std::vector<sql::Statement> statements_;
-  bool controls_transaction_ = false;  // one of them is BEGIN, COMMIT or ROLLBACK
-  bool reads_ = true;                  // its only effect is its answer
-  ChangeCounts counts_;                // of a batch
+  bool controls_transaction_ = false;      // one of them is BEGIN, COMMIT or ROLLBACK
+  bool reads_ = true;                      // its only effect is its answer
+  ChangeCounts counts_;                    // of a batch
+  std::optional<int64_t> blocking_since_;  // other accounts wait, and cannot have this worker
 };
 
 void RequestRun::Run() {
@@ -149,9 +153,29 @@ bool RequestRun::RunNumber(size_t i) {
   return statement.ok() && RunParsed(i, *statement);
 }
 
+Status RequestRun::AwaitTurn() {
+  workers::WorkerPool::AwaitShare();
+  if (workers::WorkerPool::TakeTurns()) {
+    blocking_since_.reset();
+    return {};
+  }
+  const int64_t now = call_.deps.clock->MonotonicMicros();
+  if (!blocking_since_) blocking_since_ = now;
+  const uint64_t seconds = call_.deps.config->execution.handler_timeout_seconds;
+  if (seconds == 0 || now - *blocking_since_ <= static_cast<int64_t>(seconds) * 1'000'000)
+    return {};
+  return {ErrorCode::kTimeout,
+          fmt::format("the batch kept other accounts waiting longer than "
+                      "execution.handler_timeout_seconds ({}); send its statements one by one",
+                      seconds)};
+}
+
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   Session& session = call_.session;
-  if (i > 0) workers::WorkerPool::AwaitShare();
+  if (Status late = i == 0 ? Status() : AwaitTurn(); !late.ok()) {
+    call_.FailAt(i, late);
+    return false;
+  }
   // The account may have changed while the request waited or ran.
   if (Status bad = CheckAccount(call_.deps.users, call_.request); !bad.ok()) {
     call_.FailAt(i, bad, /*running=*/i > 0);

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <exception>
@@ -19,6 +20,8 @@ namespace kalamdb::workers {
 namespace {
 // How long a worker waits for another job before it ends.
 constexpr std::chrono::seconds kIdleLife(5);
+// So many jobs may wait in TakeTurns even in a pool of fewer threads.
+constexpr int kLeastYielded = 4;
 }  // namespace
 
 struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
@@ -30,8 +33,10 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     std::list<Job> jobs;
     size_t bytes = 0;     // of `jobs`
     int threads = 0;      // that work for it
-    int running = 0;      // of these, without those whose job is paused or awaits its share
+    int running = 0;      // of these, without those whose job is paused or waits
     int awaiting = 0;     // jobs in AwaitShare
+    int yielded = 0;      // jobs in TakeTurns that wait for a turn
+    int resumed = 0;      // jobs in TakeTurns that have got one, and have not woken yet
     bool listed = false;  // among the turns
     Entry* next_turn = nullptr;
   };
@@ -42,6 +47,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     Entry* entry;
     std::string_view what;
     std::chrono::steady_clock::time_point since = std::chrono::steady_clock::now();
+    std::chrono::steady_clock::time_point turn_since = since;
   };
   inline static thread_local Current* current = nullptr;
 
@@ -59,14 +65,15 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
   size_t queued = 0;
   size_t queued_bytes = 0;
   int threads = 0;
-  int paused = 0;  // of `threads`: their jobs are paused or await their share
+  int paused = 0;   // of `threads`: their jobs are paused, or wait for their share or a turn
+  int yielded = 0;  // of `paused`: their jobs wait for a turn
   int idle = 0;
   bool stopping = false;
 
   [[nodiscard]] bool Busy() const { return queued >= options.max_queued / 4 * 3; }
 
   [[nodiscard]] bool MayBegin(const Account& a) const {
-    return !a.jobs.empty() && a.awaiting == 0 && a.running < options.share;
+    return (a.yielded > 0 || !a.jobs.empty()) && a.awaiting == 0 && a.running < options.share;
   }
 
   // After something changed that lets a job of the account begin, or ends the account's last one.
@@ -79,6 +86,16 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
       a.listed = true;
     }
     if (!a.listed && a.jobs.empty() && a.threads == 0) accounts.erase(accounts.find(entry->first));
+  }
+
+  // The account loses its place among the turns.
+  void Unlist(Entry* entry) {
+    if (!std::exchange(entry->second.listed, false)) return;
+    Entry* before = nullptr;
+    for (Entry* e = first_turn; e != entry; e = e->second.next_turn) before = e;
+    (before == nullptr ? first_turn : before->second.next_turn) =
+        std::exchange(entry->second.next_turn, nullptr);
+    if (last_turn == entry) last_turn = before;
   }
 
   Entry* NextTurn() {
@@ -122,7 +139,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     // A paused job that went on can leave one thread too many.
     while (threads - paused <= options.max_threads) {
       if (Entry* entry = NextTurn(); entry != nullptr) {
-        RunNext(entry, &lock);
+        entry->second.yielded > 0 ? Resume(entry) : RunNext(entry, &lock);
         continue;
       }
       if (stopping) break;
@@ -135,6 +152,27 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
     --threads;
     Wake();
     ended.notify_all();
+  }
+
+  // The next account other than `own` that could begin, but finds no thread free; null: none.
+  [[nodiscard]] Entry* KeptWaiting(const Entry* own) const {
+    if (idle > 0 || threads - paused < options.max_threads) return nullptr;
+    Entry* other = first_turn;
+    while (other != nullptr && (other == own || !MayBegin(other->second)))
+      other = other->second.next_turn;
+    return other;
+  }
+
+  // Gives the turn to a job that waits in TakeTurns.
+  void Resume(Entry* entry) {
+    Account& a = entry->second;
+    --a.yielded;
+    ++a.resumed;
+    ++a.running;
+    --paused;
+    --yielded;
+    Reschedule(entry);
+    share_free.notify_all();
   }
 
   void RunNext(Entry* entry, std::unique_lock<std::mutex>* lock) {
@@ -263,7 +301,9 @@ WorkerPool::Pause::Pause(int allowance) {
   Impl& p = *job->pool;
   std::lock_guard lock(p.mutex);
   Impl::Account& a = job->entry->second;
-  if (a.threads - a.running >= allowance || p.paused >= p.options.max_threads) return;
+  if (a.threads - a.running - a.yielded >= allowance ||
+      p.paused - p.yielded >= p.options.max_threads)
+    return;
   paused_ = true;
   --a.running;
   ++p.paused;
@@ -296,6 +336,40 @@ void WorkerPool::AwaitShare() {
   ++a.running;
   p.Reschedule(job->entry);
   p.Wake();
+}
+
+bool WorkerPool::TakeTurns() {
+  Impl::Current* const job = Impl::current;
+  if (job == nullptr) return true;
+  Impl& p = *job->pool;
+  if (std::chrono::steady_clock::now() - job->turn_since < p.options.turn) return true;
+  std::unique_lock lock(p.mutex);
+  Impl::Entry* const next = p.stopping ? nullptr : p.KeptWaiting(job->entry);
+  if (next == nullptr) return true;
+  if (next->second.yielded > 0) {  // that job has its thread
+    p.Unlist(next);
+    p.Resume(next);
+    ++p.paused;
+  } else {
+    if (p.yielded >= std::max(p.options.max_threads, kLeastYielded)) return false;
+    ++p.paused;
+    p.Wake();
+    if (p.threads == p.paused) {  // the system gives no thread, so nobody would hand the turn back
+      --p.paused;
+      return false;
+    }
+  }
+  ++p.yielded;
+  Impl::Account& a = job->entry->second;
+  --a.running;
+  ++a.yielded;
+  p.Unlist(job->entry);
+  p.Reschedule(job->entry);
+  p.share_free.wait(lock, [&] { return p.stopping || a.resumed > 0; });
+  if (a.resumed == 0) p.Resume(job->entry);
+  --a.resumed;
+  job->turn_since = std::chrono::steady_clock::now();
+  return true;
 }
 
 int WorkerPool::threads() const {

@@ -4,6 +4,7 @@
 // So an account can delay only itself, however much it sends.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -18,7 +19,7 @@ namespace kalamdb::workers {
 
 struct PoolOptions {
   const char* name = "worker";  // of its threads, at most 15 bytes
-  int max_threads = 1;          // paused jobs have threads of their own, up to as many again
+  int max_threads = 1;          // paused jobs have further threads, and so have those in TakeTurns
   int share = 1 << 20;          // jobs of one account that run at a time
   size_t max_queued = 4096;
   size_t max_queued_of_account = 4096;
@@ -31,6 +32,8 @@ struct PoolOptions {
   size_t max_queued_bytes_of_account_when_busy = 128 << 10;
   // Added to the niceness of the process. A thread cannot lower it again, so it is fixed per pool.
   int niceness = 0;
+  // A job keeps its place for so long before TakeTurns gives it away.
+  std::chrono::milliseconds turn{20};
   bool waits_for_log = true;  // false: see Logger::NeverBlockThisThread
   Logger* log = nullptr;      // logs exceptions that escape from a job; may be null
 };
@@ -90,6 +93,10 @@ class WorkerPool {
   // Waits while the job's account exceeds its share. Call it only where the job holds nothing. The
   // job then continues before jobs that have not begun.
   static void AwaitShare();
+  // Where other accounts wait because every thread is taken, gives this job's place to them and
+  // waits for its account's next turn. Call it only where the job holds nothing. False: they go on
+  // waiting, because no thread is left to replace this one.
+  [[nodiscard]] static bool TakeTurns();
 
   [[nodiscard]] int threads() const;
   [[nodiscard]] std::vector<RunningJob> Running() const;

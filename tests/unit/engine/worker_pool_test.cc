@@ -256,6 +256,47 @@ TEST(WorkerPool, AJobBeyondTheShareWaitsBetweenItsParts) {
   done.wait();
 }
 
+TEST(WorkerPool, AJobOfManyPartsTakesTurnsWithAllAccountsThatWait) {
+  PoolOptions options = Options(1, 100);
+  options.turn = {};
+  std::latch done(1);
+  std::string order;
+  WorkerPool pool(options);
+  Submit(pool, [&] {
+    Submit(pool, [&] {
+      order += "own ";
+      done.count_down();
+    });
+    EXPECT_TRUE(WorkerPool::TakeTurns());  // nobody else waits
+    order += "first ";
+    Submit(pool, [&] { order += "b "; }, "b");
+    Submit(pool, [&] { order += "c "; }, "c");
+    EXPECT_TRUE(WorkerPool::TakeTurns());
+    order += "second ";
+  });
+  done.wait();
+  EXPECT_EQ(order, "first b c second own ");
+}
+
+TEST(WorkerPool, OnlyAFewJobsWaitForATurnAndTheyChangePlacesWithoutANewThread) {
+  PoolOptions options = Options(1, 100);
+  options.turn = {};
+  std::latch submitted(1), done(6);
+  std::string refused;
+  WorkerPool pool(options);
+  for (const char* account : {"a", "b", "c", "d", "e", "f"}) {
+    const auto run = [&, account] {
+      submitted.wait();
+      if (!WorkerPool::TakeTurns()) refused += account;
+      done.count_down();
+    };
+    Submit(pool, run, account);
+  }
+  submitted.count_down();
+  done.wait();
+  EXPECT_EQ(refused, "e");  // f has no thread yet, and a has one when f gives way
+}
+
 TEST(WorkerPool, ItsThreadsYieldToOthers) {
   PoolOptions options = Options(1, 1);
   options.niceness = 3;
