@@ -105,7 +105,7 @@ if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
   kdb_room(duckdb_sql DEPS query SELDOM ".*")
   kdb_room(analytics DEPS duckdb_sql libduckdb
-           SELDOM "duckdb_(database|engine)" cold_scan explain interval_arithmetic nested_walks pages run_watch semi_joins short_scans)
+           SELDOM "duckdb_(database|engine|runner)" cold_scan explain interval_arithmetic nested_walks pages "run_(attempts|watch)" semi_joins short_scans)
   # The C API's header only: the library is opened at run time, never linked.
   foreach(room libduckdb analytics)
     target_include_directories(kdb_${room} SYSTEM PRIVATE ${CMAKE_SOURCE_DIR}/build/deps/duckdb)

@@ -1,7 +1,6 @@
 #include "analytics/cold_scan.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <optional>
 #include <utility>
@@ -126,15 +125,13 @@ std::vector<std::string> PlainComparisons(const query::ScanSpec& spec,
   return found;
 }
 
-using Marks = std::shared_ptr<const std::vector<int64_t>>;
-
 // What the scans of one statement may still take outside of DuckDB's limit. A scan that would need
 // more reads its table through our own scan, which is slower and needs no such memory.
 struct Allowance {
   size_t marks;
   size_t text_bytes;  // of the SQL that reads the files
   // By scope, for all mentions of a table. Null: the allowance was too small.
-  std::map<std::string, Marks> marks_of = {};
+  std::map<std::string, SeqList> marks_of = {};
 };
 
 // One run's view of one table.
@@ -229,7 +226,7 @@ class ColdTable {
   }
 
   // The _seq of the rows in the files that do not count, sorted. Null: they exceed the allowance.
-  Result<Marks> Superseded(Allowance* allowance) const {
+  Result<SeqList> Superseded(Allowance* allowance) const {
     const auto [known, is_new] = allowance->marks_of.try_emplace(scope_);
     if (!is_new) return known->second;
     std::vector<int64_t> seqs;
@@ -244,7 +241,7 @@ class ColdTable {
     context_.view.ForEachReplaced(scope_, [&](int64_t seq) {
       if (seq <= until_) seqs.push_back(seq);
     });
-    if (seqs.size() > allowance->marks) return Marks();
+    if (seqs.size() > allowance->marks) return SeqList();
     allowance->marks -= seqs.size();
     if (seqs.size() != committed) std::ranges::sort(seqs);
     return known->second = std::make_shared<const std::vector<int64_t>>(std::move(seqs));
@@ -295,53 +292,53 @@ std::string WithoutOrder(const Schema& schema) {
       fmt::join(std::vector<std::string_view>(schema.size(), "NULL"), ", "));
 }
 
-// What stands in the place of kdb_scan(n) and may add scans; nothing: the scan itself reads all.
+// What stands in the place of kdb_scan(n) and may add a list; nothing: the scan itself reads all.
 Result<std::optional<std::string>> Expand(size_t n, const query::Sources& sources,
                                           const query::RunContext& context, Allowance* allowance,
-                                          ExpandedStatement* statement) {
-  std::vector<ScanSource>* const scans = &statement->scans;
+                                          ExpandedScans* out) {
+  ScanSource& scan = out->inputs.scans[n];
+  std::vector<SeqList>& lists = out->inputs.lists;
   const std::optional<std::string> as_it_is;
-  const catalog::TablePtr table = (*scans)[n].lookup.table;
-  if (table == nullptr || table->kind == TableKind::kStream || (*scans)[n].reads_segments_itself)
-    return as_it_is;
-  KDB_ASSIGN_OR_RETURN(const bool may_read, MayReadSegments((*scans)[n].spec, sources, context));
+  const catalog::TablePtr table = scan.lookup.table;
+  if (table == nullptr || table->kind == TableKind::kStream) return as_it_is;
+  KDB_ASSIGN_OR_RETURN(const bool may_read, MayReadSegments(scan.spec, sources, context));
   if (!may_read) return as_it_is;
-  KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, (*scans)[n].spec, context));
+  KDB_ASSIGN_OR_RETURN(const bool few, query::LeadsToFew(sources, scan.spec, context));
   if (few) return as_it_is;
-  ColdTable cold(sources, context, *table, &statement->files);
+  ColdTable cold(sources, context, *table, &out->files);
   // A try that fails counts too, so that the later mentions of the table give up at once.
   const size_t most_bytes = allowance->text_bytes;
   const auto pay = [&](size_t bytes) {
     allowance->text_bytes = most_bytes - std::min(most_bytes, bytes);
   };
   KDB_ASSIGN_OR_RETURN(const bool found,
-                       cold.Find(LeastSeq((*scans)[n].spec, sources, context), most_bytes));
+                       cold.Find(LeastSeq(scan.spec, sources, context), most_bytes));
   pay(cold.text_bytes());
   if (!found) return as_it_is;
-  if (!(*scans)[n].cold) return Status(ErrorCode::kRetry, "rows went to segments");
+  if (!scan.cold) return Status(ErrorCode::kRetry, "rows went to segments");
   // Deleted rows are everywhere between the others.
-  if ((*scans)[n].spec.include_deleted) return as_it_is;
+  if (scan.spec.include_deleted) return as_it_is;
 
-  KDB_ASSIGN_OR_RETURN(const Marks superseded, cold.Superseded(allowance));
+  KDB_ASSIGN_OR_RETURN(const SeqList superseded, cold.Superseded(allowance));
   if (!superseded) return as_it_is;
   std::optional<size_t> excluded;
-  if (!superseded->empty()) excluded = scans->size();
+  if (!superseded->empty()) excluded = lists.size();
   // The files hold rows that the reader may not see. DuckDB would test the statement's conditions
   // on them, or simplify the conditions by the files' statistics, and an error would then tell of a
   // deleted row. DuckDB moves no condition past an OFFSET, and the union with our scan has no
   // statistics. Only the plain comparisons go to the files, where they skip row groups.
   const bool fenced = excluded || cold.HasPartialFiles();
   std::vector<std::string> comparisons;
-  if (fenced) comparisons = PlainComparisons((*scans)[n].spec, sources, context);
+  if (fenced) comparisons = PlainComparisons(scan.spec, sources, context);
   KDB_ASSIGN_OR_RETURN(std::optional<std::string> rest,
                        cold.Select(excluded, comparisons, most_bytes));
   pay(cold.text_bytes());
   if (!rest) return as_it_is;
-  if (fenced && (*scans)[n].is_aggregated && cold.rows() >= kRowsWorthThreads)
+  if (fenced && scan.is_aggregated && cold.rows() >= kRowsWorthThreads)
     *rest += WithoutOrder(*table->schema);
-  if (excluded) scans->emplace_back().numbers = superseded;
-  query::ScanSpec& spec = (*scans)[n].spec;
-  statement->filters_files |= spec.predicate != nullptr;
+  if (excluded) lists.push_back(superseded);
+  query::ScanSpec& spec = scan.spec;
+  out->filters_files |= spec.predicate != nullptr;
   spec.by_seq = true;
   spec.path = {};
   spec.path.kind = query::AccessPath::Kind::kSeqRange;
@@ -368,45 +365,20 @@ Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& 
   return query::HasVisibleColdRows(sources, *spec.table, context);
 }
 
-Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
-                                          const query::Sources& sources,
-                                          const query::RunContext& context,
-                                          size_t memory_limit_bytes) {
+Result<ExpandedScans> ExpandColdScans(std::vector<ScanSource> scans,
+                                      const std::vector<bool>& reads_segments_itself,
+                                      const query::Sources& sources,
+                                      const query::RunContext& context, size_t memory_limit_bytes) {
   // A mark takes 8 bytes, so the marks take a quarter of the limit.
   Allowance allowance{.marks = memory_limit_bytes / 32, .text_bytes = memory_limit_bytes / 16};
-  std::vector<std::optional<std::string>> expanded(scans.size());
-  ExpandedStatement out;
-  out.scans = std::move(scans);
-  bool any = false;
-  for (size_t n = 0; n < expanded.size(); ++n) {
-    KDB_ASSIGN_OR_RETURN(expanded[n], Expand(n, sources, context, &allowance, &out));
-    any = any || expanded[n].has_value();
-  }
-  if (!any) {
-    out.sql = sql;
-    return out;
-  }
-  // Texts and names of clients stand in quotes.
-  char quote = '\0';
-  const std::string scan_call = fmt::format("{}(", kScanFunction);
-  for (size_t i = 0; i < sql.size(); ++i) {
-    if (quote == '\0' && std::string_view(sql).substr(i).starts_with(scan_call)) {
-      size_t n = 0;
-      const char* const digits = sql.data() + i + scan_call.size();
-      const char* const end = std::from_chars(digits, sql.data() + sql.size(), n).ptr;
-      if (n < expanded.size() && expanded[n]) {
-        out.sql += *expanded[n];
-        i = static_cast<size_t>(end - sql.data());  // the closing parenthesis
-        continue;
-      }
+  ExpandedScans out;
+  out.inputs.scans = std::move(scans);
+  for (size_t n = 0; n < out.inputs.scans.size(); ++n) {
+    std::optional<std::string> sql;
+    if (!reads_segments_itself[n]) {
+      KDB_ASSIGN_OR_RETURN(sql, Expand(n, sources, context, &allowance, &out));
     }
-    const char c = sql[i];
-    if (quote == '\0' && (c == '\'' || c == '"')) {
-      quote = c;
-    } else if (c == quote) {
-      quote = '\0';
-    }
-    out.sql.push_back(c);
+    out.sql.push_back(sql ? std::move(*sql) : fmt::format("{}({})", kScanFunction, n));
   }
   return out;
 }

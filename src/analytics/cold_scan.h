@@ -5,16 +5,16 @@
 #include <string>
 #include <vector>
 
+#include "analytics/run_inputs.h"
 #include "binder/context.h"
 #include "cold/storages.h"
-#include "duckdb_sql/statement.h"
 
 namespace kalamdb::analytics {
 
-// A statement as one run executes it.
-struct ExpandedStatement {
-  std::string sql;
-  std::vector<ScanSource> scans;
+// The scans of a statement, as one run reads them.
+struct ExpandedScans {
+  std::vector<std::string> sql;  // for the mark of each
+  RunInputs inputs;
   std::vector<cold::LocalFile> files;  // that it reads
   bool filters_files = false;          // the scan of some of them has a predicate
 };
@@ -24,11 +24,12 @@ struct ExpandedStatement {
 Result<bool> MayReadSegments(const query::ScanSpec& spec, const query::Sources& sources,
                              const query::RunContext& context);
 
-// Replaces kdb_scan(n) with SQL that reads both tiers, where this run sees rows in segments.
-// kRetry: the statement was written when there were no segments.
-Result<ExpandedStatement> ExpandColdScans(const std::string& sql, std::vector<ScanSource> scans,
-                                          const query::Sources& sources,
-                                          const query::RunContext& context,
-                                          size_t memory_limit_bytes);
+// Gives each scan its SQL: kdb_scan(n), or one that reads both tiers if this run sees segments.
+// `reads_segments_itself`: for each scan, whether it stays as it is, so that DuckDB sees no row that
+// its predicate rejects. kRetry: the statement was written when there were no segments.
+Result<ExpandedScans> ExpandColdScans(std::vector<ScanSource> scans,
+                                      const std::vector<bool>& reads_segments_itself,
+                                      const query::Sources& sources,
+                                      const query::RunContext& context, size_t memory_limit_bytes);
 
 }  // namespace kalamdb::analytics

@@ -13,7 +13,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "duckdb_sql/statement.h"
+#include "analytics/run_inputs.h"
 #include "libduckdb/duckdb_library.h"
 
 namespace kalamdb::analytics {
@@ -22,15 +22,14 @@ namespace kalamdb::analytics {
 // DuckDB uses it once the run's connection is closed.
 class AnalyticalRun {
  public:
-  AnalyticalRun(const query::Sources& sources, const std::vector<ScanSource>& scans,
+  AnalyticalRun(const query::Sources& sources, const RunInputs& inputs,
                 const query::RunContext& context, size_t buffer_limit)
-      : sources(sources), scans(scans), context(context), buffer_limit(buffer_limit) {}
+      : sources(sources), inputs(inputs), context(context), buffer_limit(buffer_limit) {}
 
   const query::Sources& sources;
-  const std::vector<ScanSource>& scans;
+  const RunInputs& inputs;
   const query::RunContext& context;
-  const size_t buffer_limit;   // bytes that the rows of all virtual tables may take
-  bool only_explains = false;  // DuckDB writes out the plan and does not execute it
+  const size_t buffer_limit;  // bytes that the rows of all virtual tables may take
 
   // Counts `n` more values of aggregates that keep every value, in memory that DuckDB does not
   // count. False: there are too many.
@@ -44,7 +43,7 @@ class AnalyticalRun {
   // the planner leaves the call in the plan.
   bool KeepText(size_t bytes) {
     if (bytes < kShortText) return true;
-    if (only_explains) bytes *= kCopiesInExplanation;
+    if (inputs.only_explains) bytes *= kCopiesInExplanation;
     return texts_kept_.fetch_add(bytes, std::memory_order_relaxed) + bytes <= buffer_limit / 4;
   }
 

@@ -15,6 +15,8 @@
 
 namespace kalamdb::analytics {
 
+class DuckDbRunner;
+
 struct AnalyticsOptions {
   std::string library_path;  // empty: libduckdb.so beside the executable, then the system's
   size_t memory_limit_bytes = 128 << 20;
@@ -38,12 +40,10 @@ class DuckDbEngine final : public query::AnalyticalEngine {
   int64_t ReleaseIfIdle(int64_t monotonic_micros) override;
   [[nodiscard]] size_t memory_bytes() const override;
   [[nodiscard]] bool loaded() const;
+  [[nodiscard]] DuckDbRunner& runner() { return *runner_; }
 
  private:
-  friend class AnalyticalPlan;
-  friend class ParquetFiles;
-  struct Impl;
-  std::unique_ptr<Impl> impl_;
+  const std::unique_ptr<DuckDbRunner> runner_;
 };
 
 }  // namespace kalamdb::analytics

@@ -94,7 +94,6 @@ class BufferedRows {
 struct ScanState {
   const DuckDbApi* api;
   AnalyticalRun* run;
-  const ScanSource* source;
   const Schema* schema;
   std::vector<idx_t> columns;  // ordinals, as DuckDB wants them
   std::unique_ptr<query::ScanCursor> cursor;
@@ -111,15 +110,17 @@ Status BindScan(const DuckDbDatabase& database, duckdb_bind_info info) {
   AnalyticalRun* run = database.FindRun(api.client_context_get_connection_id(context.get()));
   DuckDbHandle<duckdb_value> argument(api.destroy_value, api.bind_get_parameter(info, 0));
   const int64_t index = api.get_int64(argument.get());
-  if (run == nullptr || index < 0 || static_cast<size_t>(index) >= run->scans.size()) {
+  if (run == nullptr || index < 0 || static_cast<size_t>(index) >= run->inputs.scans.size()) {
     return InternalError("no such scan");
   }
-  const ScanSource& source = run->scans[static_cast<size_t>(index)];
+  const ScanSource& source = run->inputs.scans[static_cast<size_t>(index)];
   for (const Column& column : source.schema().columns()) {
     DuckDbType type(api.destroy_logical_type, MakeDuckDbType(api, column.type));
     api.bind_add_result_column(info, column.name.c_str(), type.get());
   }
-  if (source.expected_rows != 0) api.bind_set_cardinality(info, source.expected_rows, false);
+  const std::vector<uint64_t>& expected = run->inputs.expected_rows;
+  if (const uint64_t rows = expected.empty() ? 0 : expected[static_cast<size_t>(index)]; rows != 0)
+    api.bind_set_cardinality(info, rows, false);
   api.bind_set_bind_data(info, new ScanBind{&api, run, &source}, DeleteOwned<ScanBind>);
   return Status::Ok();
 }
@@ -129,7 +130,6 @@ Status StartScan(const ScanBind& bind, duckdb_init_info info) {
   auto state = std::make_unique<ScanState>();
   state->api = &api;
   state->run = bind.run;
-  state->source = bind.source;
   state->schema = &bind.source->schema();
   const idx_t columns = api.init_get_column_count(info);
   for (idx_t i = 0; i < columns; ++i) {
@@ -167,8 +167,9 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
   const idx_t capacity = state.api->vector_size();
   idx_t n = 0;
   size_t bytes = 0;
+  const auto& check_chunk = state.run->inputs.check_chunk;
   const size_t most_bytes =
-      state.source->check_chunk == nullptr
+      check_chunk == nullptr
           ? kMaxChunkBytes
           : std::clamp<size_t>(state.run->buffer_limit / kChunksInMemory, 1, kMaxChunkBytes);
   while (n < capacity && bytes < most_bytes) {
@@ -200,7 +201,7 @@ Status FillChunk(ScanState& state, duckdb_data_chunk chunk) {
     ++n;
   }
   state.api->data_chunk_set_size(chunk, n);
-  return state.source->check_chunk ? state.source->check_chunk(n, bytes) : Status();
+  return check_chunk ? check_chunk(n, bytes) : Status();
 }
 
 void BindScanCallback(duckdb_bind_info info) {

@@ -23,7 +23,7 @@ Status AnalyticalPlan::Explain(query::Explanation* out) const {
   out->Step("Analytical engine");
   AnalyticalStatement question = statement_;
   KDB_ASSIGN_OR_RETURN(ShortScans shortened, ShortenScans(statement_, statement_.pages,
-                                                          engine_->sources, out->context()));
+                                                          runner_->sources(), out->context()));
   question.scans = std::move(shortened.scans);
   // The run below must not apply them again.
   question.pages.clear();
@@ -34,9 +34,10 @@ Status AnalyticalPlan::Explain(query::Explanation* out) const {
     KDB_RETURN_IF_ERROR(out->Table(scan.lookup, scan.spec, statement_.scans[i].spec.predicate));
   }
   question.sql = (out->analyze ? "EXPLAIN ANALYZE " : "EXPLAIN ") + statement_.sql;
+  question.only_explains = !out->analyze;
   question.columns.assign(2, {});
   PlanTexts answer;
-  KDB_RETURN_IF_ERROR(AnalyticalPlan(engine_, std::move(question), query::PlanOptions())
+  KDB_RETURN_IF_ERROR(AnalyticalPlan(runner_, std::move(question), query::PlanOptions())
                           .Run(out->context(), answer, nullptr));
   out->ran = out->analyze;
   out->AddPart("duckdb_plan", std::move(answer.text));

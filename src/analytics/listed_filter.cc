@@ -16,7 +16,7 @@ void AreListed(duckdb_function_info info, duckdb_data_chunk input, duckdb_vector
     };
     const idx_t n = api.data_chunk_get_size(input);
     if (n == 0) return Status::Ok();
-    const std::vector<int64_t>& marks = *run.scans[static_cast<size_t>(*argument(0))].numbers;
+    const std::vector<int64_t>& marks = *run.inputs.lists[static_cast<size_t>(*argument(0))];
     const int64_t* const seqs = argument(1);
     auto* const out = static_cast<bool*>(api.vector_get_data(output));
     // The first mark that is not below the row's _seq. Neighbouring rows often have the same.

@@ -1,5 +1,5 @@
-// kdb_listed(n, _seq): whether a row of a Parquet file is among the sorted
-// ScanSource::numbers of scan n, such as the superseded rows. A join with these numbers would need
+// kdb_listed(n, _seq): whether a row of a Parquet file is in the n-th list of the run
+// (run_inputs.h), such as the superseded rows. A join with these numbers would need
 // a hash table, which does not fit into a small memory budget.
 #pragma once
 

@@ -4,7 +4,7 @@
 
 #include "analytics/cold_scan.h"
 #include "base/whole_number.h"
-#include "duckdb_sql/limit_parameters.h"
+#include "duckdb_sql/marks.h"
 #include "scan/ordered_walk.h"
 #include "scan/row_rules.h"
 
@@ -19,8 +19,7 @@ constexpr size_t kMostFoundKeys = 4000, kMostFoundKeyBytes = 256 << 10;
 
 // None: it is no number, or too large.
 std::optional<uint64_t> RowCountOf(std::string_view sql, const query::RunContext& context) {
-  const Result<std::string> digits =
-      FillLimitParameters(sql, context.params, OrderedLimit::kKeepsFirstRows);
+  const Result<std::string> digits = FillMarks(sql, context.params);
   const std::optional<uint64_t> count = digits.ok() ? ParseWhole<uint64_t>(*digits) : std::nullopt;
   return count <= kMostRowsOfPage ? count : std::nullopt;
 }

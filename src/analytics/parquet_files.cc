@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "analytics/duckdb_runner.h"
 #include "analytics/duckdb_vector.h"
-#include "analytics/plan.h"
 #include "base/ascii.h"
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/scope.h"
@@ -132,13 +132,13 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
           return {};
         });
   };
-  std::vector<ScanSource> scans;
-  scans.push_back(std::move(source));
-  const uint64_t most_bytes = std::min<uint64_t>(
-      engine_->impl_->options.memory_limit_bytes / kGroupsInMemory, kMostGroupBytes);
+  RunInputs inputs;
+  inputs.scans.push_back(std::move(source));
+  const uint64_t most_bytes =
+      std::min<uint64_t>(engine_->runner().memory_limit_bytes() / kGroupsInMemory, kMostGroupBytes);
   for (int rows_of_group = kRowsOfGroup;; rows_of_group /= 8) {
     size_t group_rows = 0, group_bytes = 0;
-    scans[0].check_chunk = [&](size_t n, size_t bytes) -> Status {
+    inputs.check_chunk = [&](size_t n, size_t bytes) -> Status {
       group_rows += n;
       group_bytes += bytes;
       if (rows_of_group > 1 && group_bytes > most_bytes) {
@@ -148,8 +148,8 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
       return {};
     };
     const Status copied =
-        engine_->impl_->Run(CopyStatement(*rows.table->schema, path, rows_of_group, most_bytes),
-                            scans, context, nullptr, count);
+        engine_->runner().Run(CopyStatement(*rows.table->schema, path, rows_of_group, most_bytes),
+                              inputs, context, nullptr, count);
     if (copied.ok()) return written;
     if (copied.code() != ErrorCode::kLimit || rows_of_group == 1) return copied;
     written = 0;  // large rows: fewer at a time
@@ -157,7 +157,7 @@ Result<uint64_t> ParquetFiles::Write(const cold::RowsToWrite& rows, const std::s
 }
 
 uint64_t ParquetFiles::MostBytesOfFile() const {
-  return kFileToMemoryRatio * engine_->impl_->options.memory_limit_bytes;
+  return kFileToMemoryRatio * engine_->runner().memory_limit_bytes();
 }
 
 Status ParquetFiles::Read(const std::string& path, const Schema& schema,
@@ -191,7 +191,7 @@ Status ParquetFiles::Read(const std::string& path, const Schema& schema,
 }
 
 Status ParquetFiles::ReadTogether(const Request& request, const RowVisitor& visit) {
-  const size_t memory = engine_->impl_->options.memory_limit_bytes;
+  const size_t memory = engine_->runner().memory_limit_bytes();
   const std::span<const uint16_t> all = request.schema.stored();
   const size_t step = std::max<size_t>(memory / kBytesPerReadColumn, 1);
   if (all.size() <= step) return ReadColumns(request, all, visit);
@@ -244,16 +244,16 @@ Status ParquetFiles::ReadColumns(const Request& request, std::span<const uint16_
     }
     return {};
   };
-  std::vector<ScanSource> scans;
+  RunInputs inputs;
   if (seqs.size() > kMaxListedRows) {
-    scans.emplace_back().numbers = std::make_shared<std::vector<int64_t>>(seqs.begin(), seqs.end());
+    inputs.lists.push_back(std::make_shared<std::vector<int64_t>>(seqs.begin(), seqs.end()));
   }
   query::RunContext context;
   context.stop = request.stop;
-  return engine_->impl_->Run(ReadStatement(request.path, request.schema, ordinals, seqs), scans,
-                             context, nullptr, [&](const DuckDbApi& api, duckdb_result* result) {
-                               return ForEachChunk(api, result, types, take_chunk);
-                             });
+  return engine_->runner().Run(ReadStatement(request.path, request.schema, ordinals, seqs), inputs,
+                               context, nullptr, [&](const DuckDbApi& api, duckdb_result* result) {
+                                 return ForEachChunk(api, result, types, take_chunk);
+                               });
 }
 
 }  // namespace kalamdb::analytics

@@ -7,29 +7,14 @@
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/short_scans.h"
-#include "duckdb_sql/limit_parameters.h"
+#include "duckdb_sql/marks.h"
 #include "expr/placeholder.h"
-#include "libduckdb/duckdb_callback.h"
 #include "libduckdb/duckdb_errors.h"
-#include "libduckdb/planning_guard.h"
 #include "scan/expected_rows.h"
 #include "types/convert.h"
 
 namespace kalamdb::analytics {
 namespace {
-
-// DuckDB's allocator refuses whoever asks next, which need not be the query that took the memory.
-// So a query that lacks memory beside others runs again.
-constexpr int kMostRuns = 3;
-// Only a run that fails so soon may have lacked the room that DuckDB sets aside for a LIMIT.
-constexpr std::chrono::seconds kLongestRunBeforeSort(1);
-
-// In other joins, a wrong guess at the sizes costs more than a good one gains
-// (docs/decisions/085-sizes-for-joins-by-a-range.md).
-bool JoinsByRangeAlone(const AnalyticalStatement& statement) {
-  return statement.joins_by_range && !statement.joins_by_equality && statement.scans.size() == 2 &&
-         !statement.has_limit;
-}
 
 // What the column is called on the wire: DuckDB knows no JSON, FILE or DATETIME of ours.
 DataType WireType(const std::optional<DataType>& known, const DataType& read) {
@@ -74,9 +59,9 @@ duckdb_state BindNullText(const DuckDbApi& api, duckdb_prepared_statement statem
 
 }  // namespace
 
-AnalyticalPlan::AnalyticalPlan(DuckDbEngine::Impl* engine, AnalyticalStatement statement,
+AnalyticalPlan::AnalyticalPlan(DuckDbRunner* runner, AnalyticalStatement statement,
                                const query::PlanOptions& options)
-    : engine_(engine),
+    : runner_(runner),
       statement_(std::move(statement)),
       row_limit_(options.ConfiguredLimit(statement_.has_limit)),
       element_form_(options.outputs_stored || RulesOf(options.dialect).array_elements_as_text
@@ -136,59 +121,42 @@ Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& 
   // A budget means that this thread must not be blocked for long.
   if (context.must_be_short()) return Status(ErrorCode::kNeedsWorker, "analytical query");
   KDB_RETURN_IF_ERROR(
-      CheckParameterCopies(statement_.values, context.params, engine_->options.memory_limit_bytes));
-  Attempt attempt{.pages = statement_.pages, .tells_rows = JoinsByRangeAlone(statement_)};
-  Status of_value;  // the error that made our scans read the files
-  for (int runs = 1;; ++runs) {
-    const uint64_t ended_before = engine_->runs_ended;
+      CheckParameterCopies(statement_.values, context.params, runner_->memory_limit_bytes()));
+  const StopToken* const stop = query::StopOf(runner_->sources(), context);
+  for (RunAttempts attempts(statement_);;) {
+    const uint64_t ended_before = runner_->runs_ended();
     const auto start = std::chrono::steady_clock::now();
-    Progress progress;
-    Status status = RunOnce(attempt, context, sink, &progress, truncated);
-    if (progress.began) return status;
-    if (status.ok()) {
-      if (!progress.too_short) return status;
-      std::erase_if(attempt.pages, [](const Page& page) { return page.may_shrink; });
-      continue;
-    }
-    if (status.code() == ErrorCode::kExecution && progress.filtered_files &&
-        statement_.has_levels) {
-      attempt.scans_filter = true;
-      of_value = std::move(status);
-      continue;
-    }
-    if (status.code() == ErrorCode::kTimeout && !of_value.ok()) return of_value;
-    if (status.reason() != Reason::kQueryMemory) return status;
+    RunProgress progress;
+    Status status = RunOnce(attempts.current(), context, sink, &progress, truncated);
     const auto took = std::chrono::steady_clock::now() - start;
-    const StopToken* const stop = query::StopOf(engine_->sources, context);
-    if (runs < kMostRuns && engine_->AwaitOthers(ended_before, took, stop)) continue;
-    if (std::exchange(attempt.tells_rows, false)) continue;
-    if (took > kLongestRunBeforeSort || attempt.ordered == OrderedLimit::kSortsAll ||
-        !statement_.sql.contains(kEndOfOrderedLimit)) {
-      return status;
-    }
-    attempt.ordered = OrderedLimit::kSortsAll;
+    const auto await_others = [&] { return runner_->AwaitOthers(ended_before, took, stop); };
+    if (!attempts.TryNext(progress, took, await_others, &status)) return status;
   }
 }
 
-Status AnalyticalPlan::RunOnce(const Attempt& attempt, const query::RunContext& context,
-                               query::ResultSink& sink, Progress* progress, bool* truncated) const {
-  const query::Sources& sources = engine_->sources;
+Status AnalyticalPlan::RunOnce(const RunAttempt& attempt, const query::RunContext& context,
+                               query::ResultSink& sink, RunProgress* progress,
+                               bool* truncated) const {
+  const query::Sources& sources = runner_->sources();
   KDB_ASSIGN_OR_RETURN(ShortScans shortened,
                        ShortenScans(statement_, attempt.pages, sources, context));
   progress->least_rows = shortened.least_rows;
-  for (size_t i = 0; i < statement_.scans.size(); ++i) {
-    shortened.scans[i].reads_segments_itself =
-        attempt.scans_filter && statement_.scans[i].spec.predicate != nullptr;
-  }
-  KDB_ASSIGN_OR_RETURN(const std::string sql,
-                       FillLimitParameters(statement_.sql, context.params, attempt.ordered));
-  KDB_ASSIGN_OR_RETURN(ExpandedStatement expanded,
-                       ExpandColdScans(sql, std::move(shortened.scans), sources, context,
-                                       engine_->options.memory_limit_bytes));
+  std::vector<bool> reads_segments_itself;
+  for (const ScanSource& scan : statement_.scans)
+    reads_segments_itself.push_back(attempt.scans_filter && scan.spec.predicate != nullptr);
+  KDB_ASSIGN_OR_RETURN(ExpandedScans expanded,
+                       ExpandColdScans(std::move(shortened.scans), reads_segments_itself, sources,
+                                       context, runner_->memory_limit_bytes()));
   progress->filtered_files = expanded.filters_files && !attempt.scans_filter;
-  for (ScanSource& scan : expanded.scans) {
-    if (attempt.tells_rows && scan.lookup.table != nullptr)
-      scan.expected_rows = query::ExpectedRows(sources, scan.spec, context);
+  KDB_ASSIGN_OR_RETURN(const std::string sql,
+                       FillMarks(statement_.sql, context.params, attempt.ordered, expanded.sql));
+  RunInputs& inputs = expanded.inputs;
+  inputs.only_explains = statement_.only_explains;
+  if (attempt.tells_rows) {
+    for (const ScanSource& scan : inputs.scans) {
+      inputs.expected_rows.push_back(
+          scan.lookup.table == nullptr ? 0 : query::ExpectedRows(sources, scan.spec, context));
+    }
   }
   const auto bind = [&](const DuckDbApi& api, duckdb_prepared_statement prepared) {
     return BindValues(api, prepared, context);
@@ -196,75 +164,7 @@ Status AnalyticalPlan::RunOnce(const Attempt& attempt, const query::RunContext& 
   const auto take = [&](const DuckDbApi& api, duckdb_result* result) {
     return Emit(api, result, sink, progress, truncated);
   };
-  return engine_->Run(expanded.sql, expanded.scans, context, bind, take);
-}
-
-Status DuckDbEngine::Impl::Run(const std::string& sql, const std::vector<ScanSource>& scans,
-                               const query::RunContext& context, const Bind& bind,
-                               const Take& take) {
-  KDB_ASSIGN_OR_RETURN(std::shared_ptr<DuckDbDatabase> opened, Acquire());
-  Use use(this, std::move(opened));
-  query::RunContext many_threads = context;
-  many_threads.work = nullptr;  // it is one thread's: each scan has its own
-  try {
-    return Execute(use.database(), sql, scans, many_threads, bind, take, &use.broken);
-  } catch (const DuckDbFailure& e) {
-    return TranslateError(e.what(), sql, &use.broken);
-  } catch (const std::bad_alloc&) {
-    return QueryMemoryExceeded();
-  }
-}
-
-Status DuckDbEngine::Impl::Execute(DuckDbDatabase& of, const std::string& sql,
-                                   const std::vector<ScanSource>& scans,
-                                   const query::RunContext& context, const Bind& bind,
-                                   const Take& take, bool* broken) {
-  const DuckDbApi& api = of.api();
-  AnalyticalRun run(sources, scans, context, options.memory_limit_bytes);
-  run.only_explains = sql.starts_with("EXPLAIN ") && !sql.starts_with("EXPLAIN ANALYZE ");
-  DuckDbDatabase::Connection connection(&of, &run);
-  KDB_RETURN_IF_ERROR(connection.status());
-  if (bind != nullptr) KDB_RETURN_IF_ERROR(connection.LimitReadAhead());
-  const StopToken* stop = query::StopOf(sources, context);
-  const RunWatch::Run watched(&watch, api, connection.get(), stop);
-  KDB_RETURN_IF_ERROR(watched.status());
-  // What a scan reported is the cause; DuckDB's words around it are not.
-  const auto failure = [&](const char* text) {
-    // An interrupted run reports whatever it was interrupted in.
-    if (stop != nullptr) KDB_RETURN_IF_ERROR(stop->Check());
-    if (watched.exceeded_memory()) return QueryMemoryExceeded();
-    if (Status cause = run.error(); !cause.ok()) return cause;
-    Status cause = text == nullptr ? Status() : run.Explanation(text);
-    return cause.ok() ? TranslateError(text, sql, broken) : cause;
-  };
-  // The handles are destroyed outside of the guard.
-  DuckDbResult result(api);
-  DuckDbHandle<duckdb_prepared_statement> prepared(api.destroy_prepare);
-  try {
-    {
-      const PlanningGuard guard(watched.interrupted(), broken);
-      if (bind == nullptr) {
-        // DuckDB plans a prepared statement over files once more when it runs.
-        if (api.query(connection.get(), sql.c_str(), result.get()) != DuckDBSuccess) {
-          return failure(api.result_error(result.get()));
-        }
-      } else {
-        if (api.prepare(connection.get(), sql.c_str(), prepared.out()) != DuckDBSuccess) {
-          return failure(api.prepare_error(prepared.get()));
-        }
-        KDB_RETURN_IF_ERROR(bind(api, prepared.get()));
-        if (api.execute_prepared_streaming(prepared.get(), result.get()) != DuckDBSuccess) {
-          return failure(api.result_error(result.get()));
-        }
-      }
-    }
-    KDB_RETURN_IF_ERROR(take(api, result.get()));
-  } catch (const DuckDbFailure& e) {
-    return failure(e.what());
-  }
-  if (bind == nullptr) return {};
-  if (const char* error = api.result_error(result.get()); error != nullptr) return failure(error);
-  return run.error();
+  return runner_->Run(sql, inputs, context, bind, take);
 }
 
 Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statement statement,
@@ -323,7 +223,7 @@ Status AnalyticalPlan::BindValues(const DuckDbApi& api, duckdb_prepared_statemen
 }
 
 Status AnalyticalPlan::Emit(const DuckDbApi& api, duckdb_result* result, query::ResultSink& sink,
-                            Progress* progress, bool* truncated) const {
+                            RunProgress* progress, bool* truncated) const {
   const idx_t width = api.column_count(result);
   // DuckDB makes a column of each field. The type of the argument is not always known before.
   if (width > statement_.columns.size())

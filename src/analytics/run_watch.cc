@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include "base/process_memory.h"
+#include "storage/spare_space.h"
 
 namespace kalamdb::analytics {
 
@@ -14,6 +17,23 @@ constexpr std::chrono::milliseconds kLookPeriod(10);
 constexpr size_t kReturnAt = 2;
 // How long the thread waits for another run before it ends.
 constexpr std::chrono::seconds kIdleLife(5);
+
+// Files come and go meanwhile, and count as far as they can be seen.
+uint64_t SpilledBytes(const std::string& temp_directory) {
+  uint64_t bytes = 0;
+  std::error_code error, gone;
+  for (std::filesystem::recursive_directory_iterator it(temp_directory, error), end;
+       !error && it != end; it.increment(error)) {
+    if (it.depth() > 0) {
+      const uint64_t size = it->file_size(gone);
+      bytes += gone ? 0 : size;
+    } else if (!it->path().filename().native().starts_with(RunWatch::kSpillPrefix)) {
+      it.disable_recursion_pending();
+    }
+  }
+  return bytes;
+}
+
 }  // namespace
 
 RunWatch::~RunWatch() {
@@ -65,6 +85,16 @@ void RunWatch::LookAtMemory() {
   }
 }
 
+void RunWatch::LookAtDisk() {
+  const uint64_t before = std::exchange(
+      spilled_bytes_, storage::IsShortOfSpace(temp_directory_) ? SpilledBytes(temp_directory_) : 0);
+  if (spilled_bytes_ <= before) return;
+  // DuckDB does not tell which query spills.
+  for (Run* run : runs_) {
+    if (run->is_query_ && !run->filled_disk_.exchange(true, std::memory_order_relaxed)) return;
+  }
+}
+
 void RunWatch::Loop() {
   std::unique_lock lock(mutex_);
   while (!ending_) {
@@ -73,10 +103,11 @@ void RunWatch::Loop() {
       continue;
     }
     LookAtMemory();
+    LookAtDisk();
     for (Run* run : runs_) {
       // Again on each look: an interrupt that comes before the query begins is forgotten.
       const bool over = run->token_ != nullptr && !run->token_->Check().ok();
-      if (!over && !run->exceeded_memory()) continue;
+      if (!over && !run->exceeded_memory() && !run->filled_disk()) continue;
       run->api_.interrupt(run->connection_);
       run->interrupted_.store(true, std::memory_order_relaxed);
     }
@@ -86,8 +117,8 @@ void RunWatch::Loop() {
 }
 
 RunWatch::Run::Run(RunWatch* watch, const DuckDbApi& api, duckdb_connection connection,
-                   const StopToken* token)
-    : watch_(watch), api_(api), connection_(connection), token_(token) {
+                   const StopToken* token, bool is_query)
+    : watch_(watch), api_(api), connection_(connection), token_(token), is_query_(is_query) {
   std::lock_guard lock(watch_->mutex_);
   if (!watch_->EnsureThread()) return;
   if (watch_->runs_.empty()) {

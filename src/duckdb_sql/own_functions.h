@@ -14,7 +14,7 @@ namespace kalamdb::analytics {
 
 // kdb_scan(n): a table function with the rows of the n-th ScanSource of a statement.
 inline constexpr std::string_view kScanFunction = "kdb_scan";
-// kdb_listed(n, _seq): whether _seq is among the ScanSource::numbers of scan n.
+// kdb_listed(n, _seq): whether _seq is in the n-th list of the run.
 inline constexpr std::string_view kListedFunction = "kdb_listed";
 
 inline constexpr std::string_view kSnowflakeIdFunction = "kdb_snowflake_id";

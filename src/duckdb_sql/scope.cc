@@ -3,6 +3,7 @@
 
 #include "base/ascii.h"
 #include "binder/expr_binder.h"
+#include "sql/ordinal.h"
 #include "sql/qualifier.h"
 
 namespace kalamdb::analytics {
@@ -187,6 +188,18 @@ size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
   if (position == 0) return 0;
   const Result<ResolvedColumn> input = ResolveColumn(scope, e.path);
   return input.ok() && input->local ? 0 : position;
+}
+
+Result<size_t> OrderedOutputPosition(const sql::Expr& key, std::string_view clause,
+                                     const Scope* scope, const std::vector<ScopeColumn>& columns) {
+  if (key.whole_number()) return sql::Ordinal(key, columns.size(), clause);
+  if (key.prefers_input && scope != nullptr) {
+    const Result<ResolvedColumn> input = ResolveColumn(*scope, key.path);
+    if (input.ok() && input->local) return size_t{0};
+  }
+  if (NamesDifferentOutputs(key, columns))
+    return InvalidSql(fmt::format("{} \"{}\" is ambiguous", clause, key.path[0]));
+  return OutputPosition(key, columns);
 }
 
 void NameOutputs(std::vector<ScopeColumn>* columns) {

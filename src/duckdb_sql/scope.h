@@ -112,7 +112,8 @@ struct LevelState {
   bool reads_sorted_subquery = false;  // and nothing else
   RowOrder input_order;                // of its only table
   size_t column_uses = 0;              // of its columns, also by its subqueries
-  std::span<const sql::Window> windows;  // the named ones
+  std::span<const sql::Window> windows;          // the named ones
+  std::map<size_t, const sql::Expr*> numbering;  // outputs that move a sequence, by their index
   // ORDER BY, HAVING and DISTINCT ON may name these; their `sql` is the expression.
   const std::vector<ScopeColumn>* outputs = nullptr;
 
@@ -180,6 +181,10 @@ size_t OutputPosition(const sql::Expr& e, const std::vector<ScopeColumn>& column
 // The same in GROUP BY, where a column of the input goes before an output of that name.
 size_t GroupedOutputPosition(const sql::Expr& e, const Scope& scope,
                              const std::vector<ScopeColumn>& columns);
+// The output that a key of ORDER BY or DISTINCT ON means by its position or its name, from 1; 0: the
+// key is an expression of its own. `scope` is null for a set operation.
+Result<size_t> OrderedOutputPosition(const sql::Expr& key, std::string_view clause,
+                                     const Scope* scope, const std::vector<ScopeColumn>& columns);
 
 // Hands out unique names: a name that is already taken gets a number appended.
 class DistinctNames {

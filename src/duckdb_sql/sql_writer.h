@@ -9,7 +9,7 @@
 //   write_outputs.cc    the select list
 //   write_keys.cc       what primary keys add to GROUP BY
 //   write_from.cc       FROM: tables, joins, derived tables
-//   write_condition.cc  WHERE and ON, AND and OR: what guards what, what a scan decides
+//   write_condition.cc  WHERE and ON, AND and OR: what guards what
 //   write_expr.cc       columns, literals, operators, CASE
 //   write_subquery.cc   subqueries in expressions
 //   write_cast.cc       CAST, and the operands of comparisons
@@ -19,6 +19,7 @@
 //
 // The writer walks the tree, and has what depends on the whole statement. Functions without state
 // make a Fragment of others: see casts.h, evaluated_calls.h and the files named *_spelling.h.
+// scan_planner.h decides how the tables are read.
 #pragma once
 
 #include <deque>
@@ -30,6 +31,7 @@
 
 #include "duckdb_sql/fragment.h"
 #include "duckdb_sql/planning_size.h"
+#include "duckdb_sql/scan_planner.h"
 #include "duckdb_sql/scope.h"
 #include "duckdb_sql/statement.h"
 #include "expr/expr.h"
@@ -62,6 +64,10 @@ class SqlWriter {
         may_correlate_(may_correlate),
         default_ns_(options.default_ns) {}
   Result<AnalyticalStatement> WriteOnce(const sql::Select& select);
+
+  // A clause that keeps all rows. DuckDB then computes the outputs on one thread, in the order of
+  // the input.
+  static constexpr std::string_view kOnOneThread = " QUALIFY row_number() OVER () > 0";
 
   // A query and its outputs; the sql of a column is its quoted name.
   struct Query {
@@ -105,10 +111,14 @@ class SqlWriter {
   Status MatchSides(std::string_view word, Query* left, Query* right);
   Result<Query> WriteValues(const sql::Select& select, const Scope& outer, Rows rows);
   Result<Query> WriteSelect(const sql::Select& select, const Scope& outer, Rows rows);
-  // If the row engine could run the whole SELECT with a ranking, makes the table's scan use it.
-  void RankScan(const sql::Select& select, const Scope& scope);
   Status WriteItems(const sql::Select& select, Rows rows, Scope& scope,
                     std::vector<Fragment>* items, std::vector<ScopeColumn>* columns);
+  // The outputs that move a sequence after the sort, as in PostgreSQL. The SELECT has NULL for them.
+  static Result<std::set<size_t>> FindLateOutputs(const sql::Select& select, const Scope& scope,
+                                                  const std::vector<ScopeColumn>& outputs);
+  // Puts a query that computes them around the whole SELECT.
+  void AddLateOutputs(const std::set<size_t>& late, const std::vector<Fragment>& items,
+                      Query* query);
   Status ExpandStar(const sql::Expr& star, const Scope& scope, std::vector<Fragment>* items,
                     std::vector<ScopeColumn>* columns);
   Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
@@ -124,18 +134,7 @@ class SqlWriter {
                       Query* query);
   // Returns the name of the new column.
   std::string AddHidden(std::string sql, Query* query);
-  struct RowCounts {
-    std::string limit, offset = "0";
-  };
   Result<RowCounts> WriteLimit(const sql::Select& select, const Scope& scope, std::string* sql);
-  // Who decides the conjuncts of a WHERE.
-  struct WhereParts {
-    std::optional<SemiJoin> by_outer_row;  // the first equality with a column of an outer query
-    std::set<int> scans;                   // that decide the others; -1: DuckDB does
-  };
-  // Notes the Page of a SELECT that is written, if it has one.
-  void NotePage(const sql::Select& select, const Scope& scope, Rows rows, const WhereParts& where,
-                RowCounts counts);
   Result<std::string> WriteRowCount(const sql::Expr& e, int64_t for_null, const Scope& scope);
 
   // --- FROM
@@ -160,17 +159,6 @@ class SqlWriter {
                                      WhereParts* parts = nullptr);
   // A condition for which NULL is as good as false.
   Result<Fragment> WriteFilter(const sql::Expr& condition, const Scope& scope);
-  // Returns the scan that now tests `conjunct`, or -1.
-  int PushDown(const sql::Expr& conjunct, const Scope& scope,
-               const std::vector<Relation*>& candidates);
-  // Notes the semi-joins that `a = b` and `a IN (SELECT b ...)` allow.
-  void NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written, const Scope& scope,
-                     const std::vector<Relation*>& candidates);
-  void NoteSemiJoins(const EqualSide& a, const EqualSide& b);
-  void NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
-                      const std::vector<Relation*>& candidates);
-  // Binds `e` for the row engine. Sets `mentions_deleted` if `e` names _deleted.
-  Result<expr::ExprPtr> BindTo(const Relation& table, const sql::Expr& e, bool* mentions_deleted);
   // A name for a relation in DuckDB's statement. It contains a #, which no column name does:
   // otherwise DuckDB would read "a"."b" as a field of column a before it looked for an outer
   // relation.
@@ -239,6 +227,7 @@ class SqlWriter {
   std::string default_ns_;  // of the query, or of the view, that is being written
   int view_depth_ = 0;
   AnalyticalStatement statement_;
+  ScanPlanner planner_{sources_, options_, &statement_};
   std::deque<Relation> relations_;  // scopes point at them
   size_t relations_named_ = 0;
   std::set<const sql::Expr*> filters_;  // the parts of WriteFilter's condition that filter, too

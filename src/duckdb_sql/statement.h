@@ -2,8 +2,6 @@
 // stand for.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,7 +13,7 @@
 
 namespace kalamdb::analytics {
 
-// One call of kdb_scan(n) in the SQL: the n-th of these.
+// One mention of a table in the SQL.
 struct ScanSource {
   query::TableLookup lookup;
   // A stored table: how it is read. A virtual table: only `predicate` is used.
@@ -27,15 +25,6 @@ struct ScanSource {
   bool has_page_for_each_row = false;
   // An aggregation takes all its rows, and nothing else does, so they may come in any order.
   bool is_aggregated = false;
-  // Our scan reads the segments too, so DuckDB sees no row that the predicate rejects.
-  bool reads_segments_itself = false;
-  // Of one run; 0: DuckDB is told nothing.
-  uint64_t expected_rows = 0;
-  // Instead of a table: ascending values of _seq, for kListedFunction.
-  std::shared_ptr<const std::vector<int64_t>> numbers;
-  // Set when the rows go to a file. It learns how many rows and bytes of values each chunk has.
-  // Its error ends the run.
-  std::function<Status(size_t rows, size_t bytes)> check_chunk;
   [[nodiscard]] const Schema& schema() const { return lookup.schema(); }
 };
 
@@ -68,7 +57,7 @@ struct RangeJoin {
 struct Page {
   ScanColumn column;
   query::SortKey key;
-  std::string limit, offset;  // as they stand in the SQL (limit_parameters.h)
+  std::string limit, offset;  // as they stand in the SQL (marks.h)
   // Joins or groups may drop or merge rows of the scan. Only the outermost query may be like this,
   // because the run has to see whether the result is full.
   bool may_shrink;
@@ -93,7 +82,8 @@ struct StatementColumn {
 };
 
 struct AnalyticalStatement {
-  std::string sql;
+  std::string sql;             // with marks (marks.h)
+  bool only_explains = false;  // it is an EXPLAIN without ANALYZE
   std::vector<ScanSource> scans;
   std::vector<SemiJoin> semi_joins;
   std::vector<RangeJoin> range_joins;

@@ -1,8 +1,6 @@
-// Conditions: what WHERE and ON leave to DuckDB, what is taken out of them and evaluated while a
-// table is scanned, and the order in which operands of AND and OR are looked at.
+// Conditions: what WHERE and ON leave to DuckDB, and the order in which operands of AND and OR are looked at.
 #include <utility>
 
-#include "base/ascii.h"
 #include "duckdb_sql/repeated_operands.h"
 #include "duckdb_sql/sql_writer.h"
 #include "sql/expr_children.h"
@@ -34,8 +32,6 @@ bool OfOneRelation(const sql::Expr& e, const Scope& scope, std::string* relation
       e, [&](const sql::Expr& child) { return OfOneRelation(child, scope, relation); });
 }
 
-bool IsInequality(std::string_view op) { return IsOneOf(op, {"<", "<=", ">", ">="}); }
-
 // Whether a condition compares columns of one table with those of another.
 bool JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
   if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2) return false;
@@ -44,52 +40,6 @@ bool JoinsTwo(const sql::Expr& conjunct, const Scope& scope) {
   return comparison && OfOneRelation(*conjunct.args[0], scope, &left) &&
          OfOneRelation(*conjunct.args[1], scope, &right) && !left.empty() && !right.empty() &&
          left != right;
-}
-
-// The scan whose columns are all that `expr` names; false when there are several, none, or
-// subqueries.
-bool SingleScan(const sql::Expr& e, const Scope& scope, int* scan) {
-  if (e.kind == sql::ExprKind::kSubquery || e.kind == sql::ExprKind::kStar || e.over != nullptr ||
-      e.filter != nullptr || e.within_group || !e.order_by.empty()) {
-    return false;
-  }
-  if (e.kind == sql::ExprKind::kColumn) {
-    Result<ResolvedColumn> resolved = ResolveColumn(scope, e.path);
-    if (!resolved.ok() || !resolved->local || resolved->column.scan < 0) return false;
-    if (*scan >= 0 && *scan != resolved->column.scan) return false;
-    *scan = resolved->column.scan;
-    return true;
-  }
-  return sql::AllChildren(e,
-                          [&](const sql::Expr& child) { return SingleScan(child, scope, scan); });
-}
-
-// The table of this query or an outer one whose columns are all that `e` names, as they are stored.
-// False: there are several, or subqueries.
-bool SingleTable(const sql::Expr& e, const Scope& scope, const Relation** table) {
-  if (e.kind == sql::ExprKind::kSubquery) return false;
-  if (e.kind != sql::ExprKind::kColumn) {
-    return sql::AllChildren(
-        e, [&](const sql::Expr& child) { return SingleTable(child, scope, table); });
-  }
-  const Relation* const found = FindTableColumn(scope, e).relation;
-  if (found == nullptr || found->renamed || (*table != nullptr && *table != found)) return false;
-  *table = found;
-  // Grouping sets turn columns of an outer query into NULL.
-  const Result<ResolvedColumn> column = ResolveColumn(scope, e.path);
-  return column.ok() && (column->local || (column->level != nullptr && !column->level->groups));
-}
-
-// `conjunct`, if it is an equality of a column of an outer query with one of this query.
-std::optional<SemiJoin> OuterEquality(const sql::Expr& conjunct, const Scope& scope) {
-  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.name != "=" ||
-      conjunct.args.size() != 2)
-    return std::nullopt;
-  EqualSide own = EqualSide::Of(FindTableColumn(scope, *conjunct.args[0]), scope.relations);
-  EqualSide outer = EqualSide::Of(FindTableColumn(scope, *conjunct.args[1]), scope.relations);
-  if (!own.column || !outer.column || own.droppable == outer.droppable) return std::nullopt;
-  if (outer.droppable) std::swap(own, outer);
-  return SemiJoin{*outer.column, *own.column};
 }
 
 bool MayFail(const sql::Expr& e) {
@@ -139,17 +89,6 @@ bool MayFail(const sql::Expr& e) {
       return true;
   }
   return sql::AnyChild(e, MayFail);
-}
-
-// Whether both columns are of stored tables, and their values are equal only if their keys are.
-bool CanSemiJoin(const SemiJoin& join, const std::vector<ScanSource>& scans) {
-  if (join.from.scan == join.to.scan || scans[join.from.scan].lookup.table == nullptr ||
-      scans[join.to.scan].lookup.table == nullptr) {
-    return false;
-  }
-  const TypeKind from = join.from.TypeIn(scans).kind, to = join.to.TypeIn(scans).kind;
-  if (IsInteger(from)) return IsInteger(to);
-  return from == to && (from == TypeKind::kText || from == TypeKind::kUuid);
 }
 
 }  // namespace
@@ -211,24 +150,16 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
   };
   std::vector<Conjunct> safe, failing;
   for (const sql::Expr* conjunct : conjuncts) {
-    const int scan = PushDown(*conjunct, scope, candidates);
-    if (parts != nullptr) {
-      const std::optional<SemiJoin> join =
-          parts->by_outer_row ? std::nullopt : OuterEquality(*conjunct, scope);
-      if (join && CanSemiJoin(*join, statement_.scans)) {
-        parts->by_outer_row = join;
-      } else {
-        parts->scans.insert(scan);
-      }
-    }
+    const int scan = planner_.PushDown(*conjunct, scope, candidates);
+    if (parts != nullptr) planner_.NoteWherePart(*conjunct, scan, scope, parts);
     if (scan >= 0 && !statement_.scans[static_cast<size_t>(scan)].cold) continue;
     KDB_ASSIGN_OR_RETURN(Fragment written, WriteFilter(*conjunct, scope));
     if (written.type && !written.text_value) {
       KDB_RETURN_IF_ERROR(
           query::CheckIsCondition(*expr::MakeColumn(0, *written.type), "A condition"));
     }
-    NoteSemiJoins(*conjunct, written, scope, candidates);
-    NoteRangeJoins(*conjunct, scope, candidates);
+    planner_.NoteSemiJoins(*conjunct, written, scope, candidates);
+    planner_.NoteRangeJoins(*conjunct, scope, candidates);
     Conjunct one{std::move(written.sql), {}};
     if (!OfOneRelation(*conjunct, scope, &one.relation)) {
       one.relation.clear();
@@ -262,88 +193,6 @@ Result<std::string> SqlWriter::WriteCondition(const sql::Expr& condition, const 
         &sql);
   }
   return sql;
-}
-
-Result<expr::ExprPtr> SqlWriter::BindTo(const Relation& table, const sql::Expr& e,
-                                        bool* mentions_deleted) {
-  query::BindScope bind = query::BindScope::Of(options_);
-  bind.schema = &statement_.scans[static_cast<size_t>(table.scan)].schema();
-  bind.ns = table.ns;
-  bind.table = table.table;
-  if (table.aliased) bind.alias = table.alias;
-  bind.mentions_deleted = mentions_deleted;
-  return query::BindExpr(e, bind);
-}
-
-int SqlWriter::PushDown(const sql::Expr& conjunct, const Scope& scope,
-                        const std::vector<Relation*>& candidates) {
-  int scan = -1;
-  if (!SingleScan(conjunct, scope, &scan) || scan < 0) return -1;
-  const Relation* target = nullptr;
-  for (const Relation* relation : candidates) {
-    if (relation->scan == scan) target = relation;
-  }
-  if (target == nullptr || target->renamed) return -1;
-  ScanSource& source = statement_.scans[static_cast<size_t>(scan)];
-  bool mentions_deleted = false;
-  // What the row engine does not take is left to DuckDB, which also reports what is wrong with it.
-  Result<expr::ExprPtr> bound = BindTo(*target, conjunct, &mentions_deleted);
-  if (!bound.ok() || (*bound)->type().kind != TypeKind::kBoolean) return -1;
-  // With segments DuckDB tests the condition too, and random() would choose twice.
-  if (source.cold && (*bound)->changes_per_row()) return -1;
-  Result<expr::ExprPtr> both = expr::Both(source.spec.predicate, bound.Take());
-  if (!both.ok()) return -1;
-  source.spec.predicate = both.Take();
-  source.spec.include_deleted |= mentions_deleted;
-  return scan;
-}
-
-void SqlWriter::NoteSemiJoins(const sql::Expr& conjunct, const Fragment& written,
-                              const Scope& scope, const std::vector<Relation*>& candidates) {
-  const auto side = [&](size_t i) {
-    return EqualSide::Of(FindTableColumn(scope, *conjunct.args[i]), candidates);
-  };
-  if (conjunct.kind == sql::ExprKind::kOperator && conjunct.name == "=" &&
-      conjunct.args.size() == 2) {
-    NoteSemiJoins(side(0), side(1));
-  } else if (conjunct.kind == sql::ExprKind::kSubquery && written.listed.column) {
-    NoteSemiJoins(side(0), written.listed);
-  }
-}
-
-void SqlWriter::NoteSemiJoins(const EqualSide& a, const EqualSide& b) {
-  constexpr size_t kMaxSemiJoins = 64;
-  if (!a.column || !b.column) return;
-  for (const auto& [from, to] : {std::pair(a, b), std::pair(b, a)}) {
-    const SemiJoin join{*from.column, *to.column};
-    std::vector<SemiJoin>& joins = statement_.semi_joins;
-    if (!to.droppable || joins.size() == kMaxSemiJoins || std::ranges::contains(joins, join))
-      continue;
-    if (CanSemiJoin(join, statement_.scans)) joins.push_back(join);
-  }
-}
-
-void SqlWriter::NoteRangeJoins(const sql::Expr& conjunct, const Scope& scope,
-                               const std::vector<Relation*>& candidates) {
-  constexpr size_t kMaxRangeJoins = 8;
-  if (conjunct.kind != sql::ExprKind::kOperator || conjunct.args.size() != 2 ||
-      !IsInequality(conjunct.name)) {
-    return;
-  }
-  for (size_t side = 0; side < 2 && statement_.range_joins.size() < kMaxRangeJoins; ++side) {
-    const EqualSide to = EqualSide::Of(FindTableColumn(scope, *conjunct.args[side]), candidates);
-    const sql::Expr& other = *conjunct.args[1 - side];
-    const Relation* from = nullptr;
-    if (!to.droppable || !SingleTable(other, scope, &from) || from == nullptr) continue;
-    bool mentions_deleted = false;
-    Result<expr::ExprPtr> bound = BindTo(*from, other, &mentions_deleted);
-    if (!bound.ok() || (*bound)->changes_per_row()) continue;
-    statement_.range_joins.push_back({.to = *to.column,
-                                      .above = conjunct.name.starts_with('>') == (side == 0),
-                                      .inclusive = conjunct.name.ends_with('='),
-                                      .from = static_cast<size_t>(from->scan),
-                                      .bound = bound.Take()});
-  }
 }
 
 }  // namespace kalamdb::analytics

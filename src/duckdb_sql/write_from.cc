@@ -5,6 +5,7 @@
 #include "base/characters.h"
 #include "duckdb_sql/call_spelling.h"
 #include "duckdb_sql/casts.h"
+#include "duckdb_sql/marks.h"
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/sql_writer.h"
 #include "duckdb_sql/vector_search.h"
@@ -168,7 +169,7 @@ Result<SqlWriter::FromItem> SqlWriter::WriteTable(const sql::TableRef& table,
     relation.columns.push_back(std::move(column));
   }
   statement_.scans.push_back(std::move(source));
-  std::string sql = fmt::format("{}({})", kScanFunction, relation.scan);
+  std::string sql = ScanMark(static_cast<size_t>(relation.scan));
   return AddRelation(std::move(relation), table, std::move(sql), {1, 1});
 }
 
@@ -411,8 +412,8 @@ Result<std::string> SqlWriter::WriteUsing(const std::vector<std::string>& names,
     on += fmt::format("({} = {})", pair[0].sql, pair[1].sql);
     // After FULL joins a merged column names those of all tables before.
     KDB_RETURN_IF_ERROR(size_.AddCopy(l->sql.size() + r->sql.size()));
-    NoteSemiJoins(EqualSide::Of(FindTableColumn(left.relations, *l), candidates),
-                  EqualSide::Of(FindTableColumn(right.relations, *r), candidates));
+    planner_.NoteSemiJoins(EqualSide::Of(FindTableColumn(left.relations, *l), candidates),
+                           EqualSide::Of(FindTableColumn(right.relations, *r), candidates));
     ScopeColumn merged = kind == sql::JoinKind::kRight ? *r : *l;
     merged.masked = l->masked || r->masked;
     merged.shape = Larger(l->shape, r->shape);

@@ -6,16 +6,9 @@
 
 #include "duckdb_sql/repeated_operands.h"
 #include "duckdb_sql/sql_writer.h"
-#include "sql/ordinal.h"
 
 namespace kalamdb::analytics {
 namespace {
-
-// Outputs of one name have to be one expression to be ordered by.
-Status CheckOneOutput(const sql::Expr& e, const std::vector<ScopeColumn>& outputs) {
-  if (!NamesDifferentOutputs(e, outputs)) return Status::Ok();
-  return InvalidSql(fmt::format("ORDER BY \"{}\" is ambiguous", e.path[0]));
-}
 
 // Whether a further column would change which rows are equal.
 bool ComparesRows(const sql::Select& select) {
@@ -68,13 +61,10 @@ Status SqlWriter::WriteOrderBy(const sql::Select& select, Scope* scope, Rows row
     const sql::OrderItem& item = order[i];
     ordered_ = true;
     *sql += i > 0 ? ", " : " ORDER BY ";
-    size_t position = OutputPosition(*item.expr, outputs);
-    if (item.expr->whole_number()) {
-      KDB_ASSIGN_OR_RETURN(position, sql::Ordinal(*item.expr, columns.size(), "ORDER BY"));
-    } else if (item.expr->kind == sql::ExprKind::kLiteral) {
+    KDB_ASSIGN_OR_RETURN(const size_t position,
+                         OrderedOutputPosition(*item.expr, "ORDER BY", scope, outputs));
+    if (position == 0 && item.expr->kind == sql::ExprKind::kLiteral)
       return InvalidSql("non-integer constant in ORDER BY");
-    }
-    KDB_RETURN_IF_ERROR(CheckOneOutput(*item.expr, outputs));
     std::string column;
     if (position != 0) {
       *sql += std::to_string(position);

@@ -5,8 +5,26 @@
 #include "base/ascii.h"
 #include "binder/binder.h"
 #include "duckdb_sql/sql_writer.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::analytics {
+namespace {
+
+// Whether the node takes its value from the rows of the query, or makes rows.
+bool NeedsRows(const sql::Expr& e) {
+  if (e.kind != sql::ExprKind::kCall)
+    return e.kind == sql::ExprKind::kColumn || e.kind == sql::ExprKind::kSubquery;
+  const expr::FunctionInfo* const function = expr::FindFunction(e.name);
+  return function != nullptr && function->kind != expr::FunctionKind::kScalar;
+}
+
+// Calls within aggregates, windows and subqueries do not count: they are made before the sort.
+bool MovesSequence(const sql::Expr& e) {
+  return (e.kind == sql::ExprKind::kCall && expr::ChangesSequence(e.name)) ||
+         (!NeedsRows(e) && sql::AnyChild(e, MovesSequence));
+}
+
+}  // namespace
 
 Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
                              std::vector<Fragment>* items, std::vector<ScopeColumn>* columns) {
@@ -42,11 +60,57 @@ Status SqlWriter::WriteItems(const sql::Select& select, Rows rows, Scope& scope,
     column.shape = written.shape;
     column.uses_own = after.own != before.own;
     column.uses_outer = after.outer != before.outer;
+    if (MovesSequence(*item.expr)) scope.level->numbering.emplace(items->size(), item.expr.get());
     columns->push_back(std::move(column));
     items->push_back(std::move(written));
   }
   if (items->empty()) return InvalidSql("SELECT without columns");
   return CheckRowWidth("A select list", items->size());
+}
+
+Result<std::set<size_t>> SqlWriter::FindLateOutputs(const sql::Select& select, const Scope& scope,
+                                                    const std::vector<ScopeColumn>& outputs) {
+  std::set<size_t> late;
+  const auto& numbering = scope.level->numbering;
+  if (numbering.empty() || select.order_by.empty() || select.distinct) return late;
+  // A key is needed before the sort.
+  const auto is_ordered = [&](const sql::ExprPtr& key) {
+    const Result<size_t> position = OrderedOutputPosition(*key, "ORDER BY", &scope, outputs);
+    return (position.ok() && numbering.contains(*position - 1)) || MovesSequence(*key);
+  };
+  const auto is_grouped = [&](const sql::ExprPtr& key) {
+    return key != nullptr &&
+           (key->whole_number() || GroupedOutputPosition(*key, scope, outputs) != 0 ||
+            MovesSequence(*key)) &&
+           is_ordered(key);
+  };
+  if (std::ranges::any_of(select.order_by, is_ordered, &sql::OrderItem::expr) ||
+      std::ranges::any_of(select.distinct_on, is_ordered) ||
+      std::ranges::any_of(select.group_by, is_grouped, &sql::GroupItem::expr)) {
+    return late;
+  }
+  for (const auto& [index, e] : numbering) {
+    if (sql::AnyNode(*e, NeedsRows)) {
+      return NotImplemented(
+          "nextval or setval together with values of the rows in one output of this sorted query; "
+          "put ORDER BY into a subquery");
+    }
+    late.insert(index);
+  }
+  return late;
+}
+
+void SqlWriter::AddLateOutputs(const std::set<size_t>& late, const std::vector<Fragment>& items,
+                               Query* query) {
+  if (late.empty()) return;
+  std::vector<std::string> outputs;
+  for (size_t i = 0; i < items.size(); ++i) {
+    const std::string& name = query->columns[i].sql;
+    outputs.push_back(late.contains(i) ? items[i].sql + " AS " + name : name);
+  }
+  for (const Query::Hidden& hidden : query->hidden) outputs.push_back(hidden.name);
+  query->sql = fmt::format("SELECT {} FROM ({}) AS {}{}", fmt::join(outputs, ", "), query->sql,
+                           QuoteName(UniqueName("sorted")), kOnOneThread);
 }
 
 Status SqlWriter::ExpandStar(const sql::Expr& star, const Scope& scope,

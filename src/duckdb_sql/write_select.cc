@@ -7,8 +7,6 @@
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/repeated_operands.h"
 #include "duckdb_sql/sql_writer.h"
-#include "query/row_plan.h"
-#include "scan/ranking.h"
 #include "sql/ordinal.h"
 
 namespace kalamdb::analytics {
@@ -122,12 +120,7 @@ Result<AnalyticalStatement> SqlWriter::WriteOnce(const sql::Select& select) {
     statement_.columns.push_back(
         {std::move(column.name), column.type, column.primary_key, column.not_null, column.masked});
   }
-  for (ScanSource& scan : statement_.scans) {
-    if (scan.lookup.table == nullptr) continue;
-    scan.spec.table = scan.lookup.table;
-    scan.spec.path =
-        query::ChooseAccessPath(*scan.lookup.table, scan.spec.predicate, scan.spec.include_deleted);
-  }
+  planner_.ChooseAccessPaths();
   return std::move(statement_);
 }
 
@@ -364,6 +357,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   // ORDER BY and HAVING may use outputs by name; what they then mean is the expression.
   std::vector<ScopeColumn> outputs = query.columns;
   for (size_t i = 0; i < outputs.size(); ++i) outputs[i].sql = items[i].sql;
+  KDB_ASSIGN_OR_RETURN(const std::set<size_t> late, FindLateOutputs(select, scope, outputs));
 
   query.sql = "SELECT ";
   if (!select.distinct_on.empty()) {
@@ -372,11 +366,10 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     for (size_t i = 0; i < select.distinct_on.size(); ++i) {
       const sql::Expr& on = *select.distinct_on[i];
       std::string text;
-      if (on.whole_number()) {
-        KDB_ASSIGN_OR_RETURN(size_t ordinal, sql::Ordinal(on, items.size(), "SELECT DISTINCT ON"));
-        text = NoPosition(items[ordinal - 1].sql);
-      } else if (const size_t output = OutputPosition(on, outputs); output != 0) {
-        text = NoPosition(items[output - 1].sql);  // as in ORDER BY, an output goes before an input
+      KDB_ASSIGN_OR_RETURN(const size_t output,
+                           OrderedOutputPosition(on, "SELECT DISTINCT ON", &scope, outputs));
+      if (output != 0) {
+        text = NoPosition(items[output - 1].sql);
       } else {
         KDB_ASSIGN_OR_RETURN(text, WriteKey(on, scope));
       }
@@ -389,7 +382,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     query.sql += "DISTINCT ";
   }
   for (size_t i = 0; i < items.size(); ++i) {
-    query.sql += (i > 0 ? ", " : "") + items[i].sql + " AS " + query.columns[i].sql;
+    query.sql += (i > 0 ? ", " : "") + (late.contains(i) ? "NULL" : items[i].sql) + " AS " +
+                 query.columns[i].sql;
   }
   const size_t behind_items = query.sql.size();
   query.sql += from;
@@ -412,8 +406,12 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     having = having.empty() ? "count(*) >= 0" : fmt::format("({}) AND count(*) >= 0", having);
   }
   if (!having.empty()) having.insert(0, " HAVING ");
-  query.sql.insert(behind_groups, DependentGroups(select, scope, items, outputs) + having);
   const bool grouped = level.aggregates || !select.group_by.empty() || select.having != nullptr;
+  const bool numbers_sorted_rows =
+      !level.numbering.empty() && !level.input_order.empty() && !grouped && select.order_by.empty();
+  query.sql.insert(behind_groups,
+                   fmt::format("{}{}{}", DependentGroups(select, scope, items, outputs), having,
+                               numbers_sorted_rows ? kOnOneThread : ""));
   if (!grouped) KeepInputOrder(select, scope, !watch.UsedLevels().empty(), rows, &query);
   if (grouped && scope.relations.size() == 1 && scope.relations[0]->scan >= 0)
     statement_.scans[static_cast<size_t>(scope.relations[0]->scan)].is_aggregated = true;
@@ -432,25 +430,11 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
     AppendDefaultOrder(query.columns, &query.sql);
   }
   KDB_ASSIGN_OR_RETURN(RowCounts counts, WriteLimit(select, outer, &query.sql));
-  NotePage(select, scope, rows, parts, std::move(counts));
-  RankScan(select, scope);
+  AddLateOutputs(late, items, &query);
+  planner_.NotePage(select, scope, rows == Rows::kResult, parts, std::move(counts));
+  planner_.RankScan(select, scope, default_ns_);
   correlated_ = correlated_ || level.used_from_inside;
   return query;
-}
-
-void SqlWriter::RankScan(const sql::Select& select, const Scope& scope) {
-  if (select.limit == nullptr || select.order_by.empty() || scope.relations.size() != 1 ||
-      scope.relations[0]->scan < 0) {
-    return;
-  }
-  ScanSource& source = statement_.scans[static_cast<size_t>(scope.relations[0]->scan)];
-  if (source.lookup.table == nullptr || !query::CanRank(*source.lookup.table)) return;
-  query::PlanOptions options = options_;
-  options.default_ns = default_ns_;
-  const Result<query::RowPlanPtr> plan = query::PlanRowSelect(select, sources_, options);
-  if (!plan.ok()) return;
-  const query::ScanSpec& scan = (*plan)->scan();
-  if (scan.ranking != nullptr && scan.table == source.lookup.table) source.spec = scan;
 }
 
 Result<std::string> SqlWriter::WriteKey(const sql::Expr& e, const Scope& scope) {

@@ -100,10 +100,10 @@ class GroupingPlanner final : public AggregateCollector {
   }
 
   Status BindOrder(const sql::OrderItem& item) {
-    KDB_ASSIGN_OR_RETURN(expr::ExprPtr bound,
-                         FindOrderOutput(
-                             *item.expr, plan_->columns,
-                             [this](size_t i) { return plan_->outputs[i]; }, scope_.work));
+    KDB_ASSIGN_OR_RETURN(
+        expr::ExprPtr bound,
+        FindOrderOutput(
+            *item.expr, plan_->columns, [this](size_t i) { return plan_->outputs[i]; }, scope_));
     if (bound == nullptr) {
       KDB_ASSIGN_OR_RETURN(bound, BindOverGroup(*item.expr));
     }

@@ -2,6 +2,7 @@
 #include "query/row_plan.h"
 
 #include "expr/functions.h"
+#include "query/late_outputs.h"
 #include "scan/ordered_walk.h"
 #include "scan/probed_keys.h"
 #include "scan/visibility.h"
@@ -228,13 +229,7 @@ bool RowPlan::ChangesPerRow() const {
   return HasRowExpr([](const expr::Expr& e) { return e.changes_per_row(); });
 }
 
-bool RowPlan::ChangesSequences() const {
-  return HasRowExpr([](const expr::Expr& e) {
-    return e.changes_per_row() && expr::HasNode(e, [](const expr::Expr& node) {
-             return expr::ChangesSequence(node.name());
-           });
-  });
-}
+bool RowPlan::ChangesSequences() const { return HasRowExpr(MovesSequence); }
 
 Result<bool> RowPlan::IsForAnalytics(const RunContext& context, const RowLimit& limit) const {
   if (scan_.table == nullptr || scan_.FetchesByKey() || context.walks_segments) return false;
@@ -275,15 +270,16 @@ Result<bool> RowPlan::RunSorted(const RunContext& context, const RowLimit& limit
   std::vector<SortKey> sort_keys = sort_keys_;
   sort_keys.resize(sort_keys.size() + ties.size());
   RowSorter sorter(std::move(sort_keys), limit.wanted(), sources_.memory);
+  LateOutputs late(outputs_);
+  Arena arena;
+  expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
   {
-    Arena arena;
-    expr::EvalFrame frame = MakeFrame(sources_, context, &arena);
     if (!frame.Spend(units_per_key_ + units_per_row_)) return frame.error;  // Folded walks them
     std::vector<OutputExpr> folded_keys, folded_outputs;
     const std::vector<OutputExpr>& sort_exprs = Folded(sort_exprs_, frame, &folded_keys);
-    const std::vector<OutputExpr>& outputs = Folded(outputs_, frame, &folded_outputs);
+    const std::vector<OutputExpr>& outputs = Folded(late.kept(), frame, &folded_outputs);
     CellBuffer keys(sort_exprs_.size() + ties.size());
-    CellBuffer cells(outputs_.size());
+    CellBuffer cells(outputs.size());
     const auto add = [&](const expr::ColumnSource* row) -> Result<bool> {
       if (!frame.Spend(units_per_key_)) return frame.error;
       KDB_RETURN_IF_ERROR(EvalCells(sort_exprs, row, frame, &keys));
@@ -309,7 +305,8 @@ Result<bool> RowPlan::RunSorted(const RunContext& context, const RowLimit& limit
   for (size_t i = 0; i < sorter.size(); ++i) {
     KDB_RETURN_IF_ERROR(stop.Step());
     if (out.Skip()) continue;
-    KDB_ASSIGN_OR_RETURN(bool more, out.Emit(sorter.cells(i)));
+    KDB_ASSIGN_OR_RETURN(const std::span<const Datum> cells, late.Complete(sorter.cells(i), frame));
+    KDB_ASSIGN_OR_RETURN(bool more, out.Emit(cells));
     if (!more) break;
   }
   return true;

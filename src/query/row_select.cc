@@ -115,10 +115,10 @@ class RowPlanner {
   // An ORDER BY item means, in this order: an output by position, an output by name, any
   // expression.
   Result<ExprPtr> BindOrderItem(const sql::Expr& ast) {
-    KDB_ASSIGN_OR_RETURN(ExprPtr output,
-                         FindOrderOutput(
-                             ast, plan_->columns_,
-                             [this](size_t i) { return plan_->outputs_[i].expr; }, scope_.work));
+    KDB_ASSIGN_OR_RETURN(
+        ExprPtr output,
+        FindOrderOutput(
+            ast, plan_->columns_, [this](size_t i) { return plan_->outputs_[i].expr; }, scope_));
     // The sorter would compute it once for the order and once for the answer.
     if (output != nullptr && output->changes_per_row()) return NeedsAnalytics("this order");
     if (output != nullptr) return output;

@@ -38,7 +38,9 @@ Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan
 }
 
 Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultColumn>& columns,
-                                const std::function<ExprPtr(size_t)>& output, WorkMeter* work) {
+                                const std::function<ExprPtr(size_t)>& output,
+                                const BindScope& scope) {
+  WorkMeter* const work = scope.work;
   const auto paid_output = [&](size_t i) -> Result<ExprPtr> {
     ExprPtr e = output(i);
     if (work != nullptr && !work->Spend(e->size() * expr::kUnitsPerNode)) return work->status();
@@ -51,6 +53,7 @@ Result<ExprPtr> FindOrderOutput(const sql::Expr& ast, const std::vector<ResultCo
   if (ast.kind == sql::ExprKind::kLiteral) return InvalidSql("non-integer constant in ORDER BY");
   ExprPtr named;
   if (ast.kind != sql::ExprKind::kColumn || ast.path.size() != 1) return named;
+  if (ast.prefers_input && scope.schema != nullptr && scope.schema->Find(ast.path[0])) return named;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (!EqualsIgnoreCase(columns[i].name, ast.path[0])) continue;
     KDB_ASSIGN_OR_RETURN(const ExprPtr next, paid_output(i));

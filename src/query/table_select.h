@@ -35,11 +35,11 @@ Result<TableLookup> BindFromTable(const sql::TableRef& ref, const Sources& sourc
 Status BindScanPredicate(const sql::Expr* where, BindScope scope, ScanSpec* scan);
 
 // The output that an item of ORDER BY means by its position or its name. Null: the item is an
-// expression of its own. `output` gives the expression of a column. `work`, which may be null, pays
+// expression of its own. `output` gives the expression of a column. The meter of `scope` pays
 // for each expression that the item names, as if the item spelled it out.
 Result<expr::ExprPtr> FindOrderOutput(const sql::Expr& ast,
                                       const std::vector<ResultColumn>& columns,
                                       const std::function<expr::ExprPtr(size_t)>& output,
-                                      WorkMeter* work);
+                                      const BindScope& scope);
 
 }  // namespace kalamdb::query

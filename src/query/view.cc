@@ -174,9 +174,10 @@ class Merger {
     }
     return std::ranges::all_of(query_.order_by, [&](sql::OrderItem& item) {
       sql::Expr& e = *item.expr;
-      return (e.kind == sql::ExprKind::kColumn && e.path.size() == 1 &&
-              outputs.contains(e.path[0])) ||
-             Rename(&e);
+      if (e.kind != sql::ExprKind::kColumn || e.path.size() != 1 || !outputs.contains(e.path[0]))
+        return Rename(&e);
+      if (all_) return true;  // the table has the same columns
+      return !std::exchange(e.prefers_input, false) || Find(e.path[0]) == nullptr || Rename(&e);
     });
   }
 

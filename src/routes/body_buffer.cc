@@ -2,7 +2,6 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +10,7 @@
 #include <cstring>
 
 #include "base/descriptors.h"
+#include "storage/spare_space.h"
 
 namespace kalamdb::server {
 
@@ -19,8 +19,6 @@ constexpr size_t kChunkBytes = 64 << 10;
 // A complete answer frees its worker, and then nothing limits how many of them wait unread. So a
 // longer one is streamed.
 constexpr size_t kMostAtOnceBytes = 128 << 10;
-// The tenth part of a disk is left free, as by the analytical engine.
-constexpr unsigned kSpareShare = 10;
 
 // A file without a name, on any file system.
 int OpenUnnamed(const std::string& directory) {
@@ -52,9 +50,7 @@ Status BodyBuffer::SpillIfFull() {
         fmt::format("the results of one batch exceed {} MiB; send its statements one by one",
                     file_bound_ >> 20));
   }
-  // The rest of the disk is reserved for permanent data.
-  struct statvfs disk{};
-  if (fstatvfs(fd_, &disk) == 0 && disk.f_bavail < disk.f_blocks / kSpareShare) {
+  if (storage::IsShortOfSpace(directory_)) {
     return Status(ErrorCode::kUnavailable,
                   "the disk is nearly full, and the results of the batch need it; send its "
                   "statements one by one");

@@ -95,6 +95,9 @@ struct Expr {
   int number = 0;
   std::vector<std::string> path;
   std::vector<ExprPtr> args;
+  // kColumn, as a key of ORDER BY or DISTINCT ON: aliases have this name only in another case, so
+  // a column of FROM goes before them.
+  bool prefers_input = false;
   // kCall
   bool distinct = false;
   bool star = false;                // count(*)

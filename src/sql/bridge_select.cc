@@ -66,6 +66,13 @@ void PreferOutput(const PgNode* written, const Select& select, ExprPtr* key) {
   if (std::ranges::any_of(select.items, is_called_so)) *key = BuildColumn({name});
 }
 
+// Whether aliases are called `name` only if case is ignored.
+bool IsAliasInOtherCase(std::string_view name, const Select& select) {
+  const auto is_alike = [&](const SelectItem& item) { return EqualsIgnoreCase(item.alias, name); };
+  return !name.empty() && std::ranges::any_of(select.items, is_alike) &&
+         !std::ranges::contains(select.items, name, &SelectItem::alias);
+}
+
 }  // namespace
 
 SelectPtr Bridge::ToSubquery(const PgNode* node) {
@@ -117,14 +124,15 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
     SelectBody(m, insert_source, select.get());
   }
   select->order_by = ToOrder({m.sort_clause, m.n_sort_clause});
-  if (named_query_.call != nullptr && !failed()) {
-    for (size_t i = 0; i < select->order_by.size(); ++i) {
-      PreferOutput(m.sort_clause[i]->sort_by->node, *select, &select->order_by[i].expr);
-    }
-    for (size_t i = 0; i < select->distinct_on.size(); ++i) {
-      PreferOutput(m.distinct_clause[i], *select, &select->distinct_on[i]);
-    }
-  }
+  const auto resolve_key = [&](const PgNode* written, ExprPtr* key) {
+    if (failed()) return;
+    if (named_query_.call != nullptr) PreferOutput(written, *select, key);
+    (*key)->prefers_input = IsAliasInOtherCase(text_.RealName(BareName(written)), *select);
+  };
+  for (size_t i = 0; i < select->order_by.size(); ++i)
+    resolve_key(m.sort_clause[i]->sort_by->node, &select->order_by[i].expr);
+  for (size_t i = 0; i < select->distinct_on.size(); ++i)
+    resolve_key(m.distinct_clause[i], &select->distinct_on[i]);
   if (m.limit_offset != nullptr) select->offset = ToExpr(m.limit_offset);
   if (m.limit_count != nullptr) {
     select->limit = ToExpr(m.limit_count);

@@ -59,6 +59,7 @@ ExprPtr CloneExpr(const Expr& e) {
   copy->number = e.number;
   copy->path = e.path;
   copy->args = Copy(e.args);
+  copy->prefers_input = e.prefers_input;
   copy->distinct = e.distinct;
   copy->star = e.star;
   copy->order_by = Copy(e.order_by);

@@ -1,7 +1,9 @@
 """One account, however much it asks for, delays itself only."""
 import concurrent.futures
 import json
+import os
 import select
+import shutil
 import time
 import unittest
 
@@ -187,6 +189,66 @@ class TestMakingThings(unittest.TestCase):
             self.assertEqual(len(live.subscribe("SELECT id FROM d.t WHERE id % 1000 = 999").rows), 6)
             self.assertEqual(len(live.subscribe("SELECT count(*) FROM d.t").rows), 1)
             self.assertEqual([k for other in busy for k in "01" if not other.queue_of(k).empty()], [], "these ended first")
+
+
+class TestLongBatches(unittest.TestCase):
+    # Each statement takes about a tenth of a second.
+    BATCH = "SELECT length(btrim(repeat('é', 4000), repeat('ü', 4000) || 'é'));" * 500
+
+    def serve(self, seconds, *names):
+        s = self.enterContext(Server(GENEROUS + "[execution]\nhandler_timeout_seconds = %d\n[memory]\nbudget = \"48MiB\"\n" % seconds))  # one worker
+        root = s.login()
+        for name in names:
+            root.sql("CREATE USER %s WITH PASSWORD 'pw' ROLE user" % name)
+        return root, *(s.login(name, "pw") for name in names)
+
+    def begin(self, root, clients):
+        connections = [self.enterContext(send_only(client, self.BATCH)) for client in clients]
+        deadline = time.monotonic() + 20
+        while int(root.value("SELECT count(*) FROM system.running_statements WHERE user_id <> 'root'")) < len(clients):
+            self.assertLess(time.monotonic(), deadline)
+        return connections
+
+    def test_a_batch_lets_others_use_its_worker(self):
+        root, modest, *greedy = self.serve(0, "modest", "first", "second")
+        batches = self.begin(root, greedy)
+        modest.timeout = 20
+        for _ in range(3):
+            self.assertEqual(len(modest.sql("SELECT 1; SELECT 2")), 2)
+        self.assertEqual(select.select(batches, [], [], 0)[0], [])
+
+    def test_a_batch_that_cannot_give_way_ends(self):
+        root, modest, *greedy = self.serve(3, "modest", *("greedy%d" % i for i in range(5)))
+        batches = self.begin(root, greedy)
+        modest.timeout = 30
+        modest.post({"sql": "SELECT 1; SELECT 2"})  # it may have waited for too long
+        ended = select.select(batches, [], [], 10)[0]
+        self.assertEqual(len(ended), 1)
+        answer = b""
+        while b"kept other accounts waiting" not in answer:
+            answer += ended[0].recv(1 << 16) or self.fail(answer[-300:])
+        self.assertEqual(len(modest.sql("SELECT 1; SELECT 2")), 2)
+
+
+class TestSpills(unittest.TestCase):
+    def test_a_query_leaves_space_on_the_disk(self):
+        s = Server(GENEROUS + "[datafusion]\nmemory_limit = 33554432\n")
+        data = s.directory + "/data"
+        os.mkdir(data)
+        s.under = ["unshare", "--mount", "--map-root-user", "sh", "-c", 'mount -t tmpfs -o size=400m tmpfs %s && exec "$0" "$@"' % data]
+        sort = "SELECT sum(r) FROM (SELECT random() AS r, g FROM generate_series(1, 3000000) g ORDER BY r OFFSET 1) sorted"
+        with s:
+            root = s.login()
+            root.sql(sort)  # DuckDB sets its own bound now, while the disk is empty
+            inside = "/proc/%d/root%s" % (s.process.pid, data)
+            with open(inside + "/filler", "wb") as filler:
+                os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(inside).free - (39 << 20))
+            error = root.error(sort)
+            self.assertEqual(error.status, 503, error)
+            self.assertIn("the disk is nearly full", error.message)
+            self.assertEqual(root.value("SELECT count(*) FROM generate_series(1, 3000000)"), "3000000")  # it does not spill
+            os.remove(inside + "/filler")
+            root.sql(sort)
 
 
 class TestStopInTime(unittest.TestCase):

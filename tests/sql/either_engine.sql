@@ -497,3 +497,64 @@ query
 SELECT CASE (WITH v0 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v0) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v1 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v1) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v2 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v2) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v3 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v3) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v4 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v4) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v5 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v5) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v6 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v6) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v7 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v7) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v8 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v8) WHEN 1 THEN 1 WHEN 2 THEN 1 END + CASE (WITH v9 AS (SELECT 1 + floor(random() * 2)::int AS c) SELECT c FROM v9) WHEN 1 THEN 1 WHEN 2 THEN 1 END
 ----
 10
+
+# A name in ORDER BY means a column before an alias that has the name only in another case.
+user root
+
+statement ok
+CREATE TABLE diary (id INT PRIMARY KEY, day DATE); CREATE VIEW diary_view AS SELECT id, day FROM diary;
+INSERT INTO diary VALUES (1, '2024-02-01'), (2, '2024-01-31'), (3, '2024-03-15')
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary ORDER BY day
+----
+31.01.
+01.02.
+15.03.
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary_view ORDER BY day
+----
+31.01.
+01.02.
+15.03.
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary GROUP BY day ORDER BY day LIMIT 1
+----
+31.01.
+
+query
+SELECT DISTINCT ON (day) to_char(day, 'YYYY') AS "Day" FROM diary ORDER BY day
+----
+2024
+2024
+2024
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary ORDER BY "Day"
+----
+01.02.
+15.03.
+31.01.
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary GROUP BY day ORDER BY "Day"
+----
+01.02.
+15.03.
+31.01.
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Shown" FROM diary ORDER BY shown
+----
+01.02.
+15.03.
+31.01.
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Shown" FROM diary_view ORDER BY shown
+----
+01.02.
+15.03.
+31.01.

@@ -213,3 +213,72 @@ query
 SELECT nextval('unmoved')
 ----
 1
+
+# Numbers follow ORDER BY, and rows beyond LIMIT take none. A join brings in the analytical engine.
+statement ok
+CREATE SEQUENCE bill; CREATE TABLE dated (id INT PRIMARY KEY, at INT, tag TEXT);
+CREATE TABLE billed (n BIGINT PRIMARY KEY, id INT); INSERT INTO dated VALUES (1, 30, 'a'), (2, 10, 'b'), (3, 20, 'c')
+
+statement count 3
+INSERT INTO billed SELECT nextval('bill'), id FROM dated ORDER BY at
+
+query
+SELECT n, id FROM billed ORDER BY n
+----
+1|2
+2|3
+3|1
+
+query
+SELECT id, tag || nextval('bill') FROM dated ORDER BY at LIMIT 2
+----
+2|b4
+3|c5
+
+query
+SELECT g, 'no. ' || nextval('bill') FROM generate_series(1, 1000) g ORDER BY g DESC LIMIT 2
+----
+1000|no. 6
+999|no. 7
+
+query
+SELECT id, n FROM (SELECT a.id, nextval('bill') AS n FROM dated a JOIN dated b USING (id) ORDER BY b.at) numbered
+----
+2|8
+3|9
+1|10
+
+query
+SELECT at > 10 AS late, count(*), nextval('bill') FROM dated GROUP BY 1 ORDER BY 2 DESC
+----
+true|2|11
+false|1|12
+
+query
+SELECT nextval('bill') AS n FROM generate_series(1, 2) ORDER BY n DESC
+----
+14
+13
+
+statement error put ORDER BY into a subquery
+SELECT g + nextval('bill') FROM generate_series(1, 2) g ORDER BY g DESC
+
+query
+SELECT id, nextval('bill') AS "At" FROM dated JOIN billed USING (id) ORDER BY at LIMIT 1
+----
+2|15
+
+# DuckDB would read so many sorted rows with several threads.
+hot
+
+query
+SELECT count(DISTINCT g + n) FROM (SELECT g, nextval('bill') AS n FROM generate_series(1, 300000) g ORDER BY g DESC) numbered
+----
+1
+
+hot
+
+query
+SELECT count(DISTINCT g + n) FROM (SELECT g, nextval('bill') AS n FROM (SELECT g FROM generate_series(1, 300000) g ORDER BY g DESC) sorted) numbered
+----
+1
