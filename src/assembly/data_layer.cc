@@ -76,8 +76,13 @@ Status DataLayer::OpenFiles() {
   // A member of a cluster copies what it lacks.
   if (runtime_.node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
   if (access(data.Path(storage::part::kFormat).c_str(), F_OK) != 0) {
-    runtime_.log->Info("storage", "there is no database in {}: a new, empty one begins",
-                       data.root());
+    // Also on the console: a relative path may have led to the wrong place.
+    std::error_code ignored;
+    const std::string notice =
+        fmt::format("there is no database in {}: a new, empty one begins",
+                    std::filesystem::absolute(data.root(), ignored).lexically_normal().string());
+    runtime_.log->Info("storage", "{}", notice);
+    fmt::print(stderr, "NOTE: {}\n", notice);
   }
   KDB_RETURN_IF_ERROR(storage::CheckOrCreateFormat(data, [&](int earlier) -> Status {
     KDB_ASSIGN_OR_RETURN(

@@ -123,6 +123,10 @@ Status FindKey(const sql::ReferenceSpec& spec, const Referred& own, const Referr
 // The table of another name that `spec` refers to.
 Result<catalog::TablePtr> FindReferred(const Deps& deps, const Scope& scope,
                                        const sql::ReferenceSpec& spec, TableKind kind) {
+  if (sql::IsSystemNamespace(NamespaceOf(spec.table, scope))) {
+    return InvalidOperation(
+        "REFERENCES cannot name a system table. A USER table ties its rows to accounts by itself");
+  }
   // A reference prevents deletes in that table, so it takes the right to alter it.
   KDB_ASSIGN_OR_RETURN(catalog::TablePtr other, FindToAlter(deps, scope, spec.table));
   KDB_RETURN_IF_ERROR(catalog::CheckRoomForReferrer(*other));  // before an index is built

@@ -133,7 +133,9 @@ Status BindFilter(const sql::Select& select, const query::BindScope& scope, cons
   // Subscribers share equal filters, so a filter is evaluated for nobody in particular.
   KDB_ASSIGN_OR_RETURN(query->filter, expr::BindCaller(folded, frame));
   if (!query->filter->deterministic()) {
-    return InvalidSql("the filter calls a function whose result changes by itself");
+    return InvalidSql(
+        "the filter calls a function whose result changes by itself, such as now(); write its "
+        "value into the query");
   }
   // It is kept as long as the subscription is.
   if (query->filter->bytes() > kMaxFilterBytes) {

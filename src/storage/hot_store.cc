@@ -306,8 +306,9 @@ Status HotStore::Write(const WriteBatch& batch, bool sync, const std::function<v
   rocksdb::WriteOptions options;
   options.sync = sync && impl_->sync_writes;
   const auto stopped = [] {
-    return Status(ErrorCode::kUnavailable,
-                  "the disk does not take writes at the moment; nothing was changed");
+    return Status(
+        ErrorCode::kUnavailable,
+        "the disk takes no writes at the moment, as when it is full; nothing was changed");
   };
   std::unique_lock lock(impl_->writing, std::try_to_lock);
   if (!lock.owns_lock()) {

@@ -283,3 +283,8 @@ CREATE SHARED TABLE fan1 (id INT PRIMARY KEY, r0 INT REFERENCES popular, r1 INT 
 
 statement error 32 foreign keys refer to
 CREATE SHARED TABLE fan2 (id INT PRIMARY KEY, r0 INT REFERENCES popular, r1 INT REFERENCES popular, r2 INT REFERENCES popular, r3 INT REFERENCES popular, r4 INT REFERENCES popular, r5 INT REFERENCES popular, r6 INT REFERENCES popular, r7 INT REFERENCES popular, r8 INT REFERENCES popular, r9 INT REFERENCES popular, r10 INT REFERENCES popular, r11 INT REFERENCES popular, r12 INT REFERENCES popular, r13 INT REFERENCES popular, r14 INT REFERENCES popular, r15 INT REFERENCES popular, r16 INT REFERENCES popular)
+
+user root
+
+statement error REFERENCES cannot name a system table
+CREATE TABLE of_account (id INT PRIMARY KEY, owner TEXT REFERENCES system.users (user_id))
