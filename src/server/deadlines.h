@@ -9,20 +9,21 @@
 namespace kalamdb::server {
 
 enum class DeadlineClass : uint8_t {
-  kFirstByte,    // a new connection that has sent nothing yet
-  kRequest,      // an incomplete head, a stalled body
-  kKeepAlive,    // idle between requests
-  kNodeIdle,     // the same for another node of the cluster; no newcomer takes its place
-  kNodeProof,    // a connection beyond the limit, until it shows the key of the cluster
-  kSend,         // an HTTP answer that the client does not read
-  kLinger,       // after our end was closed
-  kSocketAuth,   // WebSocket: no authentication yet
-  kSocketIdle,   // WebSocket: nothing received
-  kSocketPong,   // WebSocket: our ping is unanswered
-  kSocketSlow,   // WebSocket: the socket is full
-  kSocketClose,  // WebSocket: our close frame is unanswered
-  kRelayCheck,   // a relayed session: whether its leader still leads
-  kAcceptPause,  // after the system refused a connection
+  kFirstByte,        // a new connection that has sent nothing yet
+  kRequest,          // an incomplete head, a stalled body
+  kStrangerRequest,  // the same without a login; a newcomer may take its place
+  kKeepAlive,        // idle between requests
+  kNodeIdle,         // the same for another node of the cluster; no newcomer takes its place
+  kNodeProof,        // a connection beyond the limit, until it shows the key of the cluster
+  kSend,             // an HTTP answer that the client does not read
+  kLinger,           // after our end was closed
+  kSocketAuth,       // WebSocket: no authentication yet
+  kSocketIdle,       // WebSocket: nothing received
+  kSocketPong,       // WebSocket: our ping is unanswered
+  kSocketSlow,       // WebSocket: the socket is full
+  kSocketClose,      // WebSocket: our close frame is unanswered
+  kRelayCheck,       // a relayed session: whether its leader still leads
+  kAcceptPause,      // after the system refused a connection
   kCount
 };
 

@@ -470,12 +470,15 @@ void HttpConnection::ChooseWait() {
   }
   if (!pending_ && loop_->context()->ends()) return Close();
   if (node_only_ && !from_node_) return WaitReadable();  // its first deadline stays
+  const auto incomplete = [this] {
+    return IsStranger() ? DeadlineClass::kStrangerRequest : DeadlineClass::kRequest;
+  };
   if (pending_ && pending_->reading_body()) {
-    ArmRead(DeadlineClass::kRequest);                 // anew: the body moves
+    ArmRead(incomplete());                            // anew: the body moves
   } else if (!pending_ || pending_->bytes == "\r") {  // half of a blank line begins no request
     ArmRead(from_node_ ? DeadlineClass::kNodeIdle : DeadlineClass::kKeepAlive);
   } else {
-    if (pending_->scanned == 0) ArmRead(DeadlineClass::kRequest);
+    if (pending_->scanned == 0) ArmRead(incomplete());
     pending_->scanned = pending_->bytes.size();
   }
   WaitReadable();

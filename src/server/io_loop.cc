@@ -50,6 +50,7 @@ IoLoop::IoLoop(int index, ServerContext* context) : index_(index), context_(cont
   };
   seconds(DeadlineClass::kFirstByte, c.performance.client_request_timeout);
   seconds(DeadlineClass::kRequest, c.performance.client_request_timeout);
+  seconds(DeadlineClass::kStrangerRequest, c.performance.client_request_timeout);
   seconds(DeadlineClass::kKeepAlive, c.performance.keepalive_timeout);
   seconds(DeadlineClass::kNodeIdle, c.performance.keepalive_timeout);
   seconds(DeadlineClass::kNodeProof, 1);
@@ -325,7 +326,8 @@ void IoLoop::Adopt(int fd, const IpAddress& peer, Wire wire, size_t open) {
   net::Socket socket(fd);
   if (wire == Wire::kPostgres ? !context_->serves() : context_->ends()) return;
   const bool crowded = open >= context_->max_sockets && !context_->changes_role() &&
-                       !CloseOldest({DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive});
+                       !CloseOldest({DeadlineClass::kFirstByte, DeadlineClass::kKeepAlive,
+                                     DeadlineClass::kStrangerRequest});
   // Clients that hold on to their refusals must not keep another node of the cluster out.
   if (crowded && open >= context_->max_sockets + kSocketsForRefusals / 2)
     CloseOldest({DeadlineClass::kLinger, DeadlineClass::kNodeProof});

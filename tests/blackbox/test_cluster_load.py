@@ -147,8 +147,8 @@ class TestLoad(ClusterTest):
     def take_all_connections(self, node):
         for _ in range(200):
             held = self.enterContext(socket.create_connection((node.host, node.port)))
-            held.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
-                         b"Expect: 100-continue\r\n\r\n")
+            held.sendall(b"POST /v1/api/sql HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
+                         b"Authorization: Bearer %s\r\nExpect: 100-continue\r\n\r\n" % self.root.token.encode())
             if b" 503 " in held.recv(100):
                 return
         self.fail("no connection was refused")

@@ -55,6 +55,15 @@ class OpenFiles(unittest.TestCase):
             with open(glob.glob(server.directory + "/logs/server.*")[0]) as f:
                 self.assertLessEqual(f.read().count("connections are refused"), 1)
 
+    def test_half_requests_without_a_login_keep_nobody_out(self):
+        with Server(performance="max_connections = 4\nclient_request_timeout = 60") as server:
+            for _ in range(100):
+                held = self.enterContext(socket.create_connection(("127.0.0.1", server.port)))
+                held.sendall(b"POST /v1/api/auth/login HTTP/1.1\r\nHost: x\r\nContent-Length: 900\r\nContent-Type: application/json\r\n"
+                             b"Expect: 100-continue\r\n\r\n")
+                self.assertIn(b" 100 ", held.recv(100))
+            self.assertEqual(server.login().value("SELECT 'in'"), "in")
+
 
 class Modes(unittest.TestCase):
     def test_a_data_directory_with_the_log_in_it_is_private(self):
