@@ -5,6 +5,7 @@
 #include "routes/append_to_file.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
+#include "storage/spare_space.h"
 
 namespace kalamdb::server {
 namespace {
@@ -16,7 +17,8 @@ class SpooledForm final : public BodyReader {
         log_(x.context->deps.log),
         staging_(x.context->staging),
         user_(x.identity.user),
-        path_(x.context->temp_directory + "/upload-" + RandomHex32()),
+        directory_(x.context->temp_directory),
+        path_(directory_ + "/upload-" + RandomHex32()),
         no_room_(std::move(no_room)),
         request_(std::move(request)) {}
   ~SpooledForm() override {
@@ -25,7 +27,8 @@ class SpooledForm final : public BodyReader {
   }
 
   std::optional<Response> Read(std::string_view bytes) override {
-    if (!staging_->Take(user_, bytes.size(), &bytes_)) return no_room_;
+    if (storage::IsShortOfSpace(directory_) || !staging_->Take(user_, bytes.size(), &bytes_))
+      return no_room_;
     const Status written = AppendToFile(path_, bytes);
     if (written.ok()) return std::nullopt;
     return Refusal(written);
@@ -49,7 +52,7 @@ class SpooledForm final : public BodyReader {
   Forwarder* const forwarder_;
   Logger* const log_;
   const std::shared_ptr<StagingBudget> staging_;
-  const std::string user_, path_;
+  const std::string user_, directory_, path_;
   const Response no_room_;
   ForwardedRequest request_;
   uint64_t bytes_ = 0;  // in the file, and taken from staging_

@@ -20,6 +20,7 @@
 #include "server/route.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
+#include "storage/spare_space.h"
 
 namespace kalamdb::server {
 namespace {
@@ -159,6 +160,8 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
                    fmt::format("The files of a form have at most {} bytes together",
                                staging_->account_limit()));
     }
+    if (storage::IsShortOfSpace(context_->temp_directory))
+      return {ErrorCode::kUnavailable, "The disk is nearly full, and takes no uploads"};
     if (staging_->Take(request_.user, bytes, &staged_bytes_)) return {};
     return {ErrorCode::kUnavailable, "Too many uploads at once; try again"};
   }

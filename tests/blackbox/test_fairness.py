@@ -7,6 +7,7 @@ import shutil
 import time
 import unittest
 
+import uploads
 from kalamdb import GENEROUS, Live, Server, SqlError
 from test_staged_rights import Transaction
 from test_timeouts import JOIN, STREAM, send_only, wait_until_busy
@@ -230,8 +231,8 @@ class TestLongBatches(unittest.TestCase):
         self.assertEqual(len(modest.sql("SELECT 1; SELECT 2")), 2)
 
 
-class TestSpills(unittest.TestCase):
-    def test_a_query_leaves_space_on_the_disk(self):
+class TestTemporaryFiles(unittest.TestCase):
+    def test_queries_and_uploads_leave_space_on_the_disk(self):
         s = Server(GENEROUS + "[datafusion]\nmemory_limit = 33554432\n")
         data = s.directory + "/data"
         os.mkdir(data)
@@ -239,6 +240,7 @@ class TestSpills(unittest.TestCase):
         sort = "SELECT sum(r) FROM (SELECT random() AS r, g FROM generate_series(1, 3000000) g ORDER BY r OFFSET 1) sorted"
         with s:
             root = s.login()
+            root.sql("CREATE TABLE photos (id INT PRIMARY KEY, f FILE)")
             root.sql(sort)  # DuckDB sets its own bound now, while the disk is empty
             inside = "/proc/%d/root%s" % (s.process.pid, data)
             with open(inside + "/filler", "wb") as filler:
@@ -247,7 +249,9 @@ class TestSpills(unittest.TestCase):
             self.assertEqual(error.status, 503, error)
             self.assertIn("the disk is nearly full", error.message)
             self.assertEqual(root.value("SELECT count(*) FROM generate_series(1, 3000000)"), "3000000")  # it does not spill
+            self.assertRaisesRegex(SqlError, "503 .*nearly full", uploads.insert, root, "default.photos", 1)
             os.remove(inside + "/filler")
+            uploads.insert(root, "default.photos", 1)
             root.sql(sort)
 
 
