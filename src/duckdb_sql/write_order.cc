@@ -80,7 +80,8 @@ Status SqlWriter::WriteOrderBy(const sql::Select& select, Scope* scope, Rows row
       KDB_ASSIGN_OR_RETURN(const std::string key, WriteKey(*item.expr, *scope));
       const auto same = std::ranges::find(outputs, key, &ScopeColumn::sql);
       tells_order = tells_order && (same != outputs.end() || !ComparesRows(select));
-      if (!tells_order) {
+      // A second call of a volatile function would sort by other values than the output has.
+      if (!tells_order && (same == outputs.end() || !IsVolatile(*item.expr))) {
         *sql += key;
       } else if (same != outputs.end()) {
         const auto index = static_cast<size_t>(same - outputs.begin());

@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "binder/binder.h"
+#include "duckdb_sql/repeated_operands.h"
 #include "duckdb_sql/sql_writer.h"
 #include "sql/expr_children.h"
 
@@ -72,7 +73,12 @@ Result<std::set<size_t>> SqlWriter::FindLateOutputs(const sql::Select& select, c
                                                     const std::vector<ScopeColumn>& outputs) {
   std::set<size_t> late;
   const auto& numbering = scope.level->numbering;
-  if (numbering.empty() || select.order_by.empty() || select.distinct) return late;
+  if (numbering.empty() || select.distinct) return late;
+  // KeepInputOrder sorts these rows again.
+  const LevelState& level = *scope.level;
+  const bool is_sorted_again =
+      !level.input_order.empty() && !level.groups && !level.aggregates && JoinsSubquery(select);
+  if (select.order_by.empty() && !is_sorted_again) return late;
   // A key is needed before the sort.
   const auto is_ordered = [&](const sql::ExprPtr& key) {
     const Result<size_t> position = OrderedOutputPosition(*key, "ORDER BY", &scope, outputs);
@@ -93,7 +99,7 @@ Result<std::set<size_t>> SqlWriter::FindLateOutputs(const sql::Select& select, c
     if (sql::AnyNode(*e, NeedsRows)) {
       return NotImplemented(
           "nextval or setval together with values of the rows in one output of this sorted query; "
-          "put ORDER BY into a subquery");
+          "put ORDER BY into a subquery, and call it in a plain SELECT around that");
     }
     late.insert(index);
   }

@@ -226,6 +226,9 @@ ExprPtr Bridge::ToColumn(const PgQuery__ColumnRef& m) {
       for (const std::string& name : e->except) CountRepeated(name.size());
     } else {
       e->path.push_back(NameOf(part));
+      if (failed()) continue;
+      const std::string_view written = text_.RealName(part->string->sval);
+      if (written != e->path.back()) columns_with_capitals_.insert(written);
     }
   }
   const size_t limit = e->kind == ExprKind::kStar ? kMaxNameParts - 1 : kMaxNameParts;

@@ -8,6 +8,7 @@
 #include "expr/functions.h"
 #include "sql/bridge.h"
 #include "sql/build.h"
+#include "sql/expr_children.h"
 
 namespace kalamdb::sql {
 namespace {
@@ -66,11 +67,39 @@ void PreferOutput(const PgNode* written, const Select& select, ExprPtr* key) {
   if (std::ranges::any_of(select.items, is_called_so)) *key = BuildColumn({name});
 }
 
-// Whether aliases are called `name` only if case is ignored.
-bool IsAliasInOtherCase(std::string_view name, const Select& select) {
+bool IsAggregateCall(const Expr& e) {
+  if (e.kind != ExprKind::kCall || e.over != nullptr) return false;
+  const expr::FunctionInfo* const function = expr::FindFunction(e.name);
+  return function != nullptr && function->kind == expr::FunctionKind::kAggregate;
+}
+
+// Expr::prefers_input of a key that is written as `name`. An alias stays first where the query
+// could not be sorted by a column of that name.
+bool PrefersInput(std::string_view name, const Select& select) {
   const auto is_alike = [&](const SelectItem& item) { return EqualsIgnoreCase(item.alias, name); };
-  return !name.empty() && std::ranges::any_of(select.items, is_alike) &&
-         !std::ranges::contains(select.items, name, &SelectItem::alias);
+  const auto alike = std::ranges::find_if(select.items, is_alike);
+  if (name.empty() || alike == select.items.end() || select.distinct ||
+      std::ranges::contains(select.items, name, &SelectItem::alias) ||
+      AnyNode(*alike->expr, IsAggregateCall)) {
+    return false;
+  }
+  const auto is_column = [](const ExprPtr& e) {
+    return e != nullptr && e->kind == ExprKind::kColumn;
+  };
+  const auto is_that_column = [&](const ExprPtr& e) {
+    return is_column(e) && EqualsIgnoreCase(e->path.back(), name);
+  };
+  return std::ranges::all_of(select.group_by, is_column, &GroupItem::expr) ||
+         std::ranges::any_of(select.group_by, is_that_column, &GroupItem::expr);
+}
+
+// The position, from 1, of the output with exactly this alias; 0: there is none before the first *.
+size_t PositionOfAlias(std::string_view name, const Select& select) {
+  for (size_t i = 0; i < select.items.size() && select.items[i].expr->kind != ExprKind::kStar;
+       ++i) {
+    if (select.items[i].alias == name) return i + 1;
+  }
+  return 0;
 }
 
 }  // namespace
@@ -127,7 +156,7 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
   const auto resolve_key = [&](const PgNode* written, ExprPtr* key) {
     if (failed()) return;
     if (named_query_.call != nullptr) PreferOutput(written, *select, key);
-    (*key)->prefers_input = IsAliasInOtherCase(text_.RealName(BareName(written)), *select);
+    (*key)->prefers_input = PrefersInput(text_.RealName(BareName(written)), *select);
   };
   for (size_t i = 0; i < select->order_by.size(); ++i)
     resolve_key(m.sort_clause[i]->sort_by->node, &select->order_by[i].expr);
@@ -199,7 +228,16 @@ void Bridge::SelectBody(const PgQuery__SelectStmt& m, bool insert_source, Select
   if (m.where_clause != nullptr) select->where = ToExpr(m.where_clause);
   for (const PgNode* e : PgNodes(m.group_clause, m.n_group_clause)) {
     if (failed()) break;
-    select->group_by.push_back(ToGroupItem(e));
+    // GROUP BY takes a column before an alias. But names are folded, so "Day" would find the column
+    // day. A name with capitals means the alias, unless the statement spells a column so.
+    const std::string_view name = text_.RealName(BareName(e));
+    const bool is_alias = name != AsciiLower(name) && !columns_with_capitals_.contains(name);
+    if (const size_t position = is_alias ? PositionOfAlias(name, *select) : 0; position != 0) {
+      select->group_by.emplace_back().expr =
+          BuildLiteral(Datum::Int(TypeKind::kInt, static_cast<int64_t>(position)));
+    } else {
+      select->group_by.push_back(ToGroupItem(e));
+    }
   }
   if (m.having_clause != nullptr) select->having = ToExpr(m.having_clause);
   for (const PgNode* e : PgNodes(m.window_clause, m.n_window_clause)) {

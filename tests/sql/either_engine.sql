@@ -558,3 +558,37 @@ SELECT to_char(day, 'DD.MM.') AS "Shown" FROM diary_view ORDER BY shown
 01.02.
 15.03.
 31.01.
+
+# The alias stays first where the column is no possible key.
+query
+SELECT sum(-id) AS "Id" FROM diary GROUP BY day ORDER BY id LIMIT 1
+----
+-3
+
+query
+SELECT DISTINCT -id AS "Id" FROM diary ORDER BY id
+----
+-3
+-2
+-1
+
+query
+SELECT -id AS "Id" FROM diary GROUP BY 1 ORDER BY id
+----
+-3
+-2
+-1
+
+# GROUP BY takes an alias with capitals before the column, unless the column is spelled so too.
+query
+SELECT id / 2 AS "Id", count(*) FROM diary GROUP BY "Id" ORDER BY 1
+----
+0|1
+1|2
+
+query
+SELECT "Id" / 2 AS "Id", count(*) FROM diary GROUP BY "Id" ORDER BY 1
+----
+0|1
+1|1
+1|1

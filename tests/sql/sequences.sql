@@ -282,3 +282,24 @@ query
 SELECT count(DISTINCT g + n) FROM (SELECT g, nextval('bill') AS n FROM (SELECT g FROM generate_series(1, 300000) g ORDER BY g DESC) sorted) numbered
 ----
 1
+
+statement ok
+CREATE SEQUENCE rank
+
+query
+WITH numbered AS (SELECT id, nextval('rank') AS n FROM dated ORDER BY at) SELECT n FROM numbered WHERE id = 1
+----
+3
+
+query
+SELECT nextval('rank') FROM generate_series(1, 2) ORDER BY nextval('rank')
+----
+4
+5
+
+query
+SELECT i, nextval('rank'), (SELECT tag FROM dated WHERE id = i % 7) FROM (SELECT i FROM generate_series(1, 3000) i ORDER BY i DESC) sorted LIMIT 3
+----
+3000|6|NULL
+2999|7|c
+2998|8|b
