@@ -75,15 +75,7 @@ Status DataLayer::OpenFiles() {
   KDB_RETURN_IF_ERROR(MakeDirectory(data.Path(storage::part::kTemporary)));
   // A member of a cluster copies what it lacks.
   if (runtime_.node == nullptr) KDB_RETURN_IF_ERROR(storage::CheckStoreIsThere(data));
-  if (access(data.Path(storage::part::kFormat).c_str(), F_OK) != 0) {
-    // Also on the console: a relative path may have led to the wrong place.
-    std::error_code ignored;
-    const std::string notice =
-        fmt::format("there is no database in {}: a new, empty one begins",
-                    std::filesystem::absolute(data.root(), ignored).lexically_normal().string());
-    runtime_.log->Info("storage", "{}", notice);
-    fmt::print(stderr, "NOTE: {}\n", notice);
-  }
+  const bool is_new = access(data.Path(storage::part::kFormat).c_str(), F_OK) != 0;
   KDB_RETURN_IF_ERROR(storage::CheckOrCreateFormat(data, [&](int earlier) -> Status {
     KDB_ASSIGN_OR_RETURN(
         const std::string kept,
@@ -93,6 +85,15 @@ Status DataLayer::OpenFiles() {
                        earlier, storage::kFormatVersion, kept);
     return {};
   }));
+  if (is_new) {
+    // Also on the console: a relative path may have led to the wrong place.
+    std::error_code ignored;
+    const std::string notice =
+        fmt::format("there is no database in {}: a new, empty one begins",
+                    std::filesystem::absolute(data.root(), ignored).lexically_normal().string());
+    runtime_.log->Info("storage", "{}", notice);
+    fmt::print(stderr, "NOTE: {}\n", notice);
+  }
   storage::StoreOptions options = StoreOptionsOf(runtime_.config);
   options.max_open_files = runtime_.files.store;
   options.log = runtime_.log;

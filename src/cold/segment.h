@@ -50,7 +50,7 @@ Result<Segment> DecodeSegment(std::string_view key, std::string_view record);
 // The segment that has the row `seq`; kCorruption when there is none.
 Result<Segment> FindSegment(const storage::HotStore& store, const storage::Snapshot* snapshot,
                             std::string_view scope, int64_t seq);
-// It reads no record, so a damaged one fails only those who need it.
+// Whether there is any. It decodes no record, so a damaged one fails only those who need it.
 Result<bool> HasSegment(const storage::HotStore& store, const storage::Snapshot* snapshot,
                         std::string_view scope);
 // The newest one; nothing: all rows are in the store.
