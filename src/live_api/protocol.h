@@ -51,7 +51,7 @@ struct SubscribeRequest {
 
   // False: no namespace can have this name.
   [[nodiscard]] bool SetNamespace(std::string_view name) {
-    if (name.size() > sql::kMaxNameLength) return false;
+    if (name.size() > sql::kMaxNameLength || name.contains('\0')) return false;
     default_ns = AsciiLower(name);
     return true;
   }

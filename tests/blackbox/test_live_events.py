@@ -48,7 +48,7 @@ class TestEvents(unittest.TestCase):
 
     def test_wrong_parameters_and_queries_are_refused(self):
         rows = "sql=SELECT+*+FROM+default.t&"
-        for query, code in [(rows + wrong, b"INVALID_INPUT") for wrong in ("from=-1", "from=1x", "from=" + "9" * 19, "last_rows=4294967296", "namespace=" + "n" * 65)] + [
+        for query, code in [(rows + wrong, b"INVALID_INPUT") for wrong in ("from=-1", "from=1x", "from=" + "9" * 19, "last_rows=4294967296", "namespace=" + "n" * 65, "namespace=%000%00")] + [
                 ("sql=SELECT+*+FROM+nowhere&namespace=Default", b"Table not found: default.nowhere")]:
             with contextlib.closing(self.server.connect(timeout=10)) as connection:
                 connection.request("GET", "/v1/api/live?" + query, headers={"Authorization": "Bearer " + self.root.token})
