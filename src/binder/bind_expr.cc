@@ -93,13 +93,7 @@ uint64_t UnitsToBind(const sql::Expr& ast) {
 
 }  // namespace
 
-bool ContainsAggregate(const sql::Expr& ast) {
-  if (ast.kind == sql::ExprKind::kCall && ast.over == nullptr) {
-    const expr::FunctionInfo* function = expr::FindFunction(ast.name);
-    if (function != nullptr && function->kind == expr::FunctionKind::kAggregate) return true;
-  }
-  return sql::AnyChild(ast, ContainsAggregate);
-}
+bool ContainsAggregate(const sql::Expr& ast) { return sql::AnyNode(ast, sql::IsAggregateCall); }
 
 Result<std::string> AnyOperator(const sql::Expr& ast) {
   static constexpr std::string_view kOpposites[][2] = {{"=", "<>"}, {"<>", "="}, {"<", ">="},

@@ -433,7 +433,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   AddLateOutputs(late, items, &query);
   // DuckDB moves no outer condition past an OFFSET, so all rows get their numbers.
   const bool is_fenced = late.empty() && (select.limit != nullptr || select.offset != nullptr);
-  if (!level.numbering.empty() && rows == Rows::kTable && !is_fenced) query.sql += " OFFSET 0";
+  if (!level.numbering.empty() && (rows == Rows::kTable || rows == Rows::kValues) && !is_fenced)
+    query.sql += " OFFSET 0";
   planner_.NotePage(select, scope, rows == Rows::kResult, parts, std::move(counts));
   planner_.RankScan(select, scope, default_ns_);
   correlated_ = correlated_ || level.used_from_inside;

@@ -28,8 +28,11 @@ bool SameEnding(const std::vector<std::string>& a, const std::vector<std::string
 // Whether both are written alike, but for the qualifiers of columns. False when in doubt.
 bool WrittenAlike(const sql::ExprPtr& a, const sql::ExprPtr& b) {
   if (a == nullptr || b == nullptr) return a == b;
-  if (a->kind != b->kind || a->subquery || a->over || b->over) return false;
-  return a->name == b->name && a->text == b->text && a->type == b->type &&
+  if (a->kind != b->kind || a->subquery || a->over || b->over || !a->order_by.empty() ||
+      !b->order_by.empty())
+    return false;
+  return a->name == b->name && a->number == b->number && a->distinct == b->distinct &&
+         WrittenAlike(a->filter, b->filter) && a->text == b->text && a->type == b->type &&
          a->array_depth == b->array_depth && a->is_try == b->is_try &&
          a->value.datum().kind == b->value.datum().kind &&
          SameValue(a->value.datum(), b->value.datum()) && SameEnding(a->path, b->path) &&

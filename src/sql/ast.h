@@ -95,8 +95,8 @@ struct Expr {
   int number = 0;
   std::vector<std::string> path;
   std::vector<ExprPtr> args;
-  // kColumn, as a key of ORDER BY or DISTINCT ON: aliases have this name only in another case, so
-  // a column of FROM goes before them.
+  // kColumn, as a key of ORDER BY or DISTINCT ON: a column of FROM goes before an output. It is
+  // set for `day` in SELECT f(day) AS "Day" ... ORDER BY day.
   bool prefers_input = false;
   // kCall
   bool distinct = false;

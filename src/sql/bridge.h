@@ -163,7 +163,7 @@ class Bridge {
     std::string name;
     const PgQuery__FuncCall* call = nullptr;
   } named_query_;
-  std::set<std::string_view> columns_with_capitals_;  // as the expressions so far spell them
+  std::set<std::string_view> columns_with_capitals_;  // as this SELECT has spelled them so far
   size_t spelled_out_ = 0;  // elements of arrays that were written as texts
   int twice_converted_ = 0;
   mutable size_t repeated_bytes_ = 0;  // tree bytes made while twice_converted_ > 0

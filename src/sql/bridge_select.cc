@@ -67,12 +67,6 @@ void PreferOutput(const PgNode* written, const Select& select, ExprPtr* key) {
   if (std::ranges::any_of(select.items, is_called_so)) *key = BuildColumn({name});
 }
 
-bool IsAggregateCall(const Expr& e) {
-  if (e.kind != ExprKind::kCall || e.over != nullptr) return false;
-  const expr::FunctionInfo* const function = expr::FindFunction(e.name);
-  return function != nullptr && function->kind == expr::FunctionKind::kAggregate;
-}
-
 // Expr::prefers_input of a key that is written as `name`. An alias stays first where the query
 // could not be sorted by a column of that name.
 bool PrefersInput(std::string_view name, const Select& select) {
@@ -86,18 +80,25 @@ bool PrefersInput(std::string_view name, const Select& select) {
   const auto is_column = [](const ExprPtr& e) {
     return e != nullptr && e->kind == ExprKind::kColumn;
   };
-  const auto is_that_column = [&](const ExprPtr& e) {
-    return is_column(e) && EqualsIgnoreCase(e->path.back(), name);
+  const auto is_named = [&](const Expr& e) {
+    return e.kind == ExprKind::kColumn && EqualsIgnoreCase(e.path.back(), name);
   };
-  return std::ranges::all_of(select.group_by, is_column, &GroupItem::expr) ||
-         std::ranges::any_of(select.group_by, is_that_column, &GroupItem::expr);
+  const auto groups_by_it = [&](const ExprPtr& e) { return e != nullptr && is_named(*e); };
+  // The last case is a column that depends on a grouped primary key.
+  return select.group_by.empty() ||
+         std::ranges::any_of(select.group_by, groups_by_it, &GroupItem::expr) ||
+         (std::ranges::all_of(select.group_by, is_column, &GroupItem::expr) &&
+          AnyNode(*alike->expr, is_named));
 }
 
-// The position, from 1, of the output with exactly this alias; 0: there is none before the first *.
-size_t PositionOfAlias(std::string_view name, const Select& select) {
+// The position, from 1, of the output with exactly this alias. 0: there is none before the first *,
+// or no query can be grouped by it.
+size_t PositionOfGroupAlias(std::string_view name, const Select& select) {
   for (size_t i = 0; i < select.items.size() && select.items[i].expr->kind != ExprKind::kStar;
        ++i) {
-    if (select.items[i].alias == name) return i + 1;
+    if (select.items[i].alias != name) continue;
+    const auto needs_groups = [](const Expr& e) { return IsAggregateCall(e) || e.over != nullptr; };
+    return AnyNode(*select.items[i].expr, needs_groups) ? 0 : i + 1;
   }
   return 0;
 }
@@ -131,6 +132,7 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
   if (failed()) return nullptr;
   auto select = std::make_unique<Select>();
   NamedQuery outer = std::exchange(named_query_, {});
+  auto outer_columns = std::exchange(columns_with_capitals_, {});
   if (m.with_clause != nullptr) WithTables(*m.with_clause, select.get());
   switch (m.op) {
     case PG_QUERY__SET_OPERATION__SETOP_UNION:
@@ -173,6 +175,7 @@ SelectPtr Bridge::ToSelect(const PgQuery__SelectStmt& m, bool insert_source) {
   select->with_ties = m.limit_option == PG_QUERY__LIMIT_OPTION__LIMIT_OPTION_WITH_TIES;
   select->for_update = m.n_locking_clause > 0;
   named_query_ = std::move(outer);
+  columns_with_capitals_ = std::move(outer_columns);
   return select;
 }
 
@@ -229,10 +232,10 @@ void Bridge::SelectBody(const PgQuery__SelectStmt& m, bool insert_source, Select
   for (const PgNode* e : PgNodes(m.group_clause, m.n_group_clause)) {
     if (failed()) break;
     // GROUP BY takes a column before an alias. But names are folded, so "Day" would find the column
-    // day. A name with capitals means the alias, unless the statement spells a column so.
+    // day. A name with capitals means the alias, unless this SELECT spells a column that way.
     const std::string_view name = text_.RealName(BareName(e));
     const bool is_alias = name != AsciiLower(name) && !columns_with_capitals_.contains(name);
-    if (const size_t position = is_alias ? PositionOfAlias(name, *select) : 0; position != 0) {
+    if (const size_t position = is_alias ? PositionOfGroupAlias(name, *select) : 0; position != 0) {
       select->group_by.emplace_back().expr =
           BuildLiteral(Datum::Int(TypeKind::kInt, static_cast<int64_t>(position)));
     } else {

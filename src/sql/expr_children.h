@@ -5,6 +5,7 @@
 
 #include <set>
 
+#include "expr/functions.h"
 #include "sql/ast.h"
 
 namespace kalamdb::sql {
@@ -27,6 +28,13 @@ bool AllChildren(const Expr& e, const Test& test) {
 template <typename Test>
 bool AnyNode(const Expr& e, const Test& test) {
   return test(e) || AnyChild(e, [&](const Expr& child) { return AnyNode(child, test); });
+}
+
+// A call with OVER is none.
+inline bool IsAggregateCall(const Expr& e) {
+  if (e.kind != ExprKind::kCall || e.over != nullptr) return false;
+  const expr::FunctionInfo* const function = expr::FindFunction(e.name);
+  return function != nullptr && function->kind == expr::FunctionKind::kAggregate;
 }
 
 // The operands of the ANDs and ORs of a condition. Where it filters rows, NULL is as good as false

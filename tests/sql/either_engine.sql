@@ -592,3 +592,28 @@ SELECT "Id" / 2 AS "Id", count(*) FROM diary GROUP BY "Id" ORDER BY 1
 0|1
 1|1
 1|1
+
+query
+SELECT "Id", n FROM (SELECT id / 2 AS "Id", count(*) AS n FROM diary GROUP BY "Id") halves ORDER BY 1
+----
+0|1
+1|2
+
+query
+SELECT count(*) AS "Id" FROM diary GROUP BY "Id"
+----
+1
+1
+1
+
+query
+SELECT day::text AS "Id" FROM diary GROUP BY day ORDER BY id LIMIT 1
+----
+2024-01-31
+
+query
+SELECT to_char(day, 'DD.MM.') AS "Day" FROM diary GROUP BY id ORDER BY day
+----
+31.01.
+01.02.
+15.03.

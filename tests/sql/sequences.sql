@@ -303,3 +303,11 @@ SELECT i, nextval('rank'), (SELECT tag FROM dated WHERE id = i % 7) FROM (SELECT
 3000|6|NULL
 2999|7|c
 2998|8|b
+
+statement ok
+CREATE SEQUENCE place
+
+query
+SELECT n FROM ((SELECT id, nextval('place') AS n FROM dated ORDER BY at) UNION ALL SELECT 0, 0) together WHERE id = 1
+----
+3
