@@ -18,7 +18,7 @@ constexpr size_t kMemoryKept = 32 << 20;
 // A database keeps the records of blocks that it has freed, some 30 KiB for each run and up to
 // 35 MiB in all, until it is closed.
 constexpr uint64_t kRunsOfDatabase = 256;
-// A run that is to be repeated waits so many times as long as it has run, within these bounds.
+// A run that is to be repeated waits this many times as long as it has run, within these bounds.
 constexpr int kWaitForOthers = 4;
 constexpr std::chrono::nanoseconds kShortestWaitForOthers = std::chrono::milliseconds(100),
                                    kLongestWaitForOthers = std::chrono::seconds(8);

@@ -39,7 +39,7 @@ class DuckDbRunner {
   // time. `ended_before` is what runs_ended() was before that run. `stop` may be null.
   bool AwaitOthers(uint64_t ended_before, std::chrono::nanoseconds took, const StopToken* stop);
 
-  // These three are those of DuckDbEngine.
+  // DuckDbEngine describes these three.
   int64_t ReleaseIfIdle(int64_t monotonic_micros);
   [[nodiscard]] size_t memory_bytes() const;
   [[nodiscard]] bool loaded() const;

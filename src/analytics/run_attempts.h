@@ -10,7 +10,7 @@
 
 namespace kalamdb::analytics {
 
-// How one run goes about it.
+// The settings of one run.
 struct RunAttempt {
   std::vector<Page> pages;
   OrderedLimit ordered = OrderedLimit::kKeepsFirstRows;

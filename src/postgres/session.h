@@ -142,7 +142,7 @@ class Session {
     bool queried = false;         // it is too late to make it READ WRITE
     bool has_local = false;       // settings that end with it
     bool skips_next = false;      // the next statement runs outside of the engine's transaction
-    uint64_t last_portal = 0;     // of those from before it
+    uint64_t last_portal = 0;     // the last portal that was opened before the block
     SettingsPtr before, lasting;  // the settings after ROLLBACK, and after COMMIT
     std::vector<Mark> savepoints;
     using Notifications = std::vector<std::pair<Notify, MemoryShare>>;

@@ -27,8 +27,9 @@ class SpooledForm final : public BodyReader {
   }
 
   std::optional<Response> Read(std::string_view bytes) override {
-    if (storage::IsShortOfSpace(directory_) || !staging_->Take(user_, bytes.size(), &bytes_))
-      return no_room_;
+    if (storage::IsShortOfSpace(directory_))
+      return Refusal(StorageError("the disk is nearly full"));
+    if (!staging_->Take(user_, bytes.size(), &bytes_)) return no_room_;
     const Status written = AppendToFile(path_, bytes);
     if (written.ok()) return std::nullopt;
     return Refusal(written);

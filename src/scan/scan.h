@@ -1,4 +1,4 @@
-// The one way to read rows of a table: adds the owner, hides tombstones and expired STREAM rows,
+// How queries read the rows of a table: adds the owner, hides tombstones and expired STREAM rows,
 // translates rows of older schema versions to the current one, and picks the access path that a
 // predicate allows.
 #pragma once

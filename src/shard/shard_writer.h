@@ -55,7 +55,7 @@ class ShardWriter {
   // Returns buffers that grew large. Only when no batch is open or in flight.
   void Shrink(size_t max_bytes);
 
-  // Of all commands since Clear or Detach.
+  // What all commands since the last Clear or Detach have decided.
   [[nodiscard]] const DecidedBatch& batch() const { return batch_; }
   // The size of the record with its old rows, without some counters; 0: no command changed
   // anything.

@@ -20,7 +20,7 @@ namespace kalamdb::workers {
 namespace {
 // How long a worker waits for another job before it ends.
 constexpr std::chrono::seconds kIdleLife(5);
-// So many jobs may wait in TakeTurns even in a pool of fewer threads.
+// This many jobs may wait in TakeTurns even in a pool of fewer threads.
 constexpr int kLeastYielded = 4;
 }  // namespace
 

@@ -19,7 +19,7 @@ namespace kalamdb::workers {
 
 struct PoolOptions {
   const char* name = "worker";  // of its threads, at most 15 bytes
-  int max_threads = 1;          // paused jobs have further threads, and so have those in TakeTurns
+  int max_threads = 1;          // paused jobs have further threads, as do those in TakeTurns
   int share = 1 << 20;          // jobs of one account that run at a time
   size_t max_queued = 4096;
   size_t max_queued_of_account = 4096;
@@ -32,7 +32,7 @@ struct PoolOptions {
   size_t max_queued_bytes_of_account_when_busy = 128 << 10;
   // Added to the niceness of the process. A thread cannot lower it again, so it is fixed per pool.
   int niceness = 0;
-  // A job keeps its place for so long before TakeTurns gives it away.
+  // A job keeps its place this long before TakeTurns gives it away.
   std::chrono::milliseconds turn{20};
   bool waits_for_log = true;  // false: see Logger::NeverBlockThisThread
   Logger* log = nullptr;      // logs exceptions that escape from a job; may be null
@@ -94,7 +94,7 @@ class WorkerPool {
   // job then continues before jobs that have not begun.
   static void AwaitShare();
   // Where other accounts wait because every thread is taken, gives this job's place to them and
-  // waits for its account's next turn. Call it only where the job holds nothing. False: they go on
+  // waits for its account's next turn. Call it only where the job holds no lock. False: they go on
   // waiting, because no thread is left to replace this one.
   [[nodiscard]] static bool TakeTurns();
 
