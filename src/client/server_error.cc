@@ -73,7 +73,9 @@ Reason ReasonOf(std::string_view code, std::string_view message) {
 Reason ReasonOf(std::string_view body) { return ReasonOf(CodeInBody(body), ErrorText(body)); }
 
 Status ServerError(ErrorCode code, int http_status, std::string_view body) {
-  return {code, fmt::format("Server error ({}): {}", http_status, ErrorText(body)), ReasonOf(body)};
+  const std::string text = ErrorText(body);
+  return {code, fmt::format("Server error ({}): {}", http_status, text),
+          ReasonOf(CodeInBody(body), text)};
 }
 
 bool CameTooSoon(std::string_view body) {

@@ -12,10 +12,7 @@ namespace {
 // Whether `e` changes its meaning in a subquery: a window, or an aggregate without columns.
 bool BelongsToItsQuery(const sql::Expr& e) {
   if (e.over != nullptr) return true;
-  const expr::FunctionInfo* const function =
-      e.kind == sql::ExprKind::kCall ? expr::FindFunction(e.name) : nullptr;
-  if (function != nullptr && function->kind == expr::FunctionKind::kAggregate)
-    return !NamesColumns(e);
+  if (sql::IsAggregateCall(e)) return !NamesColumns(e);
   return sql::AnyChild(e, BelongsToItsQuery);
 }
 

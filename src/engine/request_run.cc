@@ -35,6 +35,12 @@ class RequestRun {
   // Between two statements: lets others use the worker. kTimeout: the batch could not give way to
   // them for as long as one statement may take.
   Status AwaitTurn();
+  [[nodiscard]] uint64_t limit_seconds() const {
+    return call_.deps.config->execution.handler_timeout_seconds;
+  }
+  [[nodiscard]] bool ExceedsLimit(int64_t micros) const {
+    return limit_seconds() > 0 && micros > static_cast<int64_t>(limit_seconds()) * 1'000'000;
+  }
   // Apply the request's transaction options, before its first statement and after its last.
   Status EnterTransaction();
   Status LeaveTransaction();
@@ -53,15 +59,14 @@ class RequestRun {
 };
 
 void RequestRun::Run() {
-  const uint64_t seconds = call_.deps.config->execution.handler_timeout_seconds;
   const int64_t now = call_.deps.clock->MonotonicMicros();
   call_.waited_micros = now - call_.queued_micros;
-  if (seconds > 0 && now - call_.limited_since() > static_cast<int64_t>(seconds) * 1'000'000) {
+  if (ExceedsLimit(now - call_.limited_since())) {
     // The client has given up by now, and running the statement would only add to the load.
     return call_.Refuse(
         Status(ErrorCode::kUnavailable, fmt::format("the statement waited for its turn longer than "
                                                     "execution.handler_timeout_seconds ({}); retry",
-                                                    seconds)));
+                                                    limit_seconds())));
   }
   if (system::RunningStatements* running = call_.deps.running; running != nullptr) {
     call_.listed = running->Begin(call_.request.user, call_.session.caller.ns, call_.request.sql);
@@ -161,13 +166,11 @@ Status RequestRun::AwaitTurn() {
   }
   const int64_t now = call_.deps.clock->MonotonicMicros();
   if (!blocking_since_) blocking_since_ = now;
-  const uint64_t seconds = call_.deps.config->execution.handler_timeout_seconds;
-  if (seconds == 0 || now - *blocking_since_ <= static_cast<int64_t>(seconds) * 1'000'000)
-    return {};
+  if (!ExceedsLimit(now - *blocking_since_)) return {};
   return {ErrorCode::kTimeout,
           fmt::format("the batch kept other accounts waiting longer than "
                       "execution.handler_timeout_seconds ({}); send its statements one by one",
-                      seconds)};
+                      limit_seconds())};
 }
 
 bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {

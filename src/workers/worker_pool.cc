@@ -101,9 +101,7 @@ struct WorkerPool::Impl : std::enable_shared_from_this<Impl> {
   Entry* NextTurn() {
     while (first_turn != nullptr) {
       Entry* entry = first_turn;
-      first_turn = std::exchange(entry->second.next_turn, nullptr);
-      if (first_turn == nullptr) last_turn = nullptr;
-      entry->second.listed = false;
+      Unlist(entry);
       if (MayBegin(entry->second)) return entry;
       Reschedule(entry);
     }
