@@ -67,11 +67,13 @@ class Mutation {
 
 struct RowWrite {
   WriteOp op = WriteOp::kInsert;
-  // The writer looks up what the row refers to even if the values stay. A transaction may have
-  // deleted the row or changed its reference, and put the old values back after the parent went.
+  // Makes the writer check the row's foreign keys even if their values have not changed. A
+  // transaction sets it for a row that it has deleted or pointed elsewhere, and then restored: it may
+  // have deleted the parent in between.
   bool proves_references = false;
-  // The referrers (shard::ChangedReferredKeys) whose key a transaction has changed before it deleted
-  // the row. ON DELETE has not looked for the rows that name the committed value of these keys.
+  // For a row that a transaction first updates and then deletes: a bit for each foreign key that
+  // refers to the updated columns (shard::ChangedReferredKeys). ON DELETE has handled only the rows
+  // that refer to the new values, so rows that still refer to the committed ones are a violation.
   uint16_t changed_keys = 0;
   // catalog::MeasureEntries. Only transactions and DDL set it; a statement counts these bytes while
   // it prepares its writes.

@@ -3,11 +3,11 @@
 
 #include <cstdint>
 #include <deque>
-#include <optional>
 #include <string_view>
 
-#include "base/bytes.h"
+#include "base/status.h"
 #include "shard/batch_overlay.h"
+#include "shard/decided_state.h"
 
 namespace kalamdb::shard {
 
@@ -15,21 +15,14 @@ namespace kalamdb::shard {
 // Not thread-safe.
 class RaisedHorizons {
  public:
-  // `scope`: a storage::OwnerPrefix.
-  [[nodiscard]] std::optional<int64_t> Find(std::string_view scope) const {
-    const std::string_view* const stored = by_scope_.Find(scope);
-    return stored == nullptr ? std::nullopt : std::optional(LoadFixed<int64_t>(stored->data()));
-  }
-  // Returns `seq` as the store keeps it; valid until Rollback or Clear.
-  std::string_view Set(std::string_view scope, int64_t seq) {
-    char* const stored = values_.emplace_back().bytes;
-    StoreFixed<int64_t>(stored, seq);
-    by_scope_.Set(scope, {stored, sizeof(seq)});
-    return {stored, sizeof(seq)};
-  }
+  // `state` outlives it.
+  explicit RaisedHorizons(const DecidedState* state) : state_(state) {}
+
+  // Records in `writes` that tombstones up to `seq` may be gone. `scope`: a storage::OwnerPrefix.
+  Status Raise(std::string_view scope, int64_t seq, storage::WriteBatch* writes);
 
   [[nodiscard]] size_t size() const { return by_scope_.size(); }
-  // Takes back what was set since size() was `size`.
+  // Takes back what was raised since size() was `size`.
   void Rollback(size_t size) {
     by_scope_.Rollback(size);
     values_.resize(size);
@@ -46,7 +39,11 @@ class RaisedHorizons {
     char bytes[sizeof(int64_t)];
   };
 
-  std::deque<Stored> values_;  // one for each Set; they never move
+  // As shard::Horizon, with what is decided and not stored yet.
+  [[nodiscard]] Result<int64_t> HorizonOf(std::string_view scope) const;
+
+  const DecidedState* const state_;
+  std::deque<Stored> values_;  // one for each rise; they never move
   BatchOverlay by_scope_;
 };
 

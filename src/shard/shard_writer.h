@@ -1,24 +1,17 @@
-// Decides the outcome of commands: compares versions and assigns _seq.
+// Makes one commit record of a batch of commands. Each command is in it completely or not at all.
+// RowWriter decides its rows, and TopicWriter its messages.
 #pragma once
 
 #include <memory>
-#include <string>
-#include <string_view>
-#include <vector>
 
-#include "base/snowflake.h"
-#include "shard/batch_overlay.h"
 #include "shard/command.h"
+#include "shard/command_limits.h"
 #include "shard/decided_batch.h"
 #include "shard/decided_state.h"
-#include "shard/given_keys.h"
-#include "shard/index_entries.h"
-#include "shard/key_ceiling.h"
+#include "shard/owner_fences.h"
 #include "shard/pipeline.h"
-#include "shard/raised_horizons.h"
-#include "shard/references.h"
-#include "shard/retention_rules.h"
-#include "shard/shard_map.h"
+#include "shard/row_writer.h"
+#include "shard/shard_versions.h"
 #include "shard/topic_writer.h"
 
 namespace kalamdb::shard {
@@ -65,108 +58,28 @@ class ShardWriter {
   // The record after Finish, for a caller that has to add to it.
   [[nodiscard]] CommitRecord* finished() { return &batch_.record; }
   // The newest version of all shards.
-  [[nodiscard]] int64_t last_seq() const;
+  [[nodiscard]] int64_t last_seq() const { return versions_.last(); }
 
  private:
-  struct Shard {
-    SnowflakeGenerator seq;
-    std::string counter_key;
-    bool written = false;  // in this batch
-  };
-  // Where the current write goes.
-  struct Target {
-    const catalog::TableInfo* table;
-    std::string_view owner;
-    std::string scope;  // storage::OwnerPrefix of the owner's part of the table
-    Shard* shard;
-    uint32_t row_command;
-    bool proves_references;
-    uint32_t entered_index;
-    std::span<const uint32_t> arbiters;
-    std::optional<int64_t> judged_at;
-  };
-
-  // Of one command; see PipelineOptions. Background commands have none: their jobs bound them.
-  struct Limits {
-    uint64_t added_bytes = UINT64_MAX;
-    size_t replicated_bytes = SIZE_MAX;
-  };
-
-  ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options)
-      : state_(store),
-        clock_(clock),
-        rules_(options.retention),
-        client_limits_{options.max_added_bytes,
-                       options.record_log != nullptr ? options.max_replicated_bytes : SIZE_MAX},
-        index_entries_(&state_, &overlay_),
-        references_(&state_, &overlay_, &index_entries_),
-        topics_(&state_, clock, &batch_.record, &batch_.topic_events) {}
+  ShardWriter(storage::HotStore* store, const Clock* clock, const PipelineOptions& options,
+              ShardVersions versions, GivenKeys given_keys);
 
   Status AddOrRollBack(Command* command, std::unique_ptr<ReferrerSearch>* search);
   Status AddAll(Command* command);
   Status AddMeta(const catalog::MetaChange& change);
-  Status AddRows(RowCommand* rows, uint32_t index);
-  Status CheckNotFenced(const RowCommand& rows);
-  // `horizon` rises to the _seq of a tombstone that goes for good.
-  Status AddWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* horizon);
-  // In a cluster: refuses to go on with a command whose part of the record has become too long.
-  [[nodiscard]] Status CheckRecordSize() const;
-  // Counts an old row that the record will hold, and that the command did not bring.
-  Status CountReplaced(size_t bytes);
-  Status EnterIndexes(const Target& to, const RowWrite& w, const RowView* newest);
-  // `horizon` rises to the _seq of an event that is evicted before it expires.
-  Status AddStreamWrite(const Target& to, RowWrite* w, uint32_t index, int64_t* horizon);
-
-  // The newest version of the row whose key is in row_key_: of this record, or of the store. Empty:
-  // there is none. Good until the next call.
-  Result<std::string_view> Newest();
-  // Stores w->row as the version after `newest` (null: the first).
-  Status Put(const Target& to, RowWrite* w, uint32_t index, RowChange::Kind kind,
-             const RowView* newest);
-  // Whether a write changes a column that policies depend on, so that a reader may no longer see
-  // the row or its tombstone.
-  static Result<bool> ChangesPolicyColumn(const catalog::TableInfo& table, const RowWrite& w,
-                                          const RowView& newest);
-  // Updates the indexes of a row that becomes w->row, or is deleted.
-  Status ChangeIndexes(const Target& to, const RowWrite& w, bool removed, const RowView* newest);
-  Status MoveToSegment(const Target& to, RowWrite* w, const RowView* newest);
-  // The cold row `replaced`, which its segment still holds, is not the newest version any more.
-  void AddSuperseded(const Target& to, int64_t replaced);
-  Status Erase(const Target& to, const RowWrite& w, uint32_t index, const RowView* newest,
-               int64_t* horizon);
-  void AddChange(const Target& to, uint32_t index, RowChange::Kind kind, int64_t seq, size_t write,
-                 std::string_view old_row);
-  // As shard::Horizon, with what is decided and not stored yet.
-  Result<int64_t> HorizonOf(std::string_view scope) const;
-  // Remembers that tombstones up to `seq` may be gone.
-  Status RaiseHorizon(const Target& to, int64_t seq);
-  void BuildKey(const Target& to, std::string_view key);
-  std::string_view SeqKey(const Target& to, int64_t seq);
   // Forgets what points into the commands of the batch.
   void EndBatch();
   // The oldest record has reached the store, or never will through this writer.
   void AfterRecord(const CommitRecord& record, bool applied);
 
   DecidedState state_;
-  const Clock* clock_;
-  RetentionRules rules_;
-  const Limits client_limits_;
-  CommitRecord::Mark command_start_{};
-  Limits limits_;                // of the current command
-  uint64_t added_bytes_ = 0;     // to the current command
-  uint64_t replaced_bytes_ = 0;  // of the stored rows that it updates
-  ReadAllowance reads_{client_limits_.added_bytes};
-  std::vector<Shard> shards_;
-  std::vector<std::weak_ptr<const std::string>> fenced_owners_;  // Command::fenced_owner
-  GivenKeys given_keys_;
-  KeyCeiling ceiling_;
+  const Clock* const clock_;
   DecidedBatch batch_;
-  BatchOverlay overlay_;
-  RaisedHorizons horizons_;
-  IndexEntries index_entries_;
-  References references_;
+  ShardVersions versions_;
+  OwnerFences fences_;
+  CommandLimits limits_;
   TopicWriter topics_;
-  std::string row_key_, seq_key_, read_buffer_;
+  RowWriter rows_;
 };
 
 }  // namespace kalamdb::shard
