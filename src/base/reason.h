@@ -20,8 +20,12 @@ enum class Reason : unsigned char {
   kUndefinedTable,
   kUndefinedNamespace,
   kUndefinedSavepoint,
+  kUndefinedStatement,  // a prepared one
+  kUndefinedCursor,
   kUndefinedParameter,  // a placeholder without a value
   kDuplicateNamespace,
+  kDuplicateStatement,
+  kDuplicateCursor,
   kDependentObjects,  // something needs what the statement drops or changes
   // --- constraints
   kUniqueViolation,

@@ -36,6 +36,14 @@ std::string_view StateOfReason(Reason reason) {
       return "42P02";
     case Reason::kUndefinedSavepoint:
       return "3B001";
+    case Reason::kUndefinedStatement:
+      return "26000";
+    case Reason::kUndefinedCursor:
+      return "34000";
+    case Reason::kDuplicateStatement:
+      return "42P05";
+    case Reason::kDuplicateCursor:
+      return "42P03";
     case Reason::kDuplicateNamespace:
       return "42P06";
     case Reason::kDependentObjects:
@@ -92,7 +100,7 @@ std::string_view StateOfReason(Reason reason) {
     case Reason::kReadOnlyTransaction:
       return "25006";
     case Reason::kActiveTransaction:
-      return "25001";
+      return kTransactionOpen;
     case Reason::kNone:
     case Reason::kAccountChanged:
     case Reason::kNothingStored:

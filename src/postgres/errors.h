@@ -13,15 +13,11 @@ namespace kalamdb::postgres {
 inline constexpr std::string_view kSuccess = "00000";
 inline constexpr std::string_view kWarning = "01000";
 inline constexpr std::string_view kTransactionOpen = "25001";
-inline constexpr std::string_view kCursorExists = "42P03";
 inline constexpr std::string_view kProtocolViolation = "08P01";
 inline constexpr std::string_view kInvalidPassword = "28P01";
 inline constexpr std::string_view kNoSuchDatabase = "3D000";
 inline constexpr std::string_view kTransactionFailed = "25P02";
 inline constexpr std::string_view kNoTransaction = "25P01";
-inline constexpr std::string_view kNoSuchStatement = "26000";
-inline constexpr std::string_view kNoSuchCursor = "34000";
-inline constexpr std::string_view kStatementExists = "42P05";
 inline constexpr std::string_view kBadValue = "22023";
 inline constexpr std::string_view kCancelled = "57014";
 inline constexpr std::string_view kAdminShutdown = "57P01";

@@ -114,7 +114,8 @@ void Session::OnQuery(std::string_view sql) {
     auto script = std::make_unique<Script>(Script{std::move(statements)});
     size_t bytes = 0;
     for (const Statement& statement : script->statements) bytes += statement.memory_bytes();
-    if (bytes <= kShortMessage || Hold(&script->memory, bytes)) script_ = std::move(script);
+    if (bytes <= kShortMessage || Check(account_.Hold(&script->memory, bytes)))
+      script_ = std::move(script);
   });
 }
 
@@ -130,7 +131,7 @@ void Session::RunNextOfScript() {
 
 void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   portal->alone = alone;
-  if (portal->number != last_portal_) Out();  // the Bind of another portal has succeeded
+  if (portal->number != portals_.last_number()) Out();  // the Bind of another portal has succeeded
   const Statement& statement = portal->prepared->statement;
   if (statement.sql.empty()) {
     if (portal->owes == Portal::Owes::kColumnsOrNoData) MessageWriter(&Out(), 'n');
@@ -154,7 +155,8 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     });
   };
   if (portal->rows != nullptr) return send_some();
-  if (block_ != nullptr && block_->implicit && !block_->skips_next && !statement.joins_blocks()) {
+  if (block_ != nullptr && block_->implicit() && !block_->skips_next() &&
+      !statement.joins_blocks()) {
     // The engine checks it first, so that a typing error cannot commit half a script.
     return Describe(
         portal->prepared,
@@ -164,7 +166,7 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
     if (statement.tag == "SELECT") return AppendComplete(&Out(), TagOfRows("SELECT", 0));
     return Fail(InvalidOperation("the portal has run already"));
   }
-  if (block_ == nullptr && !alone && statement.joins_blocks()) OpenBlock(/*implicit=*/true);
+  if (block_ == nullptr && !alone && statement.joins_blocks()) OpenBlock();
   if (statement.own != nullptr) {
     std::visit([&](const auto& own) { Run(own, portal); }, *statement.own);
   } else if (most == 0) {
@@ -174,32 +176,9 @@ void Session::RunPortal(const PortalPtr& portal, bool alone, uint64_t most) {
   }
 }
 
-engine::SqlRequest Session::RequestOf(Portal* portal, std::string sql) {
-  engine::SqlRequest request;
-  request.sql = std::move(sql);
-  request.ns = portal->ns;
-  request.params = std::move(portal->values);
-  request.declared = std::move(portal->types);
-  request.has_params = !request.params.empty();
-  return request;
-}
-
-ResultWriter::Options Session::OptionsOf(const Portal& portal, bool describes) {
-  const Prepared& prepared = *portal.prepared;
-  ResultWriter::Options options;
-  options.tag = prepared.statement.tag;
-  options.before = prepared.statement.before;
-  options.tells_no_data = portal.owes == Portal::Owes::kColumnsOrNoData;
-  options.tells_message = !prepared.statement.joins_blocks();
-  options.format = std::make_unique<RowMessages>(portal.formats, describes);
-  // A client that does not ask for the columns again reads the rows as it was told last.
-  if (portal.owes == Portal::Owes::kNothing || prepared.described) options.promised = prepared.told;
-  return options;
-}
-
 void Session::RunInEngine(const PortalPtr& portal, Then then) {
   const bool describes = portal->owes != Portal::Owes::kNothing;
-  ResultWriter::Options options = OptionsOf(*portal, describes);
+  ResultWriter::Options options = portal->WriterOptions(describes);
   const bool notes = options.notes_signature = describes && !then && !portal->prepared->described;
   const bool commits = options.keeps_tag = !then && EndsImplicitBlock(*portal);
   if (notes || commits) {
@@ -208,22 +187,21 @@ void Session::RunInEngine(const PortalPtr& portal, Then then) {
       if (commits) CommitAndComplete(std::move(outcome.tag));
     };
   }
-  Submit(RequestOf(portal.get(), portal->prepared->statement.sql), std::move(options),
-         std::move(then));
+  Submit(portal->TakeRequest(portal->prepared->statement.sql), std::move(options), std::move(then));
 }
 
 void Session::NoteTold(Prepared* prepared, Signature told) {
   if (told == prepared->told) return;
   // The statement has succeeded, also if there is no memory for this.
-  if (!Remember(prepared, std::move(told), 0)) prepared->told.clear();
+  if (!prepared->Remember(account_, std::move(told), 0).ok()) prepared->told.clear();
 }
 
 void Session::RunKeeping(const PortalPtr& portal, const std::string& sql,
                          std::function<void()> then) {
   // Its columns are told with the first rows that it sends.
-  ResultWriter::Options options = OptionsOf(*portal, /*describes=*/false);
+  ResultWriter::Options options = portal->WriterOptions(/*describes=*/false);
   options.keeps_in = account_.memory;
-  Submit(RequestOf(portal.get(), sql), std::move(options),
+  Submit(portal->TakeRequest(sql), std::move(options),
          [portal, then = std::move(then)](Outcome& outcome) {
            portal->rows = std::move(outcome.kept);
            then();
@@ -238,15 +216,7 @@ void Session::Submit(engine::SqlRequest request, ResultWriter::Options options, 
   request.timeout_millis = settings_->timeout_millis();
   request.user = account_.user;
   request.role = options.reader = account_.role;
-  if (block_ != nullptr && !std::exchange(block_->skips_next, false)) {
-    block_->queried = true;
-    // The first statement begins what BEGIN has announced, and sees what is there then.
-    if (block_->keeper == nullptr)
-      block_->keeper = std::make_shared<TransactionKeeper>(engine_, account_.user, account_.role);
-    options.keeper = block_->keeper;
-    request.transaction = options.keeper->id;
-    request.begins_transaction = request.transaction.empty();
-  }
+  if (block_ != nullptr) options.keeper = block_->Join(engine_, &request);
   options.owes_bind_complete = std::exchange(owes_bind_complete_, false);
   const auto writer = std::make_shared<ResultWriter>(std::move(options));
   Await([this, writer, then = std::move(then)] {
@@ -270,10 +240,9 @@ void Session::SendRows(const PortalPtr& portal, uint64_t count, bool skips,
   next_ = [=, this] { SendRows(portal, count, skips, then, sent); };
 }
 
-bool Session::Hold(MemoryShare* share, size_t bytes) {
-  if (share->Resize(account_.memory, bytes)) return true;
-  Fail(SessionsHoldTooMuch());
-  return false;
+bool Session::Check(const Status& status) {
+  if (!status.ok()) Fail(status);
+  return status.ok();
 }
 
 void Session::Complete(const Portal& portal, std::string_view tag) {
@@ -300,9 +269,7 @@ void Session::Abort() {
   script_ = nullptr;
   copying_ = nullptr;
   skipping_ = true;
-  if (block_ == nullptr) return;
-  block_->failed = true;
-  if (block_->implicit || block_->committing) RollBack();
+  if (block_ != nullptr && block_->Fail()) RollBack();
 }
 
 bool Session::FailIfCancelled() {
@@ -316,11 +283,11 @@ void Session::Warn(std::string_view state, std::string_view message) {
 }
 
 void Session::Ready() {
-  if (block_ != nullptr && block_->implicit)
+  if (block_ != nullptr && block_->implicit())
     return Commit([] {});  // the next Step comes here again
-  if (block_ == nullptr) ClosePortals();
+  if (block_ == nullptr) portals_.CloseUnlessHeld();
   skipping_ = owes_ready_ = cancelled_ = false;
-  MessageWriter(&Out(), 'Z').Byte(block_ == nullptr ? 'I' : block_->failed ? 'E' : 'T');
+  MessageWriter(&Out(), 'Z').Byte(block_ == nullptr ? 'I' : block_->failed() ? 'E' : 'T');
 }
 
 }  // namespace kalamdb::postgres

@@ -27,7 +27,7 @@ std::vector<Bind::Value> CellsOf(std::string_view message) {
 
 }  // namespace
 
-Session::Columns Session::ColumnsOf(const SessionStatement& statement) const {
+Columns Session::ColumnsOf(const SessionStatement& statement) const {
   Columns columns;
   const auto add = [&](const std::string& name) {
     columns.push_back({name, DataType::Of(TypeKind::kText)});
@@ -39,9 +39,8 @@ Session::Columns Session::ColumnsOf(const SessionStatement& statement) const {
     for (const SessionCalls::Call& call : select->calls) add(call.label);
   } else if (const auto* fetch = std::get_if<FetchRows>(&statement);
              fetch != nullptr && !fetch->moves) {
-    const auto cursor = portals_.find(fetch->cursor);
-    if (cursor != portals_.end() && cursor->second->rows != nullptr)
-      return cursor->second->rows->columns;
+    const Result<PortalPtr> cursor = portals_.Find(fetch->cursor);
+    if (cursor.ok() && (*cursor)->rows != nullptr) return (*cursor)->rows->columns;
   }
   return columns;
 }
@@ -60,9 +59,9 @@ void Session::ShowRows(const Portal& portal, const std::vector<std::vector<std::
 }
 
 void Session::Run(const SetSettings& s, const PortalPtr& portal) {
-  if (!AdmitChanges(s.changes.size())) return;
+  if (!Check(AdmitChanges(s.changes.size()))) return;
   for (const SetSetting& change : s.changes) {
-    if (!Change(change)) return;
+    if (!Check(Change(change))) return;
   }
   Complete(*portal, portal->prepared->statement.tag);
 }
@@ -95,15 +94,15 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
     }
   }
   const auto changes = std::ranges::count(s.calls, "set_config", &SessionCalls::Call::function);
-  if (!AdmitChanges(static_cast<size_t>(changes))) return;
+  if (!Check(AdmitChanges(static_cast<size_t>(changes)))) return;
   // A later call may fail, and then takes the earlier ones back.
-  if (block_ == nullptr && (changes > 0 || s.calls.size() > 1)) OpenBlock(/*implicit=*/true);
+  if (block_ == nullptr && (changes > 0 || s.calls.size() > 1)) OpenBlock();
   std::vector<std::string> row;
   for (const SessionCalls::Call& call : s.calls) {
-    if (block_ != nullptr) block_->queried = true;
+    if (block_ != nullptr) block_->NoteQuery();
     const auto argument = [&](size_t i) { return TextOf(call.arguments[i], portal->values); };
     if (call.function == "pg_notify") {
-      if (!Send({argument(0), argument(1)})) return;
+      if (!Check(Send({argument(0), argument(1)}))) return;
       row.emplace_back();
       continue;
     }
@@ -114,7 +113,8 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
       const Argument& value = call.arguments[1];
       const bool resets =
           value.parameter == 0 ? !value.text : portal->values[value.parameter - 1].null();
-      if (!Change({argument(0), resets ? std::nullopt : std::optional(argument(1)), local})) return;
+      if (!Check(Change({argument(0), resets ? std::nullopt : std::optional(argument(1)), local})))
+        return;
     }
     Result<std::string> value = settings_->Get(argument(0));
     if (!value.ok()) return Fail(value.status());
@@ -125,14 +125,14 @@ void Session::Run(const SessionCalls& s, const PortalPtr& portal) {
 
 void Session::Run(const DiscardAll&, const PortalPtr& portal) {
   // No rollback would bring back what it drops.
-  if (block_ != nullptr && !block_->implicit) {
+  if (block_ != nullptr && !block_->implicit()) {
     return Fail({.state = kTransactionOpen,
                  .message = "DISCARD ALL cannot run inside a transaction block"});
   }
-  Change({});
-  if (block_ != nullptr) block_->before = initial_;
-  prepared_.clear();
-  portals_.clear();
+  if (!Check(Change({}))) return;
+  if (block_ != nullptr) block_->set_settings_before(initial_);
+  prepared_.CloseAll();
+  portals_.CloseAll();
   host_->Unlisten({});
   Complete(*portal, "DISCARD ALL");
 }
@@ -140,11 +140,11 @@ void Session::Run(const DiscardAll&, const PortalPtr& portal) {
 void Session::Run(const PrepareStatement& s, const PortalPtr& portal) {
   const auto prepared = std::make_shared<Prepared>(Prepared{{s.sql, s.tag}, s.types});
   prepared->compared = s.compared;
-  if (Keep(s.name, prepared)) Complete(*portal, "PREPARE");
+  if (Check(prepared_.Keep(s.name, prepared))) Complete(*portal, "PREPARE");
 }
 
 void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
-  const PreparedPtr prepared = FindPrepared(s.name);
+  const PreparedPtr prepared = Checked(prepared_.Find(s.name));
   if (prepared == nullptr) return;
   if (prepared->statement.own != nullptr || portal->owes == Portal::Owes::kNothing) {
     return Fail(
@@ -196,10 +196,10 @@ void Session::Run(const ExecutePrepared& s, const PortalPtr& portal) {
 
 void Session::Run(const Deallocate& s, const PortalPtr& portal) {
   if (s.name.empty()) {
-    prepared_.clear();
+    prepared_.CloseAll();
     Complete(*portal, "DEALLOCATE ALL");
-  } else if (FindPrepared(s.name) != nullptr) {
-    prepared_.erase(s.name);
+  } else if (Check(prepared_.Find(s.name).status())) {
+    prepared_.Close(s.name);
     Complete(*portal, "DEALLOCATE");
   }
 }
@@ -215,12 +215,12 @@ void Session::Run(const DeclareCursor& s, const PortalPtr& portal) {
   cursor->held = s.held;
   cursor->ran = true;
   RunKeeping(cursor, s.sql, [this, portal, cursor, name = s.name] {
-    if (Keep(name, cursor)) Complete(*portal, "DECLARE CURSOR");
+    if (Check(portals_.Keep(name, cursor))) Complete(*portal, "DECLARE CURSOR");
   });
 }
 
 void Session::Run(const FetchRows& s, const PortalPtr& portal) {
-  const PortalPtr cursor = FindPortal(s.cursor);
+  const PortalPtr cursor = Checked(portals_.Find(s.cursor));
   if (cursor == nullptr) return;
   const Statement& query = cursor->prepared->statement;
   if (!cursor->ran && query.own == nullptr && query.tag == "SELECT") {
@@ -241,11 +241,11 @@ void Session::Run(const FetchRows& s, const PortalPtr& portal) {
 
 void Session::Run(const CloseCursor& s, const PortalPtr& portal) {
   if (s.name.empty()) {
-    portals_.clear();
-  } else if (FindPortal(s.name) == nullptr) {
+    portals_.CloseAll();
+  } else if (!Check(portals_.Find(s.name).status())) {
     return;
   }
-  portals_.erase(s.name);
+  portals_.Close(s.name);
   Complete(*portal, "CLOSE CURSOR");
 }
 
@@ -260,12 +260,12 @@ void Session::Run(const Unlisten& s, const PortalPtr& portal) {
 }
 
 void Session::Run(const Notify& s, const PortalPtr& portal) {
-  if (Send(s)) Complete(*portal, "NOTIFY");
+  if (Check(Send(s))) Complete(*portal, "NOTIFY");
 }
 
 // The engine says whether there is such a namespace.
 void Session::Run(const UseNamespace& s, const PortalPtr& portal) {
-  RunInEngine(portal, [this, name = s.name](Outcome&) { Change({"search_path", name}); });
+  RunInEngine(portal, [this, name = s.name](Outcome&) { Check(Change({"search_path", name})); });
 }
 
 void Session::Run(const Nothing&, const PortalPtr& portal) {

@@ -15,11 +15,11 @@ void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
   }
   request.describes = true;
   Submit(std::move(request), {}, [this, s, portal](Outcome& outcome) {
-    if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock(/*implicit=*/true);
+    if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock();
     AppendCopyResponse(&Out(), 'G', s.format, outcome.columns.size());
     copying_ =
         std::make_shared<Copying>(Copying{portal, CopyReader(s.format, s.table, outcome.columns)});
-    Hold(&copying_->memory, copying_->reader.memory_bytes());
+    Check(account_.Hold(&copying_->memory, copying_->reader.memory_bytes()));
   });
 }
 
@@ -29,7 +29,8 @@ void Session::OnCopyMessage(char type, std::string_view body) {
   switch (type) {
     case 'd':
       reader.Append(body);
-      if (Hold(&copying_->memory, reader.memory_bytes()) && reader.ready()) StoreCopied();
+      if (Check(account_.Hold(&copying_->memory, reader.memory_bytes())) && reader.ready())
+        StoreCopied();
       return;
     case 'c':
       reader.End();

@@ -8,6 +8,7 @@
 #include "sql/column_spec.h"
 #include "sql/lexer.h"
 #include "sql/token_cursor.h"
+#include "sql/transaction_statements.h"
 #include "types/convert.h"
 #include "types/pg_types.h"
 
@@ -21,7 +22,7 @@ using sql::TokenKind;
 
 using Parsed = Result<std::unique_ptr<const SessionStatement>>;
 
-// An I/O thread reads lists of modes, calls and values, so they are short.
+// An I/O thread reads lists of calls and values, so they are short.
 constexpr size_t kMostListed = 64;
 constexpr size_t kLongestOwn = 32 << 10;  // bytes of such a statement, unless it holds a query
 
@@ -93,24 +94,13 @@ Parsed ParseMaintenance(TokenCursor* cursor) {
   return EndWithoutEffect(cursor);
 }
 
-// ISOLATION LEVEL x, READ ONLY ... as the settings `prefix`isolation and `prefix`read_only.
-Result<std::vector<SetSetting>> ParseModes(TokenCursor* cursor, const std::string& prefix) {
-  std::vector<SetSetting> modes;
-  for (; !cursor->AtEnd() && modes.size() < kMostListed; cursor->AcceptSymbol(',')) {
-    if (cursor->AcceptAll({"ISOLATION", "LEVEL"})) {
-      std::string level = sql::FoldCase(ValueOf(cursor));
-      if (level != "serializable") level += " " + ValueOf(cursor);
-      modes.push_back({prefix + "isolation", level});
-    } else if (cursor->AcceptAll({"READ", "ONLY"})) {
-      modes.push_back({prefix + "read_only", "on"});
-    } else if (cursor->AcceptAll({"READ", "WRITE"})) {
-      modes.push_back({prefix + "read_only", "off"});
-    } else if (!cursor->Accept("DEFERRABLE") && !cursor->AcceptAll({"NOT", "DEFERRABLE"})) {
-      break;
-    }
-  }
-  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
-  return modes;
+// The modes as the settings `prefix`isolation and `prefix`read_only.
+std::vector<SetSetting> SettingsOf(const sql::TransactionModes& modes, const std::string& prefix) {
+  std::vector<SetSetting> changes;
+  if (!modes.isolation.empty())
+    changes.push_back({prefix + "isolation", std::string(modes.isolation)});
+  if (modes.read_only) changes.push_back({prefix + "read_only", *modes.read_only ? "on" : "off"});
+  return changes;
 }
 
 // Empty: ALL.
@@ -132,9 +122,8 @@ Result<std::string> ParseSettingName(TokenCursor* cursor) {
 Parsed ParseSet(TokenCursor* cursor) {
   const bool defaults = cursor->AcceptAll({"SESSION", "CHARACTERISTICS", "AS"});
   if (cursor->Accept("TRANSACTION")) {
-    KDB_ASSIGN_OR_RETURN(auto modes,
-                         ParseModes(cursor, defaults ? "default_transaction_" : "transaction_"));
-    return Is(SetSettings{std::move(modes)});
+    KDB_ASSIGN_OR_RETURN(const sql::TransactionModes modes, sql::ParseTransactionModes(*cursor));
+    return Is(SetSettings{SettingsOf(modes, defaults ? "default_transaction_" : "transaction_")});
   }
   if (cursor->Accept("CONSTRAINTS")) return ParseSetConstraints(cursor);
   if (cursor->Accept("NAMESPACE")) return ParseUse(cursor);
@@ -231,24 +220,28 @@ Parsed ParseCalls(TokenCursor* cursor) {
   return acts && cursor->AtEnd() ? Is(std::move(select)) : LeaveToEngine();
 }
 
-Parsed ParseSavepoint(TokenCursor* cursor, Savepoint::Action action) {
-  if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("SAVEPOINT");
-  KDB_ASSIGN_OR_RETURN(std::string name, cursor->Name("the name of a savepoint"));
-  return Is(Savepoint{action, std::move(name)});
+Parsed ParseBeginBlock(TokenCursor* cursor) {
+  KDB_ASSIGN_OR_RETURN(const sql::TransactionModes modes, sql::ParseModesOfBegin(*cursor));
+  return Is(BeginBlock{SettingsOf(modes, "transaction_")});
 }
 
-// Behind BEGIN, START, COMMIT, END, ROLLBACK or ABORT.
-Parsed ParseBlockWord(TokenCursor* cursor, std::string_view word) {
-  if (!cursor->Accept("WORK")) cursor->Accept("TRANSACTION");
-  if (IsAmong(word, "BEGIN START")) {
-    KDB_ASSIGN_OR_RETURN(auto modes, ParseModes(cursor, "transaction_"));
-    return Is(BeginBlock{std::move(modes)});
-  }
-  if (word == "ROLLBACK" && cursor->Accept("TO"))
-    return ParseSavepoint(cursor, Savepoint::Action::kRollBack);
-  cursor->AcceptAll({"AND", "NO", "CHAIN"});
-  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
-  return Is(EndOfBlock{IsAmong(word, "COMMIT END")});
+// COMMIT, ROLLBACK and the statements of savepoints.
+template <auto kParse>
+Parsed ParseInBlock(TokenCursor* cursor) {
+  using enum Savepoint::Action;
+  KDB_ASSIGN_OR_RETURN(const sql::StatementVariant parsed, kParse(*cursor));
+  if (const auto* s = std::get_if<sql::SetSavepoint>(&parsed)) return Is(Savepoint{kSet, s->name});
+  if (const auto* s = std::get_if<sql::RollbackTo>(&parsed))
+    return Is(Savepoint{kRollBack, s->name});
+  if (const auto* s = std::get_if<sql::ReleaseSavepoint>(&parsed))
+    return Is(Savepoint{kRelease, s->name});
+  return Is(EndOfBlock{.commits = std::holds_alternative<sql::Commit>(parsed)});
+}
+
+// It rolls back, but has the syntax of COMMIT: it cannot name a savepoint.
+Parsed ParseAbort(TokenCursor* cursor) {
+  KDB_RETURN_IF_ERROR(sql::ParseCommit(*cursor).status());
+  return Is(EndOfBlock{.commits = false});
 }
 
 // Of a statement, a cursor or a channel. It keeps its case when it is quoted, as in messages.
@@ -333,9 +326,10 @@ Parsed ParseDeclare(TokenCursor* cursor) {
 }
 
 // FETCH [NEXT | ALL | FORWARD [n | ALL] | n] [FROM | IN] cursor
-Parsed ParseFetch(TokenCursor* cursor, bool moves) {
+template <bool kMoves>
+Parsed ParseFetch(TokenCursor* cursor) {
   FetchRows fetch;
-  fetch.moves = moves;
+  fetch.moves = kMoves;
   if (cursor->Is("BACKWARD") || cursor->Is("PRIOR") || cursor->Is("ABSOLUTE") ||
       cursor->Is("RELATIVE") || cursor->Is("FIRST") || cursor->Is("LAST") ||
       cursor->IsSymbol('-')) {
@@ -483,6 +477,73 @@ Parsed ParseNotify(TokenCursor* cursor) {
   return Is(std::move(notify));
 }
 
+Parsed ParseReset(TokenCursor* cursor) {
+  if (cursor->Is("CONSUMER") && cursor->Is("GROUP", 1)) return LeaveToEngine();
+  if (cursor->Accept("ROLE") || cursor->AcceptAll({"SESSION", "AUTHORIZATION"}))
+    return EndWithoutEffect(cursor);
+  KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(cursor));
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(SetSettings{{{std::move(name)}}});
+}
+
+Parsed ParseDeallocate(TokenCursor* cursor) {
+  cursor->Accept("PREPARE");
+  return ParseNameOrAll<Deallocate>(cursor);
+}
+
+Parsed ParseListen(TokenCursor* cursor) {
+  KDB_ASSIGN_OR_RETURN(std::string channel, ParseName(cursor));
+  KDB_RETURN_IF_ERROR(cursor->ExpectEnd());
+  return Is(Listen{std::move(channel)});
+}
+
+// A namespace may be called "namespace".
+Parsed ParseUseStatement(TokenCursor* cursor) {
+  if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("NAMESPACE");
+  return ParseUse(cursor);
+}
+
+// A statement that its first word identifies.
+struct SessionForm {
+  std::string_view word;
+  Parsed (*parse)(TokenCursor* after_the_word);
+  size_t most_bytes = SIZE_MAX;
+};
+constexpr SessionForm kSessionForms[] = {
+    {"BEGIN", ParseBeginBlock},
+    {"START", ParseBeginBlock},
+    {"COMMIT", ParseInBlock<sql::ParseCommit>},
+    {"END", ParseInBlock<sql::ParseCommit>},
+    {"ROLLBACK", ParseInBlock<sql::ParseRollback>},
+    {"ABORT", ParseAbort},
+    {"SAVEPOINT", ParseInBlock<sql::ParseSetSavepoint>},
+    {"RELEASE", ParseInBlock<sql::ParseReleaseSavepoint>},
+
+    {"SELECT", ParseCalls},
+    {"SET", ParseSet},
+    {"RESET", ParseReset},
+    {"SHOW", ParseShow},
+    {"USE", ParseUseStatement},
+    {"DISCARD", ParseDiscard},
+
+    {"PREPARE", ParsePrepare},
+    {"EXECUTE", ParseExecute, kLongestOwn},
+    {"DEALLOCATE", ParseDeallocate},
+    {"DECLARE", ParseDeclare},
+    {"FETCH", ParseFetch</*moves=*/false>},
+    {"MOVE", ParseFetch</*moves=*/true>},
+    {"CLOSE", ParseNameOrAll<CloseCursor>},
+    {"COPY", ParseCopy},
+
+    {"LISTEN", ParseListen, kLongestOwn},
+    {"UNLISTEN", ParseNameOrAll<Unlisten>, kLongestOwn},
+    {"NOTIFY", ParseNotify, kLongestOwn},
+
+    {"VACUUM", ParseMaintenance},
+    {"ANALYZE", ParseMaintenance},
+    {"CHECKPOINT", EndWithoutEffect},
+};
+
 }  // namespace
 
 Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
@@ -493,51 +554,14 @@ Parsed ParseSessionStatement(std::string_view text, std::string_view tag) {
   std::vector<Token> tokens;
   KDB_RETURN_IF_ERROR(sql::Lex(text, &tokens));
   TokenCursor cursor(text, tokens, sql::Dialect::kPostgres);
-  if (cursor.Accept("SELECT")) return ParseCalls(&cursor);
-  cursor.Skip();
-  if (IsAmong(tag, "BEGIN START COMMIT END ROLLBACK ABORT")) return ParseBlockWord(&cursor, tag);
-  if (tag == "SAVEPOINT") return ParseSavepoint(&cursor, Savepoint::Action::kSet);
-  if (tag == "RELEASE") return ParseSavepoint(&cursor, Savepoint::Action::kRelease);
-  if (tag == "SET") return ParseSet(&cursor);
-  if (tag == "RESET") {
-    if (cursor.Is("CONSUMER") && cursor.Is("GROUP", 1)) return LeaveToEngine();
-    if (cursor.Accept("ROLE") || cursor.AcceptAll({"SESSION", "AUTHORIZATION"})) {
-      KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
-      return Is(Nothing{});
-    }
-    KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(&cursor));
-    KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
-    return Is(SetSettings{{{std::move(name)}}});
+  if (cursor.Is("EXECUTE") && cursor.Is("AS", 1)) return LeaveToEngine();
+  for (const SessionForm& form : kSessionForms) {
+    if (!cursor.Accept(form.word)) continue;
+    if (text.size() > form.most_bytes)
+      return LimitExceeded(fmt::format("{} may have {} bytes", form.word, form.most_bytes));
+    return form.parse(&cursor);
   }
-  if (tag == "SHOW") return ParseShow(&cursor);
-  if (tag == "DISCARD") return ParseDiscard(&cursor);
-  if (tag == "PREPARE") return ParsePrepare(&cursor);
-  if (tag == "DECLARE") return ParseDeclare(&cursor);
-  if (tag == "COPY") return ParseCopy(&cursor);
-  if (tag == "EXECUTE" && cursor.Is("AS")) return LeaveToEngine();
-  if (text.size() > kLongestOwn && IsAmong(tag, "EXECUTE LISTEN UNLISTEN NOTIFY")) {
-    return LimitExceeded(fmt::format("{} may have {} bytes", tag, kLongestOwn));
-  }
-  if (tag == "EXECUTE") return ParseExecute(&cursor);
-  if (tag == "DEALLOCATE") {
-    cursor.Accept("PREPARE");
-    return ParseNameOrAll<Deallocate>(&cursor);
-  }
-  if (IsAmong(tag, "FETCH MOVE")) return ParseFetch(&cursor, tag == "MOVE");
-  if (tag == "CLOSE") return ParseNameOrAll<CloseCursor>(&cursor);
-  if (tag == "LISTEN") {
-    KDB_ASSIGN_OR_RETURN(std::string channel, ParseName(&cursor));
-    KDB_RETURN_IF_ERROR(cursor.ExpectEnd());
-    return Is(Listen{std::move(channel)});
-  }
-  if (tag == "UNLISTEN") return ParseNameOrAll<Unlisten>(&cursor);
-  if (tag == "NOTIFY") return ParseNotify(&cursor);
-  if (tag == "USE") {
-    if (cursor.Peek(1).kind != TokenKind::kEnd) cursor.Accept("NAMESPACE");
-    return ParseUse(&cursor);
-  }
-  if (IsAmong(tag, "VACUUM ANALYZE")) return ParseMaintenance(&cursor);
-  return tag == "CHECKPOINT" ? EndWithoutEffect(&cursor) : LeaveToEngine();
+  return LeaveToEngine();
 }
 
 }  // namespace kalamdb::postgres

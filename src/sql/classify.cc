@@ -8,6 +8,7 @@
 #include "sql/own_statements.h"
 #include "sql/parser.h"
 #include "sql/query_parser.h"
+#include "sql/transaction_statements.h"
 
 namespace kalamdb::sql {
 

@@ -72,12 +72,6 @@ Result<StatementVariant> ParseDescribeTable(TokenCursor cursor);
 Result<StatementVariant> ParseDescribeColumns(TokenCursor cursor);
 
 // --- session_statements.cc
-Result<StatementVariant> ParseBegin(TokenCursor cursor);
-Result<StatementVariant> ParseCommit(TokenCursor cursor);
-// With or without a savepoint.
-Result<StatementVariant> ParseRollback(TokenCursor cursor);
-Result<StatementVariant> ParseSetSavepoint(TokenCursor cursor);
-Result<StatementVariant> ParseReleaseSavepoint(TokenCursor cursor);
 Result<StatementVariant> ParseKillTransaction(TokenCursor cursor);
 Result<StatementVariant> ParseKillStatement(TokenCursor cursor);
 Result<StatementVariant> ParseSet(TokenCursor cursor);

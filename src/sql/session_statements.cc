@@ -1,4 +1,4 @@
-// Transactions, SET, KILL.
+// SET and KILL.
 #include <fmt/format.h>
 
 #include "sql/own_statements.h"
@@ -6,42 +6,6 @@
 namespace kalamdb::sql {
 
 namespace {
-
-// There is one isolation level, which also keeps the promises of the weaker ones.
-Status ParseTransactionMode(TokenCursor* cursor, Begin* begin) {
-  if (cursor->AcceptAll({"ISOLATION", "LEVEL"})) {
-    if (cursor->Accept("SERIALIZABLE")) {
-      return NotImplemented("SERIALIZABLE is not supported: the isolation is REPEATABLE READ");
-    }
-    if (cursor->AcceptAll({"REPEATABLE", "READ"}) || cursor->AcceptAll({"READ", "COMMITTED"}) ||
-        cursor->AcceptAll({"READ", "UNCOMMITTED"})) {
-      return {};
-    }
-  } else if (cursor->AcceptAll({"READ", "ONLY"})) {
-    begin->read_only = true;
-    return {};
-  } else if (cursor->AcceptAll({"READ", "WRITE"})) {
-    begin->read_only = false;
-    return {};
-  } else if (cursor->AcceptAll({"NOT", "DEFERRABLE"}) || cursor->Accept("DEFERRABLE")) {
-    return {};
-  }
-  return cursor->Expected("a transaction mode");
-}
-
-Status ExpectEndOfTransaction(TokenCursor* cursor) {
-  if (!cursor->Accept("WORK")) cursor->Accept("TRANSACTION");
-  cursor->AcceptAll({"AND", "NO", "CHAIN"});
-  return cursor->ExpectEnd();
-}
-
-template <typename Statement>
-Result<StatementVariant> ParseSavepointName(TokenCursor cursor) {
-  Result<std::string> name = cursor.Name("the name of a savepoint");
-  if (!name.ok()) return name.status();
-  if (Status bad = cursor.ExpectEnd(); !bad.ok()) return bad;
-  return StatementVariant(Statement{name.Take()});
-}
 
 template <typename Kill>
 Result<StatementVariant> ParseKill(TokenCursor cursor, std::string_view what) {
@@ -52,41 +16,6 @@ Result<StatementVariant> ParseKill(TokenCursor cursor, std::string_view what) {
 }
 
 }  // namespace
-
-Result<StatementVariant> ParseBegin(TokenCursor cursor) {
-  if (!cursor.Accept("WORK")) cursor.Accept("TRANSACTION");
-  Begin begin;
-  for (bool first = true; !cursor.AtEnd(); first = false) {
-    if (!first) cursor.AcceptSymbol(',');
-    KDB_RETURN_IF_ERROR(ParseTransactionMode(&cursor, &begin));
-  }
-  return StatementVariant(begin);
-}
-
-Result<StatementVariant> ParseCommit(TokenCursor cursor) {
-  if (Status bad = ExpectEndOfTransaction(&cursor); !bad.ok()) return bad;
-  return StatementVariant(Commit{});
-}
-
-Result<StatementVariant> ParseRollback(TokenCursor cursor) {
-  TokenCursor to = cursor;
-  if (!to.Accept("WORK")) to.Accept("TRANSACTION");
-  if (to.Accept("TO")) {
-    to.Accept("SAVEPOINT");
-    return ParseSavepointName<RollbackTo>(to);
-  }
-  if (Status bad = ExpectEndOfTransaction(&cursor); !bad.ok()) return bad;
-  return StatementVariant(Rollback{});
-}
-
-Result<StatementVariant> ParseSetSavepoint(TokenCursor cursor) {
-  return ParseSavepointName<SetSavepoint>(cursor);
-}
-
-Result<StatementVariant> ParseReleaseSavepoint(TokenCursor cursor) {
-  cursor.Accept("SAVEPOINT");
-  return ParseSavepointName<ReleaseSavepoint>(cursor);
-}
 
 Result<StatementVariant> ParseKillTransaction(TokenCursor cursor) {
   return ParseKill<KillTransaction>(cursor, "the id of a transaction");

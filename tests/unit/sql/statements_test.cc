@@ -163,6 +163,8 @@ TEST(TransactionStatements, WordsOfPostgres) {
   EXPECT_EQ(ParseAs<RollbackTo>("ROLLBACK TO x")->name, "x");
   EXPECT_EQ(ParseAs<RollbackTo>("ROLLBACK WORK TO SAVEPOINT \"X\"")->name, "x");
   EXPECT_EQ(ParseAs<ReleaseSavepoint>("RELEASE SAVEPOINT x")->name, "x");
+  EXPECT_EQ(ParseAs<ReleaseSavepoint>("RELEASE savepoint")->name, "savepoint");
+  EXPECT_EQ(ParseAs<RollbackTo>("ROLLBACK TO savepoint")->name, "savepoint");
   EXPECT_EQ(ParseAs<KillStatement>("KILL STATEMENT '7'")->id, "7");
   EXPECT_EQ(ParseAs<KillTransaction>("KILL TRANSACTION '0190-ab'")->id, "0190-ab");
   // The other spellings of the end are not in the dialect.
