@@ -9,23 +9,32 @@ namespace kalamdb::analytics {
 namespace {
 
 // ScopeColumn::sql of the columns that GROUP BY lists, by name, alias or position.
-std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& scope,
-                                     const std::vector<Fragment>& items,
-                                     const std::vector<ScopeColumn>& outputs) {
-  std::set<std::string> columns;
-  for (const sql::GroupItem& group : select.group_by) {
-    if (group.kind != sql::GroupItem::Kind::kExpr) return {};
-    const sql::Expr& e = *group.expr;
+struct GroupedColumns {
+  std::set<std::string> always;
+  std::set<std::string> in_sets;  // of ROLLUP, CUBE and GROUPING SETS; NULL in their subtotals
+};
+
+GroupedColumns FindGroupedColumns(const sql::Select& select, const Scope& scope,
+                                  const std::vector<Fragment>& items,
+                                  const std::vector<ScopeColumn>& outputs) {
+  const auto add = [&](const sql::Expr& e, std::set<std::string>* columns) {
     const size_t position = e.whole_number() ? static_cast<size_t>(*e.whole_number())
                                              : GroupedOutputPosition(e, scope, outputs);
     if (position != 0) {
-      columns.insert(items[position - 1].sql);  // WriteGroupBy has checked the position
+      columns->insert(items[position - 1].sql);  // WriteGroupBy has checked the position
     } else if (e.kind == sql::ExprKind::kColumn) {
       const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
-      if (found.ok() && found->local) columns.insert(found->column.sql);
+      if (found.ok() && found->local) columns->insert(found->column.sql);
+    }
+  };
+  GroupedColumns grouped;
+  for (const sql::GroupItem& group : select.group_by) {
+    if (group.kind == sql::GroupItem::Kind::kExpr) add(*group.expr, &grouped.always);
+    for (const auto& set : group.sets) {
+      for (const sql::ExprPtr& e : set) add(*e, &grouped.in_sets);
     }
   }
-  return columns;
+  return grouped;
 }
 
 bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
@@ -49,7 +58,7 @@ bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
 std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& scope,
                                        const std::vector<Fragment>& items,
                                        const std::vector<ScopeColumn>& outputs) const {
-  const std::set<std::string> grouped = GroupedColumns(select, scope, items, outputs);
+  const auto [grouped, in_sets] = FindGroupedColumns(select, scope, items, outputs);
   if (grouped.empty()) return {};
   std::set<std::string_view> shown;
   for (const Fragment& item : items) shown.insert(item.sql);
@@ -60,7 +69,8 @@ std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& s
     if (!IsGroupedByKey(*relation, scan, grouped)) continue;
     for (const ScopeColumn& column : relation->columns) {
       const bool used = shown.contains(column.sql) || named_columns_.contains(column.sql);
-      if (used && !grouped.contains(column.sql)) sql += ", " + column.sql;
+      if (used && !grouped.contains(column.sql) && !in_sets.contains(column.sql))
+        sql += ", " + column.sql;
     }
   }
   return sql;

@@ -35,6 +35,11 @@ struct WindowClauses {
   [[nodiscard]] bool excludes() const {
     return frame != nullptr && frame->exclude != sql::Window::Exclude::kNone;
   }
+  // Whether a bound of the frame is the key of the row plus or minus an offset.
+  [[nodiscard]] bool adds_to_key() const {
+    return frame != nullptr && frame->mode == sql::Window::Mode::kRange &&
+           (frame->start.offset != nullptr || frame->end.offset != nullptr);
+  }
   // Whether every row's frame is its partition.
   [[nodiscard]] bool whole() const {
     if (frame == nullptr) return order == nullptr;
@@ -129,6 +134,13 @@ std::string CheckedOffset(const Fragment& offset, const sql::Expr& written, bool
       offset.sql, zero, at_zero);
 }
 
+// DuckDB computes a bound in the type of the key, and fails if it overflows.
+void WidenForOffsets(OrderKey* key) {
+  if (!key->value.Is(TypeKind::kSmallInt) && !key->value.Is(TypeKind::kInt)) return;
+  key->value = Cast(key->value, DataType::Of(TypeKind::kBigInt), /*try_cast=*/false);
+  key->sql = key->value.sql;
+}
+
 std::string_view DirectionOf(const sql::FrameBound& bound) {
   return bound.kind == BoundKind::kPreceding ? "PRECEDING" : "FOLLOWING";
 }
@@ -170,7 +182,8 @@ Result<std::string> SqlWriter::WriteOver(const sql::Expr& call, const Scope& sco
   }
   Fragment first;
   if (clauses.order != nullptr) {
-    KDB_ASSIGN_OR_RETURN(const auto keys, WriteOrderKeys(clauses.order->order_by, scope, {}));
+    KDB_ASSIGN_OR_RETURN(auto keys, WriteOrderKeys(clauses.order->order_by, scope, {}));
+    if (clauses.adds_to_key()) WidenForOffsets(&keys[0]);
     first = keys[0].value;
     AddClause(OrderBy(keys), &sql);
   }

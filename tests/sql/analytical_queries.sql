@@ -99,6 +99,27 @@ SELECT dept, name, COUNT(*) FROM emp WHERE dept = 1 GROUP BY ROLLUP (dept, name)
 1|NULL|2
 NULL|NULL|2
 
+# Beside a primary key, subtotals keep the other columns, but not those that they sum over.
+query
+SELECT id, name, dept, count(*) FROM emp WHERE id <= 2 GROUP BY id, ROLLUP (dept) ORDER BY id, dept NULLS LAST
+----
+1|Ann|1|1
+1|Ann|NULL|1
+2|Bob|1|1
+2|Bob|NULL|1
+
+statement error GROUP BY
+SELECT id, name FROM emp GROUP BY ROLLUP (id)
+
+# The bound of a frame may lie beyond the type of its key.
+query
+SELECT n, count(*) OVER (ORDER BY n RANGE BETWEEN 10 PRECEDING AND 10 FOLLOWING)
+FROM (VALUES (2147483647::int), (2147483640::int), ((-2147483647)::int)) v (n) ORDER BY n
+----
+-2147483647|1
+2147483640|2
+2147483647|2
+
 # Nothing of the engine's own world can be reached.
 statement error
 SELECT * FROM read_csv('/etc/passwd')
