@@ -12,7 +12,9 @@ std::string_view AuthorityOf(std::string_view origin) {
   const size_t scheme = origin.find("://");
   if (scheme == std::string_view::npos) return {};
   origin.remove_prefix(scheme + 3);
-  return origin.substr(0, origin.find('/'));
+  const std::string_view authority = origin.substr(0, origin.find('/'));
+  // In "localhost:1@example.org" the host is example.org. No browser sends such an origin.
+  return authority.contains('@') ? std::string_view() : authority;
 }
 
 std::string_view WithoutPort(std::string_view authority) {

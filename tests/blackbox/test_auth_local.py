@@ -54,7 +54,7 @@ class TestWithoutRootPassword(unittest.TestCase):
     def test_pages_from_elsewhere_set_up_nothing(self):
         here = "127.0.0.1:%d" % self.server.port
         for headers in ({"Origin": "http://evil.example"}, {"Origin": "null"}, {"Origin": "http://localhost.evil.example"},
-                        {"Origin": "http://127.0.0.1.evil.example:8080"},
+                        {"Origin": "http://127.0.0.1.evil.example:8080"}, {"Origin": "http://localhost:1@evil.example"},
                         # A name that was pointed at this machine after the page had been loaded.
                         {"Host": "evil.example:%d" % self.server.port}, {"Host": "evil.example", "Origin": "http://evil.example"},
                         {"Host": here, "Origin": "http://evil.example"}):
