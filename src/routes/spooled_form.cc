@@ -5,7 +5,6 @@
 #include "routes/append_to_file.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
-#include "storage/spare_space.h"
 
 namespace kalamdb::server {
 namespace {
@@ -17,8 +16,7 @@ class SpooledForm final : public BodyReader {
         log_(x.context->deps.log),
         staging_(x.context->staging),
         user_(x.identity.user),
-        directory_(x.context->temp_directory),
-        path_(directory_ + "/upload-" + RandomHex32()),
+        path_(x.context->temp_directory + "/upload-" + RandomHex32()),
         no_room_(std::move(no_room)),
         request_(std::move(request)) {}
   ~SpooledForm() override {
@@ -27,10 +25,8 @@ class SpooledForm final : public BodyReader {
   }
 
   std::optional<Response> Read(std::string_view bytes) override {
-    if (storage::IsShortOfSpace(directory_))
-      return Refusal(StorageError("the disk is nearly full"));
-    if (!staging_->Take(user_, bytes.size(), &bytes_)) return no_room_;
-    const Status written = AppendToFile(path_, bytes);
+    Status written = staging_->Take(user_, bytes.size(), &bytes_);
+    if (written.ok()) written = AppendToFile(path_, bytes);
     if (written.ok()) return std::nullopt;
     return Refusal(written);
   }
@@ -46,14 +42,16 @@ class SpooledForm final : public BodyReader {
 
  private:
   [[nodiscard]] Response Refusal(const Status& status) const {
-    log_->Repeated(LogLevel::kError, "files", "upload: {}", status.message());
+    const bool is_full = status.code() == ErrorCode::kUnavailable;
+    log_->Repeated(is_full ? LogLevel::kWarn : LogLevel::kError, "files", "upload: {}",
+                   status.message());
     return no_room_;
   }
 
   Forwarder* const forwarder_;
   Logger* const log_;
   const std::shared_ptr<StagingBudget> staging_;
-  const std::string user_, directory_, path_;
+  const std::string user_, path_;
   const Response no_room_;
   ForwardedRequest request_;
   uint64_t bytes_ = 0;  // in the file, and taken from staging_

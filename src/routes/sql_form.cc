@@ -20,7 +20,6 @@
 #include "server/route.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
-#include "storage/spare_space.h"
 
 namespace kalamdb::server {
 namespace {
@@ -160,10 +159,7 @@ class SqlForm final : public BodyReader, private net::FormVisitor {
                    fmt::format("The files of a form have at most {} bytes together",
                                staging_->account_limit()));
     }
-    if (storage::IsShortOfSpace(context_->temp_directory))
-      return {ErrorCode::kUnavailable, "The disk is nearly full, and takes no uploads"};
-    if (staging_->Take(request_.user, bytes, &staged_bytes_)) return {};
-    return {ErrorCode::kUnavailable, "Too many uploads at once; try again"};
+    return staging_->Take(request_.user, bytes, &staged_bytes_);
   }
 
   Status CheckType(const FileRef& ref) {

@@ -31,7 +31,7 @@ ServerContext::ServerContext(const ServerDeps& d)
               : std::make_shared<MemoryBudget>(config.performance.max_request_memory_bytes)),
       node_memory(d.cluster == nullptr ? nullptr
                                        : std::make_shared<MemoryBudget>(kNodeMemoryBytes)),
-      staging(std::make_shared<StagingBudget>(config.files.max_size_bytes)) {}
+      staging(std::make_shared<StagingBudget>(temp_directory, config.files.max_size_bytes)) {}
 
 ServerContext::~ServerContext() = default;
 

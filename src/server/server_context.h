@@ -54,10 +54,10 @@ struct ServerContext {
                                config.websocket.max_unsent_bytes};
   // For the messages of a cluster, which clients must not crowd out; null without one.
   const std::shared_ptr<MemoryBudget> node_memory;
-  const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
   const storage::DataDirectory data{config.storage.data_path};
   const std::string temp_directory = data.Path(storage::part::kTemporary);
-  std::string api_address;  // host:port, as clients reach it
+  const std::shared_ptr<StagingBudget> staging;  // uploads may outlive the server
+  std::string api_address;                       // host:port, as clients reach it
 
   std::atomic<ServerPhase> phase{ServerPhase::kServing};
   [[nodiscard]] bool serves() const { return phase == ServerPhase::kServing; }
