@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "binder/parameter_rules.h"
+#include "sql/qualifier.h"
 #include "types/schema.h"
 
 namespace kalamdb::query {
@@ -15,14 +16,12 @@ namespace kalamdb::query {
 struct NamedColumns {
   std::string name;
   std::vector<std::pair<std::string, DataType>> columns;
-  std::string ns = {};  // empty: not known, or it is no stored table or view
+  std::string ns = {};  // empty: it is no table or view
   bool stored = false;
 
-  // `qualifier`: what stands before a column or a star. An empty one names every table.
+  // `qualifier`: what stands before a column or a star.
   [[nodiscard]] bool IsNamedBy(std::span<const std::string> qualifier) const {
-    if (qualifier.empty()) return true;
-    return qualifier.back() == name &&
-           (qualifier.size() == 1 || ns.empty() || qualifier[qualifier.size() - 2] == ns);
+    return sql::QualifiedRelation{ns, name, /*alias=*/{}}.IsNamedBy(qualifier);
   }
   [[nodiscard]] DataType Find(std::string_view column) const {
     for (const auto& [own, type] : columns) {

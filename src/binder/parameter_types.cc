@@ -75,7 +75,7 @@ class Inference {
     std::vector<DataType> into;
     if (insert.columns.empty()) {
       for (const auto& [name, type] : target.columns) {
-        if (!name.starts_with('_')) into.push_back(type);
+        if (!Column::IsSystemName(name)) into.push_back(type);
       }
     }
     for (const std::string& column : insert.columns) into.push_back(target.Find(column));

@@ -60,8 +60,9 @@ struct Column {
   bool primary_key = false;  // the storage's; see catalog::TableInfo::IsInPrimaryKey
   ColumnDefault default_value;
   std::string comment;
-  // Whether the server added the column, rather than the author of the table.
-  [[nodiscard]] bool is_system() const { return !name.empty() && name[0] == '_'; }
+  [[nodiscard]] bool is_system() const { return IsSystemName(name); }
+  // Whether the server adds columns of such names, rather than the author of a table.
+  static bool IsSystemName(std::string_view name) { return name.starts_with('_'); }
 };
 
 // kConstraintViolation: the value has more characters than the column takes.
