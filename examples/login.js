@@ -1,9 +1,7 @@
 // The login of the examples: asks who is there, and resolves with the database and a way to ask the back end.
 const server = await (await fetch('/server')).text();  // the back end knows its address
 
-export async function enter(namespace) {
-  const {connect} = await import(`${server}/kalam.js`);
-  const db = connect({url: server, namespace});
+async function logIn(db) {
   const form = document.createElement('form');
   form.innerHTML = `
     <label>Name <input name="user" autocomplete="username" required></label>
@@ -20,6 +18,14 @@ export async function enter(namespace) {
     };
   });
   form.remove();
+}
+
+export async function enter(namespace) {
+  const {connect} = await import(`${server}/kalam.js`);
+  const db = connect({url: server, namespace, storage: sessionStorage});
+  // The login of this tab outlasts a reload.
+  const known = sessionStorage.length > 0 && await db.token().then(() => true, () => false);
+  if (!known) await logIn(db);
   const ask = async (action, body = {}) => {
     const answer = await fetch(`/${action}`, {
       method: 'POST', body: JSON.stringify(body), headers: {authorization: `Bearer ${await db.token()}`}

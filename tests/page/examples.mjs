@@ -59,6 +59,8 @@ const uses = {
     await ann.getByLabel('New item').evaluate(input => { input.value = 'te\0a'; input.form.requestSubmit(); input.form.requestSubmit(); });
     await ann.getByText('tea').waitFor();
     const ben = await open('ben', 'I am new');
+    await ben.getByText('milk').waitFor();
+    await ben.reload();  // he stays logged in
     await ben.getByText('milk').click();
     await ann.locator('li.done', {hasText: 'milk'}).waitFor();
     await write(ben, 'New item', 'bread', 'Add');
