@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/handmade_columns.h"
+#include "catalog/changes.h"
 #include "cold/segment.h"
 #include "cold/storage_health.h"
 #include "cold/storage_presence.h"
@@ -237,8 +238,8 @@ Result<Report> CreateStorage(const Deps& deps, const Scope& scope, const sql::Cr
   std::lock_guard lock(deps.sources.catalog->ddl_lock());
   KDB_RETURN_IF_ERROR(check_new());
   storage.created_millis = storage.updated_millis = deps.clock->WallMillis();
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(storage),
-                                    "CREATE_STORAGE", s.id));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, catalog::PrepareStorage(storage), "CREATE_STORAGE", s.id));
   return Report{fmt::format("Storage '{}' created successfully", s.id)};
 }
 
@@ -261,8 +262,8 @@ Result<Report> AlterStorage(const Deps& deps, const Scope& scope, const sql::Alt
                   fmt::format("Storage '{}' was altered by somebody else; retry", s.id));
   }
   storage->updated_millis = std::max(deps.clock->WallMillis(), seen_millis + 1);
-  KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, catalog::Catalog::PrepareStorage(*storage),
-                                    "ALTER_STORAGE", s.id));
+  KDB_RETURN_IF_ERROR(
+      CommitAudited(deps, scope, catalog::PrepareStorage(*storage), "ALTER_STORAGE", s.id));
   return Report{fmt::format("Storage '{}' altered successfully", s.id)};
 }
 
@@ -287,7 +288,7 @@ Result<Report> DropStorage(const Deps& deps, const Scope& scope, const sql::Drop
   KDB_RETURN_IF_ERROR(CheckNoTableUses(deps, s.id, stop).status());
   KDB_ASSIGN_OR_RETURN(storage, deps.sources.storages->Find(s.id));  // it may have been altered
   KDB_RETURN_IF_ERROR(
-      CommitAudited(deps, scope, catalog::Catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
+      CommitAudited(deps, scope, catalog::PrepareDropStorage(s.id), "DROP_STORAGE", s.id));
   deps.sources.storages->Forget(*storage);
   // The storage may not answer.
   lock.unlock();

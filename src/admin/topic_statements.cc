@@ -6,6 +6,7 @@
 
 #include "admin/handmade_columns.h"
 #include "base/ascii.h"
+#include "catalog/changes.h"
 #include "ddl/table_access.h"
 #include "topics/broker.h"
 #include "topics/retention.h"
@@ -114,8 +115,8 @@ Result<Report> CreateTopic(const Deps& deps, const Scope& scope, const sql::Crea
   topic.partitions = static_cast<uint32_t>(s.partitions);
   topic.created_millis = topic.updated_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(ApplyOptions(catalog, s.options, &topic));
-  KDB_ASSIGN_OR_RETURN(const catalog::MetaChange id, catalog.PrepareTableId(&topic.id));
-  catalog::MetaChange change = catalog::Catalog::PrepareTopic(topic);
+  KDB_ASSIGN_OR_RETURN(const catalog::MetaChange id, catalog::PrepareTableId(catalog, &topic.id));
+  catalog::MetaChange change = catalog::PrepareTopic(topic);
   change.batch.Append(id.batch);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_TOPIC", s.topic));
   return Report{fmt::format("Created topic '{}' with {} partition(s)", s.topic, s.partitions)};
@@ -127,7 +128,7 @@ Result<Report> AlterTopic(const Deps& deps, const Scope& scope, const sql::Alter
   KDB_RETURN_IF_ERROR(ApplyOptions(*deps.sources.catalog, s.options, &topic));
   topic.updated_millis = deps.clock->WallMillis();
   KDB_RETURN_IF_ERROR(
-      CommitAudited(deps, scope, catalog::Catalog::PrepareTopic(topic), "ALTER_TOPIC", s.topic));
+      CommitAudited(deps, scope, catalog::PrepareTopic(topic), "ALTER_TOPIC", s.topic));
   deps.topic_retention->DueBy(topic.updated_millis);
   return Report{fmt::format("Altered topic '{}'", s.topic)};
 }
@@ -165,10 +166,11 @@ Result<Report> ChangeTopicSource(const Deps& deps, const Scope& scope,
     }
   }
   catalog::TablePtr changed;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareChangeRules(
-                                                       table, std::move(wanted), &changed));
+  KDB_ASSIGN_OR_RETURN(
+      catalog::MetaChange change,
+      catalog::PrepareChangeRules(*deps.sources.catalog, table, std::move(wanted), &changed));
   topic.updated_millis = deps.clock->WallMillis();
-  change.batch.Append(catalog::Catalog::PrepareTopic(topic).batch);
+  change.batch.Append(catalog::PrepareTopic(topic).batch);
   const std::string done = fmt::format("{} source {}", s.removes ? "Removed" : "Added", source);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_TOPIC", s.topic, done));
   return Report{fmt::format("{} {} topic '{}'", done, s.removes ? "from" : "to", s.topic)};
@@ -185,11 +187,11 @@ Result<Report> ClearTopic(const Deps& deps, const Scope& scope, const sql::Clear
   catalog::MetaChange change;
   if (s.drops) {
     KDB_RETURN_IF_ERROR(CheckNoDeadLettersOf(catalog, s.topic));
-    KDB_ASSIGN_OR_RETURN(change, catalog.PrepareDropTopic(*topic));
+    KDB_ASSIGN_OR_RETURN(change, catalog::PrepareDropTopic(catalog, *topic));
   } else {
     catalog::TopicInfo cleared = *topic;
     cleared.cleared_millis = cleared.updated_millis = deps.clock->WallMillis();
-    change = catalog::Catalog::PrepareTopic(cleared);
+    change = catalog::PrepareTopic(cleared);
   }
   KDB_ASSIGN_OR_RETURN(jobs::JobRequest cleanup,
                        topics::PrepareCleanup(*deps.sources.store, *topic, s.drops, &change));

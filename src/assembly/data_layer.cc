@@ -10,6 +10,7 @@
 #include "base/durable_file.h"
 #include "base/local_files.h"
 #include "binder/index_terms.h"
+#include "catalog/changes.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cluster/file_entry.h"
@@ -185,7 +186,8 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
         executor, shard::LocalExecutor::Open(store.get(), &runtime_.clock, runtime_.log, pipeline));
     KDB_ASSIGN_OR_RETURN(
         catalog::MetaChange first_records,
-        catalog->PrepareFirstRecords({data.Path(storage::part::kLocalStorage),
+        catalog::PrepareFirstRecords(*catalog,
+                                     {data.Path(storage::part::kLocalStorage),
                                       runtime_.config.storage.shared_tables_template,
                                       runtime_.config.storage.user_tables_template},
                                      runtime_.clock.WallMillis()));

@@ -1,11 +1,12 @@
 // The part of Catalog that finds tables and keeps its cache current. The other parts are
-// catalog_tables.cc, catalog_namespaces.cc and catalog_records.cc.
+// catalog_records.cc and catalog_snapshots.cc.
 #include "catalog/catalog.h"
 
 #include <utility>
 
 #include "base/bytes.h"
 #include "catalog/catalog_impl.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 
 namespace kalamdb::catalog {
@@ -214,6 +215,32 @@ uint64_t Catalog::views_version() const {
 }
 
 DdlLock& Catalog::ddl_lock() { return impl_->ddl; }
+
+Status Catalog::PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
+                         bool has_grown) {
+  KDB_RETURN_IF_ERROR(Complete(table.get()));
+  std::string record = EncodeTable(*table);
+  if (has_grown && record.size() > Impl::kMaxTableRecordBytes) {
+    return InvalidOperation(fmt::format("Table {} has had {} versions, which is all it may have",
+                                        table->qualified(), table->versions.size() - 1));
+  }
+  batch->Put(Family::kMeta, TableKey(table->id), record);
+  if (!impl_->stages) impl_->prepared.Add(table, std::move(record));
+  return {};
+}
+
+Result<TableId> Catalog::NextTableId() const {
+  KDB_ASSIGN_OR_RETURN(const int64_t last, ReadCounter(*impl_->store, CounterKey(kTableIdCounter)));
+  // The last id stays free: a table's rows end where those of the next id begin.
+  if (last >= UINT32_MAX - 1) return InternalError("all table ids are used up");
+  return static_cast<TableId>(last + 1);
+}
+
+Result<SchemaPtr> Catalog::ShareSchema(const Schema& schema) {
+  std::string columns;
+  EncodeColumns(schema, &columns);
+  return impl_->interner.Intern(schema.version(), columns);
+}
 
 void Catalog::set_on_table_changed(
     std::function<void(const FormerTable& old, const TablePtr& current)> f) {

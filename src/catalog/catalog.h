@@ -1,8 +1,8 @@
 // Namespaces, tables, views and storages: read from kMeta when asked for, cached within a bound.
 //
-// Reading is thread-safe. Changes are prepared here as writes for the commit pipeline; the commit
-// thread tells of the records that they changed (Publish), so that what is read is always what is
-// committed. One DDL statement is prepared and committed at a time: hold `ddl_lock()` over both.
+// Reading is thread-safe. catalog/changes.h prepares changes as writes for the commit pipeline. The
+// commit thread tells of the records that they changed (Publish), so that what is read is always
+// what is committed.
 #pragma once
 
 #include <functional>
@@ -68,11 +68,6 @@ struct MetaChange {
   int64_t resume_millis = 0;
 };
 
-// Where the storage `local` keeps its files.
-struct LocalStorage {
-  std::string base_directory, shared_template, user_template;
-};
-
 class Catalog {
  public:
   explicit Catalog(storage::HotStore* store, size_t cache_bytes = kMaxCachedBytes);
@@ -130,6 +125,8 @@ class Catalog {
                                                    std::string_view name) const;
   // kNotFound: there is none of that name.
   Result<TopicInfo> FindTopic(std::string_view name) const;
+  // kNotFound: there is no such namespace.
+  Status CheckHasNamespace(std::string_view ns) const;
   // kAlreadyExists: a table, a view or a sequence has the name.
   Status CheckFree(std::string_view ns, std::string_view name) const;
   // Rises with every change of a view.
@@ -144,6 +141,7 @@ class Catalog {
   // records over them. The walk is in order of keys.
   virtual Result<Record> ReadRecord(std::string_view key) const;
   virtual Status WalkRecords(const std::string& prefix, const RecordVisitor& visit) const;
+  Result<bool> HasRecord(std::string_view key) const;
 
   // A summary of a replaced or dropped definition. One commit may drop more definitions than fit
   // the memory.
@@ -173,58 +171,19 @@ class Catalog {
   // Tells of those changes (set_on_table_changed, set_on_view_changed). On the commit thread.
   void ReportChanges();
 
-  // What an empty store begins with: the namespaces `default` and `dba` and the storage `local`. If
-  // these exist, the change only updates the location of that storage.
-  Result<MetaChange> PrepareFirstRecords(const LocalStorage& local, int64_t now_millis);
-
   virtual DdlLock& ddl_lock();
-  // The caller has checked names and rights. Each returns the writes; nothing is changed before
-  // they are committed. kAlreadyExists and kNotFound when the object is there or not, kRetry when
-  // the table given is stale.
-  Result<MetaChange> PrepareCreateNamespace(const NamespaceInfo& ns);
-  Result<MetaChange> PrepareAlterNamespace(const NamespaceInfo& ns);
-  // Also drops the namespace's tables, whose ids are added to `dropped`.
-  Result<MetaChange> PrepareDropNamespace(std::string_view ns, std::vector<TableId>* dropped);
-  // `table.id` and `schema` are set here from `columns` (ids 1..n, then those of the system).
-  Result<MetaChange> PrepareCreateTable(TableInfo table_without_schema, std::vector<Column> columns,
-                                        TablePtr* created);
-  // A new version (or, with the same schema, new options) of `old`. It takes the checks and
-  // sequences of `rules`; null: they stay.
-  Result<MetaChange> PrepareAlterTable(const TablePtr& old, SchemaPtr schema,
-                                       const TableOptions& options, int64_t now_millis,
-                                       TablePtr* altered, const TableInfo* rules = nullptr);
-  // The same table with other indexes, checks, policies or references: those of `wanted`,
-  // a copy of it. New indexes have the number 0; the entries of those that are left out go.
-  Result<MetaChange> PrepareChangeRules(const TablePtr& old, TableInfo wanted, TablePtr* changed);
-  // The same table under another name of its namespace. kAlreadyExists when that is taken.
-  Result<MetaChange> PrepareRenameTable(const TablePtr& old, const std::string& name,
-                                        int64_t replaced_millis, TablePtr* renamed);
-  Result<MetaChange> PrepareDropTable(const TablePtr& table);
-  // The table without its rows, under another id: commands that were prepared for the former one
-  // get kRetry. `replaced_millis`: see TableInfo; a transaction sets it at its commit. The rows
-  // stay where they were until PrepareDeleteRows, so that live queries can tell which are gone.
-  Result<MetaChange> PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
-                                       TablePtr* emptied);
-  // Creates the view, or replaces the view of the same name. kAlreadyExists: a table has that name.
-  Result<MetaChange> PrepareView(const ViewInfo& view);
-  static MetaChange PrepareDropView(const ViewInfo& view);
-  // Makes the type, or changes it.
-  static MetaChange PrepareType(const TypeInfo& type);
-  static MetaChange PrepareDropType(const TypeInfo& type);
-  // Makes the sequence, or changes it. The caller changes the copies that tables have.
-  static MetaChange PrepareSequence(const SequenceInfo& sequence);
-  static MetaChange PrepareDropSequence(const SequenceInfo& sequence);
-  // Makes the topic, or changes it. A new one takes its id from PrepareTableId.
-  static MetaChange PrepareTopic(const TopicInfo& topic);
-  // Also drops the routes that feed the topic. The caller deletes its messages.
-  Result<MetaChange> PrepareDropTopic(const TopicInfo& topic);
-  // An id that no other table will get, whether or not one is made with it.
-  Result<MetaChange> PrepareTableId(TableId* id);
-  // Makes the storage, or changes it.
-  static MetaChange PrepareStorage(const StorageInfo& storage);
-  static MetaChange PrepareDropStorage(std::string_view id);
-  // Deletes the rows of a table that is in no catalog any more.
-  static MetaChange PrepareDeleteRows(const TablePtr& table);
+
+  // For catalog/changes.h, which holds the lock.
+  // The id behind the highest one in the store.
+  [[nodiscard]] Result<TableId> NextTableId() const;
+  // The id of a new table. A StagedCatalog commits it at once, so that no other table gets it.
+  virtual Result<TableId> TakeTableId() { return NextTableId(); }
+  // The copy of `schema` that all tables with these columns share.
+  Result<SchemaPtr> ShareSchema(const Schema& schema);
+  // Completes `table` and adds its record to `batch`. `has_grown`: the record is refused if it is
+  // too long. A change that does not enlarge it is never refused.
+  Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
+                  bool has_grown = false);
 
   // Called with every table whose version was replaced (`current` is the new one) or that was
   // dropped (`current` null); on the commit thread. A table that was emptied has another id. Set
@@ -261,13 +220,6 @@ class Catalog {
   virtual Status WalkTableRecords(std::string_view ns, const TableRecordVisitor& visit) const;
   Status WalkTableRecordsAt(const storage::Snapshot& snapshot, std::string_view ns,
                             const TableRecordVisitor& visit) const;
-  // Virtual, because a StagedCatalog knows more than the store.
-  virtual Result<TableId> TakeTableId();
-  Result<bool> Exists(std::string_view key) const;
-  // Updates the referrers of the tables that `tables` refer to. `id` is the new id of the referring
-  // table; 0 removes the referrer.
-  Status ChangeReferrers(const std::vector<const TableOutline*>& tables, TableId id,
-                         storage::WriteBatch* batch);
 
   struct Impl;
   std::unique_ptr<Impl> impl_;

@@ -9,7 +9,6 @@
 
 #include "base/bytes.h"
 #include "catalog/catalog.h"
-#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "catalog/prepared_tables.h"
 #include "catalog/ready_moments.h"
@@ -18,9 +17,6 @@
 #include "catalog/table_record.h"
 
 namespace kalamdb::catalog {
-
-// kNotFound: there is no such namespace.
-Status CheckHasNamespace(const Catalog& catalog, std::string_view ns);
 
 struct Catalog::Impl {
   // A table's record holds every version of its schema, and each ALTER writes it anew.
@@ -74,20 +70,6 @@ struct Catalog::Impl {
     return table->CheckBound().ok() || IsTransient(status.code()) ? status : Status();
   }
 
-  // `bounded`: the record has grown. A change that does not enlarge it is never refused.
-  Status PutTable(const std::shared_ptr<TableInfo>& table, storage::WriteBatch* batch,
-                  bool bounded = false) {
-    KDB_RETURN_IF_ERROR(Complete(table.get()));
-    std::string record = EncodeTable(*table);
-    if (bounded && record.size() > kMaxTableRecordBytes) {
-      return InvalidOperation(fmt::format("Table {} has had {} versions, which is all it may have",
-                                          table->qualified(), table->versions.size() - 1));
-    }
-    batch->Put(storage::Family::kMeta, TableKey(table->id), record);
-    if (!stages) prepared.Add(table, std::move(record));
-    return {};
-  }
-
   // Null: the record cannot be read.
   std::shared_ptr<TableInfo> Decode(TableId id, std::string_view record) {
     const auto decoded = DecodeTable(id, record, &interner);
@@ -121,20 +103,6 @@ struct Catalog::Impl {
     // Without shared schemas it is for a list, and nobody writes rows with it.
     if (schemas != nullptr) KDB_RETURN_IF_ERROR(CompleteStored(table.get()));
     return table;
-  }
-
-  Result<TableId> NextTableId() const {
-    KDB_ASSIGN_OR_RETURN(const int64_t last, ReadCounter(*store, CounterKey(kTableIdCounter)));
-    // The last id stays free: a table's rows end where those of the next id begin.
-    if (last >= UINT32_MAX - 1) return InternalError("all table ids are used up");
-    return static_cast<TableId>(last + 1);
-  }
-
-  // The shared copy of a schema that came from outside.
-  Result<SchemaPtr> Share(const Schema& schema) {
-    std::string columns;
-    EncodeColumns(schema, &columns);
-    return interner.Intern(schema.version(), columns);
   }
 };
 

@@ -1,15 +1,13 @@
-// The part of Catalog that caches nothing: it finds namespaces, and finds and changes views, types,
-// sequences, topics and storages.
+// The part of Catalog that caches nothing: it finds namespaces, views, types, sequences, topics and
+// storages.
 #include <fmt/format.h>
 
-#include "catalog/catalog_impl.h"
+#include "catalog/catalog.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 
 namespace kalamdb::catalog {
 namespace {
-
-using storage::Family;
 
 template <typename T, typename Decode>
 Result<std::optional<T>> FindDecoded(const Catalog& catalog, std::string_view key,
@@ -46,16 +44,22 @@ Result<std::vector<T>> ListDecoded(const Catalog& catalog, char kind, Decode&& d
 
 }  // namespace
 
-Result<bool> Catalog::Exists(std::string_view key) const {
+Result<bool> Catalog::HasRecord(std::string_view key) const {
   KDB_ASSIGN_OR_RETURN(const Record record, ReadRecord(key));
   return record.has_value();
+}
+
+Status Catalog::CheckHasNamespace(std::string_view ns) const {
+  KDB_ASSIGN_OR_RETURN(const bool exists, HasRecord(NamespaceKey(ns)));
+  if (exists) return {};
+  return NotFound(fmt::format("Namespace '{}' not found", ns), Reason::kUndefinedNamespace);
 }
 
 Status Catalog::CheckFree(std::string_view ns, std::string_view name) const {
   for (const auto& [what, key] :
        {std::pair("Table", TableNameKey(ns, name)), std::pair("View", ViewKey(ns, name)),
         std::pair("Sequence", SequenceKey(ns, name))}) {
-    KDB_ASSIGN_OR_RETURN(const bool taken, Exists(key));
+    KDB_ASSIGN_OR_RETURN(const bool taken, HasRecord(key));
     if (taken) return AlreadyExists(fmt::format("{} {}.{} already exists", what, ns, name));
   }
   return {};
@@ -91,48 +95,6 @@ Status Catalog::ForEachTopic(const Visitor<TopicInfo>& visit) const {
   return WalkDecoded(*this, 'P', DecodeTopic, visit);
 }
 
-MetaChange Catalog::PrepareTopic(const TopicInfo& topic) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, TopicKey(topic.name), EncodeTopic(topic));
-  return change;
-}
-
-Result<MetaChange> Catalog::PrepareDropTopic(const TopicInfo& topic) {
-  const auto feeds = [&](const RouteInfo& route) { return route.topic_id == topic.id; };
-  std::vector<TableId> sources;
-  KDB_RETURN_IF_ERROR(ForEachOutline("", [&](const TableOutline& table) {
-    if (std::ranges::any_of(table.routes, feeds)) sources.push_back(table.id);
-    return true;
-  }));
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, TopicKey(topic.name));
-  for (const TableId id : sources) {
-    KDB_ASSIGN_OR_RETURN(const TablePtr table, FindTableById(id));
-    TableInfo wanted = *table;
-    std::erase_if(wanted.routes, feeds);
-    TablePtr changed;
-    KDB_ASSIGN_OR_RETURN(const MetaChange part,
-                         PrepareChangeRules(table, std::move(wanted), &changed));
-    change.batch.Append(part.batch);
-  }
-  return change;
-}
-
-Result<MetaChange> Catalog::PrepareView(const ViewInfo& view) {
-  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, view.ns));
-  KDB_ASSIGN_OR_RETURN(const bool replaces, Exists(ViewKey(view.ns, view.name)));
-  if (!replaces) KDB_RETURN_IF_ERROR(CheckFree(view.ns, view.name));
-  MetaChange change;
-  change.batch.Put(Family::kMeta, ViewKey(view.ns, view.name), EncodeView(view));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropView(const ViewInfo& view) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, ViewKey(view.ns, view.name));
-  return change;
-}
-
 Result<std::optional<TypeInfo>> Catalog::FindType(std::string_view ns,
                                                   std::string_view name) const {
   return FindDecoded<TypeInfo>(*this, TypeKey(ns, name), DecodeType);
@@ -144,33 +106,9 @@ Status Catalog::ForEachType(const Visitor<TypeInfo>& visit) const {
       visit);
 }
 
-MetaChange Catalog::PrepareType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, TypeKey(type.ns, type.name), EncodeType(type));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, TypeKey(type.ns, type.name));
-  return change;
-}
-
 Result<std::optional<StorageInfo>> Catalog::FindStorage(std::string_view id) {
   return FindDecoded<StorageInfo>(
       *this, StorageKey(id), [id](std::string_view record) { return DecodeStorage(id, record); });
-}
-
-MetaChange Catalog::PrepareStorage(const StorageInfo& storage) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, StorageKey(storage.id), EncodeStorage(storage));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropStorage(std::string_view id) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, StorageKey(id));
-  return change;
 }
 
 Result<std::vector<StorageInfo>> Catalog::ListStorages() {
@@ -186,20 +124,6 @@ Status Catalog::ForEachSequence(const Visitor<SequenceInfo>& visit) const {
   return WalkDecoded(
       *this, 'Q', [](std::string_view, std::string_view record) { return DecodeSequence(record); },
       visit);
-}
-
-MetaChange Catalog::PrepareSequence(const SequenceInfo& sequence) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, SequenceKey(sequence.ns, sequence.name),
-                   EncodeSequence(sequence));
-  return change;
-}
-
-MetaChange Catalog::PrepareDropSequence(const SequenceInfo& sequence) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, SequenceKey(sequence.ns, sequence.name));
-  change.batch.Delete(Family::kMeta, SequenceCounterKey(sequence.counter));
-  return change;
 }
 
 }  // namespace kalamdb::catalog

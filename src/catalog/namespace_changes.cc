@@ -1,8 +1,8 @@
-// The part of Catalog that prepares changes of namespaces, and the first records of a store.
+// Prepares changes of namespaces, and the first records of a store.
 #include <deque>
 #include <set>
 
-#include "catalog/catalog_impl.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
 #include "catalog/records.h"
 #include "catalog/table_writes.h"
@@ -11,18 +11,13 @@ namespace kalamdb::catalog {
 
 using storage::Family;
 
-Status CheckHasNamespace(const Catalog& catalog, std::string_view ns) {
-  KDB_ASSIGN_OR_RETURN(const Catalog::Record record, catalog.ReadRecord(NamespaceKey(ns)));
-  if (record) return {};
-  return NotFound(fmt::format("Namespace '{}' not found", ns), Reason::kUndefinedNamespace);
-}
-
-Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64_t now_millis) {
+Result<MetaChange> PrepareFirstRecords(Catalog& catalog, const LocalStorage& local,
+                                       int64_t now_millis) {
   MetaChange change;
-  KDB_ASSIGN_OR_RETURN(const bool there, Exists(NamespaceKey("default")));
+  KDB_ASSIGN_OR_RETURN(const bool there, catalog.HasRecord(NamespaceKey("default")));
   if (there) {
     // The data directory may have been moved, or come from a backup.
-    KDB_ASSIGN_OR_RETURN(std::optional<StorageInfo> known, FindStorage(kLocalStorage));
+    KDB_ASSIGN_OR_RETURN(std::optional<StorageInfo> known, catalog.FindStorage(kLocalStorage));
     if (!known || known->base_directory == local.base_directory) return change;
     known->base_directory = local.base_directory;
     change.batch.Put(Family::kMeta, StorageKey(known->id), EncodeStorage(*known));
@@ -47,8 +42,8 @@ Result<MetaChange> Catalog::PrepareFirstRecords(const LocalStorage& local, int64
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
-  KDB_ASSIGN_OR_RETURN(const bool exists, Exists(NamespaceKey(ns.name)));
+Result<MetaChange> PrepareCreateNamespace(Catalog& catalog, const NamespaceInfo& ns) {
+  KDB_ASSIGN_OR_RETURN(const bool exists, catalog.HasRecord(NamespaceKey(ns.name)));
   if (exists)
     return AlreadyExists(fmt::format("Namespace '{}' already exists", ns.name),
                          Reason::kDuplicateNamespace);
@@ -57,23 +52,23 @@ Result<MetaChange> Catalog::PrepareCreateNamespace(const NamespaceInfo& ns) {
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareAlterNamespace(const NamespaceInfo& ns) {
-  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, ns.name));
+Result<MetaChange> PrepareAlterNamespace(Catalog& catalog, const NamespaceInfo& ns) {
+  KDB_RETURN_IF_ERROR(catalog.CheckHasNamespace(ns.name));
   MetaChange change;
   change.batch.Put(Family::kMeta, NamespaceKey(ns.name), EncodeNamespace(ns));
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
-                                                 std::vector<TableId>* dropped) {
-  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, ns));
+Result<MetaChange> PrepareDropNamespace(Catalog& catalog, std::string_view ns,
+                                        std::vector<TableId>* dropped) {
+  KDB_RETURN_IF_ERROR(catalog.CheckHasNamespace(ns));
   MetaChange change;
   change.batch.Delete(Family::kMeta, NamespaceKey(ns));
 
   // No definition is kept whole: together they may not fit the memory.
   std::vector<TableExtent> tables;
   std::deque<TableOutline> referring;  // only their ids and references
-  KDB_RETURN_IF_ERROR(ForEachOutline(ns, [&](const TableOutline& table) {
+  KDB_RETURN_IF_ERROR(catalog.ForEachOutline(ns, [&](const TableOutline& table) {
     tables.emplace_back(table);
     DeleteTable(table, &change.batch);
     if (table.references.empty()) return true;
@@ -88,16 +83,16 @@ Result<MetaChange> Catalog::PrepareDropNamespace(std::string_view ns,
     std::erase_if(table.references, [&](const ReferenceInfo& r) { return ids.contains(r.table); });
     outward.push_back(&table);
   }
-  KDB_RETURN_IF_ERROR(ChangeReferrers(outward, 0, &change.batch));
-  KDB_RETURN_IF_ERROR(ForEachView([&](const ViewInfo& view) -> Result<bool> {
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, outward, 0, &change.batch));
+  KDB_RETURN_IF_ERROR(catalog.ForEachView([&](const ViewInfo& view) -> Result<bool> {
     if (view.ns == ns) change.batch.Delete(Family::kMeta, ViewKey(ns, view.name));
     return true;
   }));
-  KDB_RETURN_IF_ERROR(ForEachType([&](const TypeInfo& type) {
+  KDB_RETURN_IF_ERROR(catalog.ForEachType([&](const TypeInfo& type) {
     if (type.ns == ns) change.batch.Delete(Family::kMeta, TypeKey(ns, type.name));
     return true;
   }));
-  KDB_RETURN_IF_ERROR(ForEachSequence([&](const SequenceInfo& sequence) {
+  KDB_RETURN_IF_ERROR(catalog.ForEachSequence([&](const SequenceInfo& sequence) {
     if (sequence.ns == ns) change.batch.Append(PrepareDropSequence(sequence).batch);
     return true;
   }));

@@ -1,8 +1,9 @@
-// The part of Catalog that prepares changes of tables.
-#include <map>
+// Prepares changes of tables.
+#include <fmt/format.h>
 
-#include "catalog/catalog_impl.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
+#include "catalog/table_record.h"
 #include "catalog/table_rules.h"
 #include "catalog/table_writes.h"
 
@@ -17,25 +18,6 @@ void AddOwnReferrers(const std::vector<ReferenceInfo>& references, TableInfo* ta
     if (r.table != 0) continue;
     table->referrers.push_back({r.name, 0, r.entries, table->KeyColumns(r.key), r.on_delete});
   }
-}
-
-// Tells `referred` that the table `former`, which has `reference`, now has the id `id`; 0: none.
-Status SetReferrer(const ReferenceInfo& reference, TableId former, TableId id,
-                   TableInfo* referred) {
-  const auto is_this = [&](const ReferrerInfo& r) {
-    return r.table == former && r.name == reference.name;
-  };
-  const auto known = std::ranges::find_if(referred->referrers, is_this);
-  if (id == 0) {
-    std::erase_if(referred->referrers, is_this);
-  } else if (known != referred->referrers.end()) {
-    known->table = id;
-  } else {
-    KDB_RETURN_IF_ERROR(CheckRoomForReferrer(*referred));
-    referred->referrers.push_back({reference.name, id, reference.entries,
-                                   referred->KeyColumns(reference.key), reference.on_delete});
-  }
-  return {};
 }
 
 TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) {
@@ -59,31 +41,8 @@ bool SameVersionAndColumns(const Schema& a, const Schema& b) {
 
 }  // namespace
 
-Result<TableId> Catalog::TakeTableId() { return impl_->NextTableId(); }
-
-Status Catalog::ChangeReferrers(const std::vector<const TableOutline*>& tables, TableId id,
-                                storage::WriteBatch* batch) {
-  // A table that is referred to twice still gets only one record.
-  std::map<TableId, std::vector<std::pair<TableId, const ReferenceInfo*>>> by_referred;
-  for (const TableOutline* const table : tables) {
-    for (const ReferenceInfo& r : table->references) {
-      if (r.table != 0) by_referred[r.table].emplace_back(table->id, &r);
-    }
-  }
-  // One after the other, because each may be large.
-  for (const auto& [referred, references] : by_referred) {
-    KDB_ASSIGN_OR_RETURN(const TablePtr found, FindTableOrNull(referred));
-    if (found == nullptr) continue;  // its namespace was dropped
-    const auto other = std::make_shared<TableInfo>(*found);
-    for (const auto& [former, reference] : references)
-      KDB_RETURN_IF_ERROR(SetReferrer(*reference, former, id, other.get()));
-    KDB_RETURN_IF_ERROR(impl_->PutTable(other, batch));
-  }
-  return {};
-}
-
-Result<MetaChange> Catalog::PrepareTableId(TableId* id) {
-  KDB_ASSIGN_OR_RETURN(*id, impl_->NextTableId());
+Result<MetaChange> PrepareTableId(Catalog& catalog, TableId* id) {
+  KDB_ASSIGN_OR_RETURN(*id, catalog.NextTableId());
   MetaChange change;
   PutTableId(*id, &change.batch);
   // Whatever is kept under the id is committed later, and is lost with it.
@@ -91,14 +50,14 @@ Result<MetaChange> Catalog::PrepareTableId(TableId* id) {
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
-                                               std::vector<Column> columns, TablePtr* created) {
+Result<MetaChange> PrepareCreateTable(Catalog& catalog, TableInfo table_without_schema,
+                                      std::vector<Column> columns, TablePtr* created) {
   auto table = std::make_shared<TableInfo>(std::move(table_without_schema));
-  KDB_RETURN_IF_ERROR(CheckHasNamespace(*this, table->ns));
-  KDB_RETURN_IF_ERROR(CheckFree(table->ns, table->name));
+  KDB_RETURN_IF_ERROR(catalog.CheckHasNamespace(table->ns));
+  KDB_RETURN_IF_ERROR(catalog.CheckFree(table->ns, table->name));
   KDB_RETURN_IF_ERROR(CheckRowWidth("A table", columns.size()));
   KDB_RETURN_IF_ERROR(CheckRules(nullptr, *table));
-  KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
+  KDB_ASSIGN_OR_RETURN(table->id, catalog.TakeTableId());
   uint32_t column_id = 0;
   for (Column& c : columns) c.id = ++column_id;
   const bool has_key =
@@ -106,7 +65,7 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   if (!has_key && table->kind != TableKind::kStream) columns.push_back(RowIdColumn(++column_id));
   columns.push_back(SeqColumn(++column_id));
   columns.push_back(DeletedColumn(++column_id));
-  KDB_ASSIGN_OR_RETURN(table->schema, impl_->Share(Schema(1, std::move(columns))));
+  KDB_ASSIGN_OR_RETURN(table->schema, catalog.ShareSchema(Schema(1, std::move(columns))));
   table->versions = {table->schema};
   table->version_millis = {table->created_millis};
 
@@ -114,15 +73,15 @@ Result<MetaChange> Catalog::PrepareCreateTable(TableInfo table_without_schema,
   PutTableId(table->id, &change.batch);
   PutTableName(*table, &change.batch);
   AddOwnReferrers(table->references, table.get());
-  KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, table->id, &change.batch));
-  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {table.get()}, table->id, &change.batch));
+  KDB_RETURN_IF_ERROR(catalog.PutTable(table, &change.batch));
   *created = table;
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr schema,
-                                              const TableOptions& options, int64_t now_millis,
-                                              TablePtr* altered, const TableInfo* rules) {
+Result<MetaChange> PrepareAlterTable(Catalog& catalog, const TablePtr& old, SchemaPtr schema,
+                                     const TableOptions& options, int64_t now_millis,
+                                     TablePtr* altered, const TableInfo* rules) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
   table->options = options;
@@ -145,12 +104,12 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
       return InternalError(fmt::format("schema version {} after {} of {}", schema->version(),
                                        old->schema->version(), old->qualified()));
     }
-    KDB_ASSIGN_OR_RETURN(table->schema, impl_->Share(*schema));
+    KDB_ASSIGN_OR_RETURN(table->schema, catalog.ShareSchema(*schema));
     table->versions.push_back(table->schema);
     table->version_millis.push_back(now_millis);
   }
   MetaChange change;
-  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch, table->schema != old->schema));
+  KDB_RETURN_IF_ERROR(catalog.PutTable(table, &change.batch, table->schema != old->schema));
   for (const Column& column : old->schema->columns()) {
     if (column.type.kind != TypeKind::kFile || table->schema->FindById(column.id)) continue;
     change.batch.Put(storage::Family::kMeta, DroppedFileColumnKey(old->id, column.id), {});
@@ -159,8 +118,8 @@ Result<MetaChange> Catalog::PrepareAlterTable(const TablePtr& old, SchemaPtr sch
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wanted,
-                                               TablePtr* changed) {
+Result<MetaChange> PrepareChangeRules(Catalog& catalog, const TablePtr& old, TableInfo wanted,
+                                      TablePtr* changed) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   KDB_RETURN_IF_ERROR(CheckRules(old.get(), wanted));
   auto table = std::make_shared<TableInfo>(std::move(wanted));
@@ -174,13 +133,13 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
     return InternalError("one change adds references, or drops them");
   }
   AddOwnReferrers(added.references, table.get());
-  KDB_RETURN_IF_ERROR(ChangeReferrers({&added}, table->id, &change.batch));
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {&added}, table->id, &change.batch));
   for (const ReferenceInfo& r : gone.references) {
     std::erase_if(table->referrers,
                   [&](const ReferrerInfo& own) { return own.table == 0 && own.name == r.name; });
   }
-  KDB_RETURN_IF_ERROR(ChangeReferrers({&gone}, 0, &change.batch));
-  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {&gone}, 0, &change.batch));
+  KDB_RETURN_IF_ERROR(catalog.PutTable(table, &change.batch));
   for (const IndexInfo& index : old->indexes) {
     if (std::ranges::contains(table->indexes, index.number, &IndexInfo::number)) continue;
     const std::string entries = storage::IndexPrefix(old->id, index.number);
@@ -190,50 +149,51 @@ Result<MetaChange> Catalog::PrepareChangeRules(const TablePtr& old, TableInfo wa
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareRenameTable(const TablePtr& old, const std::string& name,
-                                               int64_t replaced_millis, TablePtr* renamed) {
+Result<MetaChange> PrepareRenameTable(Catalog& catalog, const TablePtr& old,
+                                      const std::string& name, int64_t replaced_millis,
+                                      TablePtr* renamed) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
   table->name = name;
   table->replaced_millis = std::max(table->replaced_millis, replaced_millis);
-  KDB_RETURN_IF_ERROR(CheckFree(table->ns, name));
+  KDB_RETURN_IF_ERROR(catalog.CheckFree(table->ns, name));
   MetaChange change;
   change.batch.Delete(Family::kMeta, TableNameKey(old->ns, old->name));
   PutTableName(*table, &change.batch);
-  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(catalog.PutTable(table, &change.batch));
   *renamed = table;
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareDropTable(const TablePtr& table) {
+Result<MetaChange> PrepareDropTable(Catalog& catalog, const TablePtr& table) {
   if (table->stale.load(std::memory_order_acquire)) return StaleTable(*table);
   MetaChange change;
-  KDB_RETURN_IF_ERROR(ChangeReferrers({table.get()}, 0, &change.batch));
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);
   DeleteRows({TableExtent(*table)}, &change.batch);
   return change;
 }
 
-Result<MetaChange> Catalog::PrepareEmptyTable(const TablePtr& old, int64_t replaced_millis,
-                                              TablePtr* emptied) {
+Result<MetaChange> PrepareEmptyTable(Catalog& catalog, const TablePtr& old, int64_t replaced_millis,
+                                     TablePtr* emptied) {
   if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
   auto table = std::make_shared<TableInfo>(*old);
-  KDB_ASSIGN_OR_RETURN(table->id, TakeTableId());
+  KDB_ASSIGN_OR_RETURN(table->id, catalog.TakeTableId());
   table->emptied_id = old->id;
   table->replaced_millis = replaced_millis;
   for (IndexInfo& index : table->indexes) index.building = false;
   MetaChange change;
-  KDB_RETURN_IF_ERROR(ChangeReferrers({old.get()}, table->id, &change.batch));
+  KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {old.get()}, table->id, &change.batch));
   PutTableId(table->id, &change.batch);
   PutTableName(*table, &change.batch);
-  KDB_RETURN_IF_ERROR(impl_->PutTable(table, &change.batch));
+  KDB_RETURN_IF_ERROR(catalog.PutTable(table, &change.batch));
   change.batch.Delete(Family::kMeta, TableKey(old->id));
   change.batch.Delete(Family::kMeta, RowCountKey(old->id));
   *emptied = table;
   return change;
 }
 
-MetaChange Catalog::PrepareDeleteRows(const TablePtr& table) {
+MetaChange PrepareDeleteRows(const TablePtr& table) {
   MetaChange change;
   DeleteRows({TableExtent(*table)}, &change.batch);
   return change;

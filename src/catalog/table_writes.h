@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "catalog/table.h"
+#include "catalog/catalog.h"
 #include "storage/write_batch.h"
 
 namespace kalamdb::catalog {
@@ -12,6 +12,10 @@ namespace kalamdb::catalog {
 void PutTableName(const TableInfo& table, storage::WriteBatch* batch);
 // The highest id that was given out.
 void PutTableId(TableId id, storage::WriteBatch* batch);
+// Updates the referrers of the tables that `tables` refer to. `id` is the new id of the referring
+// table; 0 removes the referrer.
+Status ChangeReferrers(Catalog& catalog, const std::vector<const TableOutline*>& tables, TableId id,
+                       storage::WriteBatch* batch);
 // Deletes the table's record, name and row count.
 void DeleteTable(const TableOutline& table, storage::WriteBatch* batch);
 // What DeleteRows has to know of a table, whose definition may be large.

@@ -1,6 +1,7 @@
 // ALTER TABLE: who may, what it makes of the table, and one commit for it with its audit entry.
 #include <fmt/format.h>
 
+#include "catalog/changes.h"
 #include "catalog/table_rules.h"
 #include "ddl/column_change.h"
 #include "ddl/constraint_validation.h"
@@ -117,8 +118,9 @@ class Alteration {
     catalog::TablePtr renamed;
     // The name may have belonged to another table, whose clients must not resume with this one.
     KDB_ASSIGN_OR_RETURN(const int64_t now, NewestTime(deps_));
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareRenameTable(
-                                                         table_, name, now + 1, &renamed));
+    KDB_ASSIGN_OR_RETURN(
+        catalog::MetaChange change,
+        catalog::PrepareRenameTable(*deps_.sources.catalog, table_, name, now + 1, &renamed));
     KDB_RETURN_IF_ERROR(CheckRulesCompile(*renamed));
     Report report = Altered(what);
     KDB_RETURN_IF_ERROR(CommitWithAudit(what, std::move(change)));
@@ -203,8 +205,8 @@ class Alteration {
                                                    : Result<int64_t>(deps_.clock->WallMillis()));
     catalog::TablePtr altered;
     KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                         deps_.sources.catalog->PrepareAlterTable(table_, schema, options, millis,
-                                                                  &altered, &next_));
+                         catalog::PrepareAlterTable(*deps_.sources.catalog, table_, schema, options,
+                                                    millis, &altered, &next_));
     KDB_RETURN_IF_ERROR(CheckGrowth(deps_, scope_, table_.get(), *altered));
     KDB_RETURN_IF_ERROR(CheckRulesCompile(*altered));
     sequences_.AddTo(&change);

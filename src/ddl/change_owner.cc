@@ -1,6 +1,7 @@
 // ALTER ... OWNER TO: another account counts as the one that made a table, view, sequence or type.
 #include <fmt/format.h>
 
+#include "catalog/changes.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
 #include "ddl/table_change.h"
@@ -25,7 +26,7 @@ Status GiveRelation(const Deps& deps, const Scope& scope, const sql::TableName& 
   KDB_ASSIGN_OR_RETURN(auto view, catalog.FindView(name.schema, name.table));
   if (view) {
     view->created_by = user;
-    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareView(*view));
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog::PrepareView(catalog, *view));
     return CommitChange(deps, std::move(change));
   }
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, FindToAlter(deps, scope, name));
@@ -42,7 +43,7 @@ Status GiveType(const Deps& deps, const sql::TableName& name, const std::string&
   KDB_ASSIGN_OR_RETURN(auto type, deps.sources.catalog->FindType(name.schema, name.table));
   if (!type) return NotFound(fmt::format("type \"{}.{}\" does not exist", name.schema, name.table));
   type->created_by = user;
-  return CommitChange(deps, catalog::Catalog::PrepareType(*type));
+  return CommitChange(deps, catalog::PrepareType(*type));
 }
 
 }  // namespace

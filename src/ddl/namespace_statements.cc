@@ -3,6 +3,7 @@
 
 #include <boost/json.hpp>
 
+#include "catalog/changes.h"
 #include "ddl/dependents.h"
 #include "ddl/table_access.h"
 #include "ddl/table_statements.h"
@@ -41,7 +42,7 @@ Result<Report> DropFreeNamespace(const Deps& deps, const Scope& scope,
                                  const sql::DropNamespace& s) {
   std::vector<TableId> tables;
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareDropNamespace(s.name, &tables));
+                       catalog::PrepareDropNamespace(*deps.sources.catalog, s.name, &tables));
   std::optional<jobs::JobTicket> cleanup;
   if (!tables.empty()) {
     KDB_ASSIGN_OR_RETURN(
@@ -80,7 +81,7 @@ Result<Report> CreateNamespace(const Deps& deps, const Scope& scope,
   info.name = s.name;
   info.created_millis = deps.clock->WallMillis();
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareCreateNamespace(info));
+                       catalog::PrepareCreateNamespace(*deps.sources.catalog, info));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "CREATE_NAMESPACE", s.name));
   return Report{fmt::format("Namespace '{}' created successfully", s.name)};
 }
@@ -106,7 +107,7 @@ Result<Report> AlterNamespace(const Deps& deps, const Scope& scope, const sql::A
   }
   KDB_ASSIGN_OR_RETURN(found->options_json, StorableJson(options));
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       deps.sources.catalog->PrepareAlterNamespace(*found));
+                       catalog::PrepareAlterNamespace(*deps.sources.catalog, *found));
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "ALTER_NAMESPACE", s.name,
                                     found->options_json));
   return Report{fmt::format("Namespace '{}' altered successfully{}", s.name, idle)};

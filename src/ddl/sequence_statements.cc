@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "binder/sequences.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
 #include "ddl/dependents.h"
 #include "ddl/free_name.h"
@@ -174,7 +175,7 @@ Status ChangeSequence(const Deps& deps, const Scope& scope, SequenceInfo sequenc
   KDB_RETURN_IF_ERROR(ApplyOptions(deps, options, &sequence));
   // The tables come first, because they may refuse the change.
   KDB_RETURN_IF_ERROR(RenewCopies(deps, scope, sequence, /*disown=*/false));
-  catalog::MetaChange change = catalog::Catalog::PrepareSequence(sequence);
+  catalog::MetaChange change = catalog::PrepareSequence(sequence);
   if (former != 0 && former != sequence.counter) {
     change.batch.Delete(storage::Family::kMeta, catalog::SequenceCounterKey(former));
   }
@@ -232,7 +233,7 @@ Result<Report> DropSequence(const Deps& deps, const Scope& scope, const sql::Dro
     KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfSequence(staged, *found));
     KDB_RETURN_IF_ERROR(DropOrRefuse(staged, scope, users, s.cascade));
     KDB_RETURN_IF_ERROR(RenewCopies(staged, scope, *found, /*disown=*/true));
-    catalog::MetaChange change = catalog::Catalog::PrepareDropSequence(*found);
+    catalog::MetaChange change = catalog::PrepareDropSequence(*found);
     KDB_RETURN_IF_ERROR(
         CommitAudited(staged, scope, std::move(change), "DROP_SEQUENCE", found->qualified()));
     return Report{fmt::format("Sequence {} dropped successfully", found->qualified())};
@@ -268,7 +269,7 @@ Result<SequenceInfo> ColumnSequences::Make(sql::SequenceOptions options, const C
   SequenceInfo sequence{table_.ns, std::move(name), table_.created_by};
   options.type = column.type.kind;
   KDB_RETURN_IF_ERROR(ApplyOptions(deps_, options, &sequence));
-  writes_.Append(catalog::Catalog::PrepareSequence(sequence).batch);
+  writes_.Append(catalog::PrepareSequence(sequence).batch);
   return sequence;
 }
 
@@ -293,7 +294,7 @@ Status ColumnSequences::Define(const sql::ColumnSpec& spec, Column* column) {
 
 void ColumnSequences::Drop(uint32_t column) {
   if (const ColumnSequence* const its = table_.SequenceOf(column); its != nullptr && its->owned)
-    writes_.Append(catalog::Catalog::PrepareDropSequence(its->sequence).batch);
+    writes_.Append(catalog::PrepareDropSequence(its->sequence).batch);
   std::erase_if(table_.sequences, [&](const ColumnSequence& its) { return its.column == column; });
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "catalog/changes.h"
 #include "ddl/table_access.h"
 
 namespace kalamdb::ddl {
@@ -10,8 +11,8 @@ Result<PreparedTable> PrepareTable(const Deps& deps, const catalog::TablePtr& ol
                                    catalog::TableInfo wanted,
                                    const std::optional<Signature>& signature) {
   PreparedTable next;
-  KDB_ASSIGN_OR_RETURN(
-      next.change, deps.sources.catalog->PrepareChangeRules(old, std::move(wanted), &next.table));
+  KDB_ASSIGN_OR_RETURN(next.change, catalog::PrepareChangeRules(*deps.sources.catalog, old,
+                                                                std::move(wanted), &next.table));
   if (!signature) return next;
   const auto& [scope, action, target, details] = *signature;
   KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, old.get(), *next.table));

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "binder/relations.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
 #include "ddl/column_change.h"
 #include "ddl/dependents.h"
@@ -152,8 +153,9 @@ Result<Report> CreateTable(const Deps& deps, const Scope& scope, const sql::Crea
   }
   KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, table));
   catalog::TablePtr created;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog.PrepareCreateTable(std::move(table), std::move(columns), &created));
+  KDB_ASSIGN_OR_RETURN(
+      catalog::MetaChange change,
+      catalog::PrepareCreateTable(catalog, std::move(table), std::move(columns), &created));
   KDB_RETURN_IF_ERROR(CheckGrowth(deps, scope, nullptr, *created));
   KDB_ASSIGN_OR_RETURN(const auto rules, query::RowRules::Compile(deps.sources, *created, nullptr));
   KDB_RETURN_IF_ERROR(rules->RefuseSystemColumns(*created->schema));
@@ -191,9 +193,9 @@ Result<Report> DropFreeTable(const Deps& deps, const Scope& scope, TableId id) {
   catalog::Catalog& catalog = *deps.sources.catalog;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   KDB_RETURN_IF_ERROR(CheckReferredSize(deps, scope, *table));
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareDropTable(table));
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog::PrepareDropTable(catalog, table));
   for (const catalog::ColumnSequence& its : table->sequences) {
-    if (its.owned) change.batch.Append(catalog::Catalog::PrepareDropSequence(its.sequence).batch);
+    if (its.owned) change.batch.Append(catalog::PrepareDropSequence(its.sequence).batch);
   }
   jobs::JobRequest request = jobs::CleanupOfTable("drop_table", *table);
   request.account = CountedAccount(scope);

@@ -1,5 +1,6 @@
 #include "ddl/transaction_tables.h"
 #include "binder/own_rows.h"
+#include "catalog/changes.h"
 #include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/postings.h"
@@ -87,7 +88,8 @@ bool TransactionTables::HasMadeIndex(TableId table, const catalog::IndexInfo& in
 
 Result<TableId> TransactionTables::TakeTableId() {
   TableId id = 0;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps_.sources.catalog->PrepareTableId(&id));
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog::PrepareTableId(*deps_.sources.catalog, &id));
   KDB_RETURN_IF_ERROR(deps_.executor->Execute(std::move(change)));
   return id;
 }

@@ -3,6 +3,7 @@
 
 #include <set>
 
+#include "catalog/changes.h"
 #include "ddl/dependents.h"
 #include "ddl/sequence_statements.h"
 #include "ddl/table_access.h"
@@ -59,8 +60,9 @@ Result<Report> EmptyTable(const Deps& deps, const Scope& scope, TableId id, bool
   catalog::Catalog& catalog = *deps.sources.catalog;
   KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, catalog.FindTableById(id));
   catalog::TablePtr emptied;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, catalog.PrepareEmptyTable(table, 0, &emptied));
-  change.batch.Append(catalog::Catalog::PrepareDeleteRows(table).batch);
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog::PrepareEmptyTable(catalog, table, 0, &emptied));
+  change.batch.Append(catalog::PrepareDeleteRows(table).batch);
   KDB_ASSIGN_OR_RETURN(jobs::JobTicket cleanup,
                        deps.jobs->AddTo(&change, jobs::CleanupOfTable("truncate", *table)));
   const std::string job = cleanup.id();

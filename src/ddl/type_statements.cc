@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "binder/binder.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
 #include "ddl/dependents.h"
 #include "ddl/rule_statements.h"
@@ -134,7 +135,7 @@ Result<Report> CreateType(const Deps& deps, const Scope& scope, const sql::Creat
   if (existing) {
     return AlreadyExists(fmt::format("type \"{}.{}\" already exists", type.ns, type.name));
   }
-  catalog::MetaChange change = catalog::Catalog::PrepareType(type);
+  catalog::MetaChange change = catalog::PrepareType(type);
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "CREATE_TYPE", type.ns + "." + type.name));
   return Report{fmt::format("Type {}.{} created successfully", type.ns, type.name)};
@@ -162,7 +163,7 @@ Result<Report> AlterType(const Deps& deps, const Scope& scope, const sql::AlterT
   // is interrupted they refuse the new label, until the statement is sent again. A transaction
   // takes all at once, within its own bound.
   constexpr size_t kBytesOfCommit = 1 << 20;
-  catalog::MetaChange change = exists ? catalog::MetaChange() : catalog::Catalog::PrepareType(type);
+  catalog::MetaChange change = exists ? catalog::MetaChange() : catalog::PrepareType(type);
   std::vector<TableId> later;
   KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfType(deps, qualified));
   for (const Dependent& user : users) {
@@ -204,7 +205,7 @@ Result<Report> DropType(const Deps& deps, const Scope& scope, const sql::DropTyp
   const std::string qualified = type->ns + "." + type->name;
   KDB_ASSIGN_OR_RETURN(const Dependents users, DependentsOfType(deps, qualified));
   KDB_RETURN_IF_ERROR(DropOrRefuse(deps, scope, users, /*cascade=*/false));
-  catalog::MetaChange change = catalog::Catalog::PrepareDropType(*type);
+  catalog::MetaChange change = catalog::PrepareDropType(*type);
   KDB_RETURN_IF_ERROR(CommitAudited(deps, scope, std::move(change), "DROP_TYPE", qualified));
   return Report{fmt::format("Type {} dropped successfully", qualified)};
 }

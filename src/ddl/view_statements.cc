@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "catalog/changes.h"
 #include "catalog/staged_catalog.h"
 #include "ddl/replaced_time.h"
 #include "ddl/table_access.h"
@@ -42,7 +43,7 @@ Result<Report> DropOneView(const Deps& deps, const Scope& scope, const sql::Drop
       return Report{fmt::format("View {}.{} does not exist (skipped)", ns, s.name.table)};
     return NotFound(fmt::format("View '{}' not found in namespace '{}'", s.name.table, ns));
   }
-  catalog::MetaChange change = catalog::Catalog::PrepareDropView(*view);
+  catalog::MetaChange change = catalog::PrepareDropView(*view);
   KDB_RETURN_IF_ERROR(
       CommitAudited(deps, scope, std::move(change), "DROP_VIEW", ns + "." + s.name.table));
   return Report{fmt::format("View {}.{} dropped successfully", ns, s.name.table)};
@@ -78,7 +79,8 @@ Result<Report> CreateView(const Deps& deps, const Scope& scope, const sql::Creat
     KDB_ASSIGN_OR_RETURN(view.created_millis,
                          replaces ? TimeAfterCommit(deps) : TimeOfNewName(deps));
   }
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change, deps.sources.catalog->PrepareView(view));
+  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                       catalog::PrepareView(*deps.sources.catalog, view));
   if (replaces) change.resume_millis = view.created_millis;
   KDB_RETURN_IF_ERROR(CheckReading(deps, scope, view, change));
   KDB_RETURN_IF_ERROR(

@@ -2,6 +2,8 @@
 
 #include <mutex>
 
+#include "catalog/changes.h"
+
 namespace kalamdb::system {
 
 namespace {
@@ -58,9 +60,9 @@ Status Ensure(catalog::Catalog* catalog, shard::CommandExecutor* executor, int64
     }
     catalog::TableOptions restored = (*found)->options;
     restored.access_level = options.access_level;
-    KDB_ASSIGN_OR_RETURN(
-        catalog::MetaChange change,
-        catalog->PrepareAlterTable(*found, (*found)->schema, restored, now_millis, &made));
+    KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
+                         catalog::PrepareAlterTable(*catalog, *found, (*found)->schema, restored,
+                                                    now_millis, &made));
     return executor->Execute(std::move(change));
   }
   if (found.code() != ErrorCode::kTableNotFound) return found.status();
@@ -72,8 +74,9 @@ Status Ensure(catalog::Catalog* catalog, shard::CommandExecutor* executor, int64
   table.kind = TableKind::kShared;
   table.options = options;
   table.created_millis = now_millis;
-  KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog->PrepareCreateTable(std::move(table), std::move(columns), &made));
+  KDB_ASSIGN_OR_RETURN(
+      catalog::MetaChange change,
+      catalog::PrepareCreateTable(*catalog, std::move(table), std::move(columns), &made));
   return executor->Execute(std::move(change));
 }
 
@@ -97,7 +100,7 @@ Status EnsurePublicNamespace(catalog::Catalog* catalog, shard::CommandExecutor* 
   KDB_ASSIGN_OR_RETURN(const auto found, catalog->FindNamespace("public"));
   if (found) return {};
   KDB_ASSIGN_OR_RETURN(catalog::MetaChange change,
-                       catalog->PrepareCreateNamespace({"public", now_millis}));
+                       catalog::PrepareCreateNamespace(*catalog, {"public", now_millis}));
   return executor->Execute(std::move(change));
 }
 

@@ -7,6 +7,7 @@
 
 #include "../storage/temp_dir.h"
 #include "catalog/catalog.h"
+#include "catalog/changes.h"
 
 namespace kalamdb::catalog {
 
@@ -53,8 +54,8 @@ class CatalogFixture : public ::testing::Test {
     ASSERT_TRUE(store.ok()) << store.status().message();
     store_ = store.Take();
     catalog_ = std::make_unique<Catalog>(store_.get());
-    Commit(catalog_->PrepareFirstRecords(
-        {"/data/storage", "{namespace}/{tableName}", "{namespace}/{tableName}/{userId}"},
+    Commit(PrepareFirstRecords(
+        *catalog_, {"/data/storage", "{namespace}/{tableName}", "{namespace}/{tableName}/{userId}"},
         1'750'000'000'000));
   }
   // What the commit thread does with a change.
@@ -77,8 +78,8 @@ class CatalogFixture : public ::testing::Test {
   TablePtr Create(std::string ns, std::string name, std::vector<Column> columns = IdAndText(),
                   TableKind kind = TableKind::kUser) {
     TablePtr table;
-    Commit(catalog_->PrepareCreateTable(Named(std::move(ns), std::move(name), kind),
-                                        std::move(columns), &table));
+    Commit(PrepareCreateTable(*catalog_, Named(std::move(ns), std::move(name), kind),
+                              std::move(columns), &table));
     return table;
   }
   TablePtr Find(std::string_view ns, std::string_view name) {

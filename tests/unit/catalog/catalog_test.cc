@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "catalog/changes.h"
 #include "catalog_fixture.h"
 
 namespace kalamdb::catalog {
@@ -26,7 +27,7 @@ TEST_F(CatalogTest, SeedsAnEmptyStoreOnce) {
 
   NamespaceInfo changed = (*namespaces)[1];
   changed.options_json = R"({"a":1})";
-  Commit(catalog_->PrepareAlterNamespace(changed));
+  Commit(PrepareAlterNamespace(*catalog_, changed));
   Open();
   auto found = catalog_->FindNamespace("default");
   ASSERT_TRUE(found.ok() && found->has_value());
@@ -38,19 +39,19 @@ TEST_F(CatalogTest, NamespacesAreMadeOnceAndFound) {
   NamespaceInfo ns;
   ns.name = "app";
   ns.created_millis = 5;
-  Commit(catalog_->PrepareCreateNamespace(ns));
-  EXPECT_EQ(catalog_->PrepareCreateNamespace(ns).code(), ErrorCode::kAlreadyExists);
+  Commit(PrepareCreateNamespace(*catalog_, ns));
+  EXPECT_EQ(PrepareCreateNamespace(*catalog_, ns).code(), ErrorCode::kAlreadyExists);
   EXPECT_EQ((*catalog_->FindNamespace("app"))->created_millis, 5);
   EXPECT_FALSE(catalog_->FindNamespace("ap")->has_value());
   ns.name = "none";
-  EXPECT_EQ(catalog_->PrepareAlterNamespace(ns).code(), ErrorCode::kNotFound);
+  EXPECT_EQ(PrepareAlterNamespace(*catalog_, ns).code(), ErrorCode::kNotFound);
   std::vector<TableId> dropped;
-  EXPECT_EQ(catalog_->PrepareDropNamespace("none", &dropped).code(), ErrorCode::kNotFound);
+  EXPECT_EQ(PrepareDropNamespace(*catalog_, "none", &dropped).code(), ErrorCode::kNotFound);
 }
 
 TEST_F(CatalogTest, NothingIsThereBeforeTheCommit) {
   TablePtr created;
-  auto change = catalog_->PrepareCreateTable(Named("default", "t"), IdAndText(), &created);
+  auto change = PrepareCreateTable(*catalog_, Named("default", "t"), IdAndText(), &created);
   ASSERT_TRUE(change.ok());
   EXPECT_EQ(Find("default", "t"), nullptr);
   EXPECT_EQ(catalog_->FindTable("default", "t").code(), ErrorCode::kTableNotFound);
@@ -77,7 +78,7 @@ TEST_F(CatalogTest, ATableIsTheSameAfterAReopen) {
   info.options.flush_rows = 1000;
   info.options.access_level = AccessLevel::kPublic;
   TablePtr created;
-  Commit(catalog_->PrepareCreateTable(std::move(info), IdAndText(), &created));
+  Commit(PrepareCreateTable(*catalog_, std::move(info), IdAndText(), &created));
   const std::string columns = ColumnsJson(*created, *created->schema);
   const std::string options = OptionsJson(*created);
   created.reset();
@@ -91,16 +92,16 @@ TEST_F(CatalogTest, ATableIsTheSameAfterAReopen) {
 
 TEST_F(CatalogTest, ATableNeedsItsNamespaceAndAFreeName) {
   TablePtr table;
-  EXPECT_EQ(catalog_->PrepareCreateTable(Named("none", "t"), IdAndText(), &table).code(),
+  EXPECT_EQ(PrepareCreateTable(*catalog_, Named("none", "t"), IdAndText(), &table).code(),
             ErrorCode::kNotFound);
   Create("default", "t");
-  EXPECT_EQ(catalog_->PrepareCreateTable(Named("default", "t"), IdAndText(), &table).code(),
+  EXPECT_EQ(PrepareCreateTable(*catalog_, Named("default", "t"), IdAndText(), &table).code(),
             ErrorCode::kAlreadyExists);
 }
 
 TEST_F(CatalogTest, IdsAreNeverUsedTwice) {
   const TablePtr first = Create("default", "t");
-  Commit(catalog_->PrepareDropTable(first));
+  Commit(PrepareDropTable(*catalog_, first));
   EXPECT_EQ(Find("default", "t"), nullptr);
   Open();
   const TablePtr second = Create("default", "t");
@@ -117,7 +118,7 @@ TEST_F(CatalogTest, DropRemovesTheRowsOfThatTableOnly) {
     rows.Put(family, storage::OwnerPrefix(neighbour->id, "u1") + "k", "row");
   }
   ASSERT_TRUE(store_->Write(rows, true).ok());
-  Commit(catalog_->PrepareDropTable(t));
+  Commit(PrepareDropTable(*catalog_, t));
   for (const Family family : {Family::kRows, Family::kSeqs}) {
     std::string ignored;
     EXPECT_FALSE(*store_->Get(family, storage::OwnerPrefix(t->id, "u1") + "k", nullptr, &ignored));
@@ -134,7 +135,7 @@ TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
   });
   TablePtr altered;
   Commit(
-      catalog_->PrepareAlterTable(old, WithColumn(*old->schema, "n"), old->options, 77, &altered));
+      PrepareAlterTable(*catalog_, old, WithColumn(*old->schema, "n"), old->options, 77, &altered));
   EXPECT_TRUE(old->stale);
   EXPECT_FALSE(altered->stale);
   EXPECT_EQ(Find("default", "t"), altered);
@@ -142,10 +143,10 @@ TEST_F(CatalogTest, AlterFlagsTheOldVersionAndKeepsItsColumns) {
   EXPECT_EQ(altered->schema->version(), 2u);
   EXPECT_EQ(altered->version(1), old->schema.get());
   EXPECT_EQ(altered->version_millis.at(1), 77);
-  EXPECT_EQ(catalog_->PrepareAlterTable(old, old->schema, old->options, 78, &altered).code(),
+  EXPECT_EQ(PrepareAlterTable(*catalog_, old, old->schema, old->options, 78, &altered).code(),
             ErrorCode::kRetry);
-  EXPECT_EQ(catalog_->PrepareDropTable(old).code(), ErrorCode::kRetry);
-  Commit(catalog_->PrepareDropTable(Find("default", "t")));
+  EXPECT_EQ(PrepareDropTable(*catalog_, old).code(), ErrorCode::kRetry);
+  Commit(PrepareDropTable(*catalog_, Find("default", "t")));
   const std::vector<std::pair<uint32_t, uint32_t>> expected = {{old->id, 2}, {old->id, 0}};
   EXPECT_EQ(told, expected);
 }
@@ -155,7 +156,7 @@ TEST_F(CatalogTest, NewRightsMakeANewTableVersionWithoutANewSchema) {
   TableOptions options = old->options;
   options.access_level = AccessLevel::kPublic;
   TablePtr altered;
-  Commit(catalog_->PrepareAlterTable(old, old->schema, options, 77, &altered));
+  Commit(PrepareAlterTable(*catalog_, old, old->schema, options, 77, &altered));
   EXPECT_EQ(altered->schema, old->schema);
   EXPECT_EQ(altered->versions.size(), 1u);
   EXPECT_TRUE(old->stale);
@@ -168,19 +169,19 @@ TEST_F(CatalogTest, ASchemaVersionCannotBeSkipped) {
   const TablePtr t = Create("default", "t");
   TablePtr altered;
   const SchemaPtr skipped = WithColumn(*WithColumn(*t->schema, "a"), "b");
-  EXPECT_FALSE(catalog_->PrepareAlterTable(t, skipped, t->options, 1, &altered).ok());
+  EXPECT_FALSE(PrepareAlterTable(*catalog_, t, skipped, t->options, 1, &altered).ok());
 }
 
 TEST_F(CatalogTest, DropNamespaceTakesItsTablesAlong) {
   NamespaceInfo ns;
   ns.name = "app";
-  Commit(catalog_->PrepareCreateNamespace(ns));
+  Commit(PrepareCreateNamespace(*catalog_, ns));
   const TablePtr a = Create("app", "a");
   const TablePtr other = Create("default", "a");
   const TablePtr b = Create("app", "b");
   ASSERT_EQ(*catalog_->CountTables("app"), 2u);
   std::vector<TableId> dropped;
-  Commit(catalog_->PrepareDropNamespace("app", &dropped));
+  Commit(PrepareDropNamespace(*catalog_, "app", &dropped));
   EXPECT_EQ(dropped, (std::vector<TableId>{a->id, b->id}));
   EXPECT_TRUE(a->stale && b->stale);
   EXPECT_FALSE(other->stale);
@@ -193,7 +194,7 @@ TEST_F(CatalogTest, DropNamespaceTakesItsTablesAlong) {
 TEST_F(CatalogTest, AnEmptiedTableIsAnotherOneWithTheSameColumns) {
   const TablePtr old = Create("default", "t");
   TablePtr emptied;
-  Commit(catalog_->PrepareEmptyTable(old, old->created_millis + 5, &emptied));
+  Commit(PrepareEmptyTable(*catalog_, old, old->created_millis + 5, &emptied));
   EXPECT_TRUE(old->stale);
   EXPECT_EQ(catalog_->FindTableById(old->id).code(), ErrorCode::kTableNotFound);
   Open();
@@ -210,7 +211,7 @@ TEST_F(CatalogTest, TablesAreListedInOrderOfNamespaceAndName) {
   for (const char* ns : {"b", "ab"}) {
     NamespaceInfo info;
     info.name = ns;
-    Commit(catalog_->PrepareCreateNamespace(info));
+    Commit(PrepareCreateNamespace(*catalog_, info));
   }
   for (const char* name : {"z", "zz", "y"}) {
     Create("b", name);
@@ -305,8 +306,8 @@ TEST_F(CatalogTest, ReadersFollowAltersThatRunBesideThem) {
   for (uint32_t v = 2; v <= kVersions; ++v) {
     const TablePtr old = Find("default", "t");
     TablePtr altered;
-    Commit(catalog_->PrepareAlterTable(old, WithColumn(*old->schema, fmt::format("c{}", v)),
-                                       old->options, v, &altered));
+    Commit(PrepareAlterTable(*catalog_, old, WithColumn(*old->schema, fmt::format("c{}", v)),
+                             old->options, v, &altered));
     EXPECT_EQ(Find("default", "t")->schema->version(), v);
     EXPECT_FALSE(Find("default", "t")->stale);
   }

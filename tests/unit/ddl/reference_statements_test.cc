@@ -1,6 +1,7 @@
 #include "ddl/reference_statements.h"
 
 #include "../query/query_fixture.h"
+#include "catalog/changes.h"
 
 namespace kalamdb::ddl {
 namespace {
@@ -10,7 +11,7 @@ using AddForeignKey = query::QueryTest;
 TEST_F(AddForeignKey, ATableThatIsDroppedMeanwhileIsAConflictWithItsName) {
   Create("CREATE TABLE app.child (id INT PRIMARY KEY, parent INT)");
   const catalog::TablePtr table = catalog_->FindTable("app", "child").Take();
-  Meta(catalog_->PrepareDropTable(table).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, table).Take());
   Deps deps;
   deps.sources = sources_;
   const StopToken stop;

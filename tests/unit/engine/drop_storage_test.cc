@@ -1,6 +1,7 @@
 // DROP STORAGE searches for what uses the storage without holding up other DDL.
 #include "../jobs/jobs_fixture.h"
 #include "admin/storage_definitions.h"
+#include "catalog/changes.h"
 #include "cold/storages.h"
 
 namespace kalamdb::admin {
@@ -29,7 +30,7 @@ class DropStorageTest : public jobs::JobsTest {
     storages_.emplace(&*searched_, cold::StorageOptions{storage::DataDirectory(dir_.path())});
     catalog::StorageInfo storage;
     storage.id = "s";
-    ASSERT_TRUE(executor_->Execute(catalog::Catalog::PrepareStorage(storage)).ok());
+    ASSERT_TRUE(executor_->Execute(catalog::PrepareStorage(storage)).ok());
   }
   Status Drop() {
     Deps deps;

@@ -1,6 +1,7 @@
 // The recurring jobs that remove deleted rows and old events: what they do, and when they want to
 // come back.
 #include "../shard/shard_fixture.h"
+#include "catalog/changes.h"
 #include "jobs/eviction.h"
 #include "jobs/purge.h"
 
@@ -50,8 +51,8 @@ TEST_F(Removal, OldEventsGoWhenTheyAreDue) {
   info.options.ttl_seconds = 60;
   shard::TablePtr stream;
   ASSERT_TRUE(executor_
-                  ->Execute(MetaCommand(
-                      catalog_->PrepareCreateTable(std::move(info), catalog::IdAndText(), &stream)))
+                  ->Execute(MetaCommand(catalog::PrepareCreateTable(*catalog_, std::move(info),
+                                                                    catalog::IdAndText(), &stream)))
                   .status.ok());
   const RecurringType eviction =
       EvictionType(store_.get(), catalog_.get(), executor_.get(), &time_, 1000);

@@ -9,6 +9,7 @@
 #include "../query/query_fixture.h"
 #include "auth/authenticator.h"
 #include "auth/users.h"
+#include "catalog/changes.h"
 #include "live/hub.h"
 
 namespace kalamdb::live {
@@ -227,7 +228,7 @@ class LiveTest : public query::QueryTest {
     auto schema =
         std::make_shared<const Schema>(old->schema->version() + 1, old->schema->columns());
     catalog::TablePtr altered;
-    Meta(catalog_->PrepareAlterTable(old, schema, options, 2, &altered).Take());
+    Meta(catalog::PrepareAlterTable(*catalog_, old, schema, options, 2, &altered).Take());
   }
 
   ServerConfig config_;

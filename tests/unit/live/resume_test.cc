@@ -1,6 +1,7 @@
 // What must not be lost between what a client saw last and what it is sent next.
 #include <set>
 
+#include "catalog/changes.h"
 #include "live_fixture.h"
 #include "shard/shard_map.h"
 
@@ -228,7 +229,7 @@ TEST_F(ResumeTest, WhatWasSeenOfAnEarlierTableOfTheNameIsToldToBeTooOld) {
   Change("INSERT INTO t (id, n) VALUES (1, 1)");
   const int64_t seen = Boundary();
   clock_.Advance(5000);
-  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, Table("t")).Take());
   Create(
       "CREATE TABLE app.t (id INT PRIMARY KEY, v TEXT, n INT) WITH (TYPE = 'SHARED', "
       "ACCESS_LEVEL = 'PUBLIC')");

@@ -1,6 +1,7 @@
 // Subscriptions from the first page on: falling behind, catching up, and what happens to their
 // tables meanwhile.
 #include "base/json_text.h"
+#include "catalog/changes.h"
 #include "live_fixture.h"
 #include "shard/shard_map.h"
 
@@ -142,7 +143,7 @@ TEST_F(LiveTest, LosingTheRightToReadEndsTheSubscription) {
 TEST_F(LiveTest, ADroppedTableIsToldAndLeavesNothing) {
   Subscribe("s", "SELECT id FROM app.t");
   const TableId id = Table("t")->id;
-  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, Table("t")).Take());
   const Texts messages = Changes();
   ASSERT_EQ(messages.size(), 1u);
   EXPECT_NE(messages[0].find("NOT_FOUND"), std::string::npos);
@@ -272,7 +273,7 @@ TEST_F(LiveTest, ATableThatGoesTakesTheSuccessorWithIt) {
   Subscribe("s", "SELECT id FROM app.t");
   Subscribe("s", "SELECT id FROM app.t WHERE n = 7", "{}");
   const TableId id = Table("t")->id;
-  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, Table("t")).Take());
   RunJobs();
   const Texts messages = Changes();
   ASSERT_FALSE(messages.empty());

@@ -1,4 +1,5 @@
 // What live queries show after TRUNCATE and DROP.
+#include "catalog/changes.h"
 #include "live_fixture.h"
 
 namespace kalamdb::live {
@@ -11,8 +12,8 @@ class TruncateTest : public LiveTest {
   void Truncate(const std::string& table = "t") {
     const catalog::TablePtr old = Table(table);
     catalog::TablePtr emptied;
-    Meta(catalog_->PrepareEmptyTable(old, clock_.WallMillis() + 1, &emptied).Take());
-    Meta(catalog::Catalog::PrepareDeleteRows(old));
+    Meta(catalog::PrepareEmptyTable(*catalog_, old, clock_.WallMillis() + 1, &emptied).Take());
+    Meta(catalog::PrepareDeleteRows(old));
     clock_.Advance(1000);
   }
   // Users see the rows that meet a condition on n. The changes of the test are not subject to it.
@@ -26,7 +27,7 @@ class TruncateTest : public LiveTest {
     wanted.row_security = true;
     wanted.policy_columns = {old->schema->column(*old->schema->Find("n")).id};
     catalog::TablePtr changed;
-    Meta(catalog_->PrepareChangeRules(old, std::move(wanted), &changed).Take());
+    Meta(catalog::PrepareChangeRules(*catalog_, old, std::move(wanted), &changed).Take());
     loop_.Run();
   }
   // The client stops reading, and misses a change of row 1.
@@ -61,7 +62,7 @@ TEST_F(TruncateTest, SubscriptionsFollowOneSliceATurnAndMissNothingMeanwhile) {
 TEST_F(TruncateTest, ADropEndsOneSliceOfSubscriptionsATurnAndSkipsThoseThatHaveLeft) {
   for (const char* id : {"a", "b", "c", "d"}) Subscribe(id, "SELECT id FROM app.t");
   const TableId id = Table("t")->id;
-  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, Table("t")).Take());
   outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
   for (size_t left : {3u, 2u}) {
     loop_.Turn();
@@ -81,7 +82,7 @@ TEST_F(TruncateTest, AConnectionThatClosesDuringADropGivesItsMemoryBackAtOnce) {
   for (const char* id : {"a", "b", "c"})
     Subscribe(id, "SELECT id FROM app.t", R"({"batch_size":1})");
   Change("INSERT INTO t (id, v) VALUES (3, 'held')");
-  Meta(catalog_->PrepareDropTable(Table("t")).Take());
+  Meta(catalog::PrepareDropTable(*catalog_, Table("t")).Take());
   outbox_.on_send = [this](const ServerMessage&) { clock_.Advance(1000); };
   loop_.Turn();
   ASSERT_EQ(outbox_.Take().size(), 1u);

@@ -1,4 +1,5 @@
 // INSERT, UPDATE and DELETE through the commit pipeline.
+#include "catalog/changes.h"
 #include "query_fixture.h"
 
 namespace kalamdb::query {
@@ -256,7 +257,7 @@ TEST_F(DmlTest, AnIndexThatNoLongerBindsStopsOnlyWritesAndCanBeDropped) {
     wanted.indexes = std::move(indexes);
     catalog::TablePtr changed;
     Result<catalog::MetaChange> change =
-        catalog_->PrepareChangeRules(Table("old"), wanted, &changed);
+        catalog::PrepareChangeRules(*catalog_, Table("old"), wanted, &changed);
     if (change.ok()) Meta(change.Take());
     return change.ok();
   };

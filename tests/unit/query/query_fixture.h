@@ -14,6 +14,7 @@
 #include "base/logging.h"
 #include "binder/index_terms.h"
 #include "catalog/catalog.h"
+#include "catalog/changes.h"
 #include "dml/dml.h"
 #include "query/select.h"
 #include "shard/local_executor.h"
@@ -73,14 +74,14 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     pipeline.catalog = catalog_.get();
     pipeline.observer = this;
     executor_ = shard::LocalExecutor::Open(store_.get(), &clock_, log_.get(), pipeline).Take();
-    Meta(catalog_->PrepareFirstRecords({"/", "{namespace}", "{namespace}"}, 1).Take());
+    Meta(catalog::PrepareFirstRecords(*catalog_, {"/", "{namespace}", "{namespace}"}, 1).Take());
     sources_.store = store_.get();
     sources_.catalog = catalog_.get();
     sources_.ids = ids_.get();
     sources_.clock = &clock_;
     catalog::NamespaceInfo ns;
     ns.name = "app";
-    Meta(catalog_->PrepareCreateNamespace(ns).Take());
+    Meta(catalog::PrepareCreateNamespace(*catalog_, ns).Take());
   }
   void OnApplied(const shard::CommitRecord& record) override { replica_.Apply(record); }
   ~QueryTest() override {
@@ -114,7 +115,8 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     std::vector<Column> columns;
     for (const sql::ColumnSpec& spec : create.columns) columns.push_back(ToColumn(spec));
     catalog::TablePtr created;
-    Meta(catalog_->PrepareCreateTable(std::move(info), std::move(columns), &created).Take());
+    Meta(catalog::PrepareCreateTable(*catalog_, std::move(info), std::move(columns), &created)
+             .Take());
   }
   static Column ToColumn(const sql::ColumnSpec& spec) {
     Column column;
@@ -132,7 +134,7 @@ class QueryTest : public ::testing::Test, private shard::CommitObserver {
     catalog::TablePtr old = Table(name);
     auto schema = std::make_shared<const Schema>(old->schema->version() + 1, std::move(columns));
     catalog::TablePtr altered;
-    Meta(catalog_->PrepareAlterTable(old, schema, old->options, 2, &altered).Take());
+    Meta(catalog::PrepareAlterTable(*catalog_, old, schema, old->options, 2, &altered).Take());
   }
 
   PlanOptions Options() const {

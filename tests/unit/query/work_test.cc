@@ -1,6 +1,7 @@
 // Statements are paid for where others wait: on a thread with a budget, and in the writer.
 #include <thread>
 
+#include "catalog/changes.h"
 #include "query_fixture.h"
 
 namespace kalamdb::query {
@@ -171,7 +172,7 @@ TEST_F(WorkTest, RowsHaveAWidth) {
     columns[i].type = DataType::Of(TypeKind::kInt);
   }
   catalog::TablePtr created;
-  EXPECT_EQ(catalog_->PrepareCreateTable(info, columns, &created).status().message(),
+  EXPECT_EQ(catalog::PrepareCreateTable(*catalog_, info, columns, &created).status().message(),
             "A table can have 1600 columns, not 1601");
 }
 

@@ -1,4 +1,5 @@
 // What the catalog does for a commit, and when (docs/decisions/063-the-catalog-hears-first.md).
+#include "catalog/changes.h"
 #include "shard_fixture.h"
 
 namespace kalamdb::shard {
@@ -20,7 +21,7 @@ TEST_F(CatalogUpdate, ExpressionsAreBoundBeforeSnapshotsHaveToWait) {
   index.columns = {2};
   index.condition.text = "v IS NOT NULL";
   TablePtr changed;
-  Command command = MetaCommand(catalog_->PrepareChangeRules(table, wanted, &changed));
+  Command command = MetaCommand(catalog::PrepareChangeRules(*catalog_, table, wanted, &changed));
   bound_at.clear();
   const uint64_t before = store_->LastWrite();
   ASSERT_TRUE(executor_->Execute(std::move(command)).status.ok());

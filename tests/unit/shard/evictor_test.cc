@@ -2,6 +2,7 @@
 #include "shard/evictor.h"
 
 #include "base/id_source.h"
+#include "catalog/changes.h"
 #include "shard/row_counts.h"
 #include "shard_fixture.h"
 
@@ -34,8 +35,8 @@ class Eviction : public ShardFixture {
     info.options.ttl_seconds = ttl_seconds;
     info.options.max_stream_size_bytes = max_bytes;
     ASSERT_TRUE(executor_
-                    ->Execute(MetaCommand(catalog_->PrepareCreateTable(
-                        std::move(info), catalog::IdAndText(), &stream_)))
+                    ->Execute(MetaCommand(catalog::PrepareCreateTable(
+                        *catalog_, std::move(info), catalog::IdAndText(), &stream_)))
                     .status.ok());
   }
   void Emit(const std::string& owner, const std::string& v) {

@@ -2,6 +2,7 @@
 #include <future>
 
 #include "base/snowflake.h"
+#include "catalog/changes.h"
 #include "pipeline_fixture.h"
 #include "shard/owner_eraser.h"
 #include "shard/shard_map.h"
@@ -73,8 +74,8 @@ TEST_F(PipelineTest, AMetaChangeCountsForEveryCommandBehindIt) {
   HeldExecutor held(executor_.get());
   TablePtr altered;
   Submitted before = Submit(table_, "u", {Insert(*table_, 1, "a")});
-  Submitted alter(executor_.get(), MetaCommand(catalog_->PrepareAlterTable(
-                                       table_, catalog::WithColumn(*table_->schema, "n"),
+  Submitted alter(executor_.get(), MetaCommand(catalog::PrepareAlterTable(
+                                       *catalog_, table_, catalog::WithColumn(*table_->schema, "n"),
                                        table_->options, 1, &altered)));
   Submitted after = Submit(table_, "u", {Insert(*table_, 2, "a")});
   held.Release();
@@ -338,7 +339,8 @@ TEST_F(PipelineTest, AnErasureDeletesEntriesThatADroppedIndexHasLeft) {
   catalog::TableInfo wanted = *table_;
   ++wanted.last_index;
   catalog::TablePtr changed;
-  catalog::MetaChange change = catalog_->PrepareChangeRules(table_, wanted, &changed).Take();
+  catalog::MetaChange change =
+      catalog::PrepareChangeRules(*catalog_, table_, wanted, &changed).Take();
   const std::string entry = storage::IndexPrefix(table_->id, wanted.last_index, "u") + "secret";
   change.batch.Put(storage::Family::kSeqs, entry, {});
   ASSERT_TRUE(executor_->Execute(std::move(change)).ok());

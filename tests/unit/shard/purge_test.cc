@@ -1,6 +1,7 @@
 // Tombstones leave after their time, and nothing else does.
 #include "shard/purger.h"
 
+#include "catalog/changes.h"
 #include "shard/shard_map.h"
 #include "shard_fixture.h"
 
@@ -141,7 +142,8 @@ TEST_F(Purging, ManyRowsOfManyOwnersGoInSmallSteps) {
 
 TEST_F(Purging, WhatADroppedTableLeftIsForgotten) {
   Deleted(1, Inserted(1));
-  ASSERT_TRUE(executor_->Execute(MetaCommand(catalog_->PrepareDropTable(table_))).status.ok());
+  ASSERT_TRUE(
+      executor_->Execute(MetaCommand(catalog::PrepareDropTable(*catalog_, table_))).status.ok());
   manual_.Advance(3 * kHour);
   EXPECT_EQ(Purge(), 1u);
   EXPECT_FALSE(purger_->NextDue()->has_value());

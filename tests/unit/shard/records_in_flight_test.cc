@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "base/round_trips.h"
+#include "catalog/changes.h"
 #include "pipeline_fixture.h"
 #include "shard/given_keys.h"
 #include "shard/key_ceiling.h"
@@ -171,7 +172,7 @@ TEST_F(RecordsInFlightTest, TheMarkOfAGivenKeyOutlivesARefusedRecord) {
 
 TEST_F(RecordsInFlightTest, AWriteBehindAChangeOfItsTableWaitsForIt) {
   held_log_.Hold();
-  Submitted drop = Fly(MetaCommand(catalog_->PrepareDropTable(table_)));
+  Submitted drop = Fly(MetaCommand(catalog::PrepareDropTable(*catalog_, table_)));
   Submitted write = Fly(table_, Insert(*table_, 1, "a"));
   held_log_.AgreeOnAll();
   EXPECT_TRUE(drop.Wait().status.ok());
@@ -202,7 +203,7 @@ TEST_F(RecordsInFlightTest, TheCeilingOfKeysDoesNotHideThem) {
 
 TEST_F(RecordsInFlightTest, TopicsGoOnFromThem) {
   const catalog::TopicInfo topic{.name = "default.topic", .id = 900};
-  ASSERT_TRUE(executor_->Execute(MetaCommand(catalog::Catalog::PrepareTopic(topic))).status.ok());
+  ASSERT_TRUE(executor_->Execute(MetaCommand(catalog::PrepareTopic(topic))).status.ok());
   std::string message;
   TopicMessage().AppendTo(&message);
   const auto fly = [&](TopicWrite::Op op) {

@@ -1,6 +1,7 @@
 // Counts of rows: what writes do to them, and which of them a start believes.
 #include "shard/row_counts.h"
 
+#include "catalog/changes.h"
 #include "shard/row_estimate.h"
 #include "shard_fixture.h"
 
@@ -178,7 +179,8 @@ TEST_F(Counts, ATableThatWasDroppedLeavesNoCount) {
   Start();
   std::string record;
   EXPECT_TRUE(store_->Get(Family::kMeta, catalog::RowCountKey(t->id), nullptr, &record).Take());
-  EXPECT_TRUE(executor_->Execute(MetaCommand(catalog_->PrepareDropTable(Table("t")))).status.ok());
+  EXPECT_TRUE(executor_->Execute(MetaCommand(catalog::PrepareDropTable(*catalog_, Table("t"))))
+                  .status.ok());
   EXPECT_FALSE(store_->Get(Family::kMeta, catalog::RowCountKey(t->id), nullptr, &record).Take());
 }
 

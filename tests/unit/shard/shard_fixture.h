@@ -11,6 +11,7 @@
 #include "../catalog/catalog_fixture.h"
 #include "../storage/temp_dir.h"
 #include "catalog/catalog.h"
+#include "catalog/changes.h"
 #include "catalog/meta_keys.h"
 #include "replica.h"
 #include "shard/local_executor.h"
@@ -230,8 +231,8 @@ class ShardFixture : public ::testing::Test, protected CommitObserver {
     executor_ = executor.Take();
     executor_->set_listener(listener_);
     ASSERT_TRUE(executor_
-                    ->Execute(MetaCommand(
-                        catalog_->PrepareFirstRecords({"/s", "{tableName}", "{userId}"}, 1)))
+                    ->Execute(MetaCommand(catalog::PrepareFirstRecords(
+                        *catalog_, {"/s", "{tableName}", "{userId}"}, 1)))
                     .status.ok());
   }
   CommandOutcome Execute(TablePtr table, std::string owner, std::vector<RowWrite> writes) {
@@ -248,8 +249,8 @@ class ShardFixture : public ::testing::Test, protected CommitObserver {
   }
   TablePtr Create(std::string name, TableKind kind = TableKind::kUser) {
     TablePtr table;
-    Command c = MetaCommand(catalog_->PrepareCreateTable(catalog::Named("default", name, kind),
-                                                         catalog::IdAndText(), &table));
+    Command c = MetaCommand(catalog::PrepareCreateTable(
+        *catalog_, catalog::Named("default", name, kind), catalog::IdAndText(), &table));
     EXPECT_TRUE(executor_->Execute(std::move(c)).status.ok());
     return table;
   }

@@ -1,5 +1,6 @@
 // Versions keep rising, whatever the clock does.
 #include "base/snowflake.h"
+#include "catalog/changes.h"
 #include "pipeline_fixture.h"
 
 namespace kalamdb::shard {
@@ -34,9 +35,10 @@ TEST_F(ClockTest, AChangeThatEndsResumesIsDatedBehindAllRowsInItsOwnCommit) {
     catalog::TableInfo wanted = *table_;
     wanted.replaced_millis = wanted.policies_millis = guess;
     TablePtr prepared;
-    Command command = MetaCommand(catalog_->PrepareChangeRules(table_, wanted, &prepared));
+    Command command =
+        MetaCommand(catalog::PrepareChangeRules(*catalog_, table_, wanted, &prepared));
     const catalog::ViewInfo view{.ns = "default", .name = "v", .created_millis = guess};
-    command.meta->batch.Append(catalog_->PrepareView(view)->batch);
+    command.meta->batch.Append(catalog::PrepareView(*catalog_, view)->batch);
     command.meta->resume_millis = guess;
 
     manual_.Advance(waited_millis * 1000);

@@ -1,4 +1,5 @@
 // What one command may do to rows, and what it leaves behind.
+#include "catalog/changes.h"
 #include "shard_fixture.h"
 
 namespace kalamdb::shard {
@@ -263,10 +264,11 @@ TEST_F(WriteRules, EventsAndRowsAreNotMixedUp) {
 TEST_F(WriteRules, AReplacedTableSendsTheCommandBack) {
   const TablePtr old = table_;
   TablePtr altered;
-  ASSERT_TRUE(executor_
-                  ->Execute(MetaCommand(catalog_->PrepareAlterTable(
-                      old, catalog::WithColumn(*old->schema, "n"), old->options, 1, &altered)))
-                  .status.ok());
+  ASSERT_TRUE(
+      executor_
+          ->Execute(MetaCommand(catalog::PrepareAlterTable(
+              *catalog_, old, catalog::WithColumn(*old->schema, "n"), old->options, 1, &altered)))
+          .status.ok());
   EXPECT_EQ(Execute(old, "u", {Insert(*old, 1, "a")}).status.code(), ErrorCode::kRetry);
   EXPECT_EQ(Stored(*old, "u", 1), "");
 }
@@ -275,7 +277,8 @@ TEST_F(WriteRules, ADroppedAndRecreatedTableShowsNoOldRows) {
   Inserted(1, "old");
   for (int i = 0; i < 3; ++i) {
     const TablePtr old = table_;
-    ASSERT_TRUE(executor_->Execute(MetaCommand(catalog_->PrepareDropTable(old))).status.ok());
+    ASSERT_TRUE(
+        executor_->Execute(MetaCommand(catalog::PrepareDropTable(*catalog_, old))).status.ok());
     EXPECT_EQ(Execute(old, "u", {Insert(*old, 1, "late")}).status.code(), ErrorCode::kRetry);
     table_.reset();
     if (i == 1) Open();

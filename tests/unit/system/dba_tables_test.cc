@@ -1,6 +1,7 @@
 #include "system/dba_tables.h"
 
 #include "../shard/shard_fixture.h"
+#include "catalog/changes.h"
 
 namespace kalamdb::system {
 namespace {
@@ -20,7 +21,8 @@ TEST_F(DbaTablesTest, AStartDoesNotOpenNotificationsThatWereClosed) {
   catalog::TableOptions closed = table->options;
   closed.access_level = AccessLevel::kPrivate;
   catalog::TablePtr altered;
-  Commit(catalog_->PrepareAlterTable(table, table->schema, closed, kNowMillis, &altered).Take());
+  Commit(catalog::PrepareAlterTable(*catalog_, table, table->schema, closed, kNowMillis, &altered)
+             .Take());
   ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());
   EXPECT_EQ(catalog_->FindTable("dba", "notifications").Take()->options.access_level,
             AccessLevel::kPrivate);
@@ -36,7 +38,8 @@ TEST_F(DbaTablesTest, DbaTablesAreMadeOnceAndGetTheirAccessLevelBack) {
   catalog::TableOptions opened = (*stats)->options;
   opened.access_level = AccessLevel::kPublic;
   catalog::TablePtr altered;
-  auto change = catalog_->PrepareAlterTable(*stats, (*stats)->schema, opened, kNowMillis, &altered);
+  auto change =
+      catalog::PrepareAlterTable(*catalog_, *stats, (*stats)->schema, opened, kNowMillis, &altered);
   ASSERT_TRUE(change.ok());
   Commit(std::move(*change));
   ASSERT_TRUE(EnsureDbaTables(catalog_.get(), executor_.get(), kNowMillis).ok());

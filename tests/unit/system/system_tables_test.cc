@@ -9,6 +9,7 @@
 #include <set>
 
 #include "base/logging.h"
+#include "catalog/changes.h"
 #include "shard/local_executor.h"
 #include "system/dba_stats.h"
 #include "system/dba_tables.h"
@@ -41,10 +42,9 @@ class SystemTablesTest : public testing::Test {
     auto executor = shard::LocalExecutor::Open(store_.get(), &clock_, log_.get(), pipeline);
     ASSERT_TRUE(executor.ok()) << executor.status().message();
     executor_ = std::move(*executor);
-    Commit(catalog_
-               ->PrepareFirstRecords(
-                   {"/cold", "{namespace}/{tableName}", "{namespace}/{tableName}/{userId}"},
-                   kNowMillis)
+    Commit(catalog::PrepareFirstRecords(
+               *catalog_, {"/cold", "{namespace}/{tableName}", "{namespace}/{tableName}/{userId}"},
+               kNowMillis)
                .Take());
     users_ = std::make_unique<auth::Users>(store_.get(), executor_.get(), &clock_);
     audit_ = std::make_unique<auth::AuditLog>(store_.get(), executor_.get(), &clock_);
@@ -92,7 +92,8 @@ class SystemTablesTest : public testing::Test {
     columns[1].type = DataType::Decimal(10, 2);
     columns[1].default_value.kind = ColumnDefault::Kind::kFunction;
     catalog::TablePtr made;
-    auto change = catalog_->PrepareCreateTable(std::move(table), std::move(columns), &made);
+    auto change =
+        catalog::PrepareCreateTable(*catalog_, std::move(table), std::move(columns), &made);
     EXPECT_TRUE(change.ok()) << change.status().message();
     Commit(std::move(*change));
     return made;
@@ -242,8 +243,9 @@ TEST_F(SystemTablesTest, SchemasHaveARowForEachVersionAndTheSystemTables) {
   columns.push_back(added);
   catalog::TablePtr second;
   {
-    auto change = catalog_->PrepareAlterTable(first, std::make_shared<const Schema>(2, columns),
-                                              first->options, kNowMillis + 5, &second);
+    auto change =
+        catalog::PrepareAlterTable(*catalog_, first, std::make_shared<const Schema>(2, columns),
+                                   first->options, kNowMillis + 5, &second);
     ASSERT_TRUE(change.ok()) << change.status().message();
     Commit(std::move(*change));
   }

@@ -4,6 +4,7 @@
 #include <future>
 
 #include "../shard/shard_fixture.h"
+#include "catalog/changes.h"
 #include "shard/topic_message.h"
 
 namespace kalamdb::topics {
@@ -46,7 +47,7 @@ class BrokerTest : public shard::ShardFixture {
     topic_.name = "app.t";
     topic_.id = id;
     topic_.partitions = partitions;
-    EXPECT_TRUE(executor_->Execute(catalog::Catalog::PrepareTopic(topic_)).ok());
+    EXPECT_TRUE(executor_->Execute(catalog::PrepareTopic(topic_)).ok());
   }
   void Write(Op op, const std::string& group = {}, int64_t next = 0) {
     shard::Command command;
