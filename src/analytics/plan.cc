@@ -7,6 +7,7 @@
 #include "analytics/cold_scan.h"
 #include "analytics/duckdb_vector.h"
 #include "analytics/short_scans.h"
+#include "catalog/conflicts.h"
 #include "duckdb_sql/marks.h"
 #include "expr/placeholder.h"
 #include "libduckdb/duckdb_errors.h"
@@ -114,7 +115,7 @@ size_t AnalyticalPlan::memory_bytes() const {
 Status AnalyticalPlan::Run(const query::RunContext& context, query::ResultSink& sink,
                            bool* truncated) const {
   if (truncated != nullptr) *truncated = false;
-  if (stale()) return Status(ErrorCode::kRetry, "a table changed");
+  if (stale()) return catalog::TableChanged();
   for (const ScanSource& scan : statement_.scans) {
     KDB_RETURN_IF_ERROR(query::CheckRead(scan.lookup, context.role));
   }

@@ -1,4 +1,4 @@
-// The errors of a transaction that loses against another session. Both ask the client to retry.
+// The errors of work that loses against a change by another session. All ask for another attempt.
 #pragma once
 
 #include <fmt/format.h>
@@ -8,6 +8,13 @@
 #include "base/status.h"
 
 namespace kalamdb::catalog {
+
+// The definition of a table is not the one that the work has begun with. The caller looks the table
+// up again. `table`: its qualified name, if it is known.
+inline Status TableChanged(std::string_view table = {}) {
+  return {ErrorCode::kRetry,
+          table.empty() ? "a table changed" : fmt::format("{}: the table changed", table)};
+}
 
 // `event` is a sentence in the past tense, such as "table t got an index".
 inline Status HappenedSinceBegin(std::string_view event) {

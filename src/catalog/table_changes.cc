@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "catalog/changes.h"
+#include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/table_record.h"
 #include "catalog/table_rules.h"
@@ -25,10 +26,6 @@ TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) 
     std::erase_if(table.references, [&](const ReferenceInfo& r) { return r.name == known.name; });
   }
   return table;
-}
-
-Status StaleTable(const TableInfo& table) {
-  return {ErrorCode::kRetry, fmt::format("table {} changed", table.qualified())};
 }
 
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
@@ -82,7 +79,7 @@ Result<MetaChange> PrepareCreateTable(Catalog& catalog, TableInfo table_without_
 Result<MetaChange> PrepareAlterTable(Catalog& catalog, const TablePtr& old, SchemaPtr schema,
                                      const TableOptions& options, int64_t now_millis,
                                      TablePtr* altered, const TableInfo* rules) {
-  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
   auto table = std::make_shared<TableInfo>(*old);
   table->options = options;
   if (rules != nullptr) {
@@ -120,7 +117,7 @@ Result<MetaChange> PrepareAlterTable(Catalog& catalog, const TablePtr& old, Sche
 
 Result<MetaChange> PrepareChangeRules(Catalog& catalog, const TablePtr& old, TableInfo wanted,
                                       TablePtr* changed) {
-  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
   KDB_RETURN_IF_ERROR(CheckRules(old.get(), wanted));
   auto table = std::make_shared<TableInfo>(std::move(wanted));
   for (IndexInfo& index : table->indexes) {
@@ -152,7 +149,7 @@ Result<MetaChange> PrepareChangeRules(Catalog& catalog, const TablePtr& old, Tab
 Result<MetaChange> PrepareRenameTable(Catalog& catalog, const TablePtr& old,
                                       const std::string& name, int64_t replaced_millis,
                                       TablePtr* renamed) {
-  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
   auto table = std::make_shared<TableInfo>(*old);
   table->name = name;
   table->replaced_millis = std::max(table->replaced_millis, replaced_millis);
@@ -166,7 +163,7 @@ Result<MetaChange> PrepareRenameTable(Catalog& catalog, const TablePtr& old,
 }
 
 Result<MetaChange> PrepareDropTable(Catalog& catalog, const TablePtr& table) {
-  if (table->stale.load(std::memory_order_acquire)) return StaleTable(*table);
+  if (table->stale.load(std::memory_order_acquire)) return TableChanged(table->qualified());
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);
@@ -176,7 +173,7 @@ Result<MetaChange> PrepareDropTable(Catalog& catalog, const TablePtr& table) {
 
 Result<MetaChange> PrepareEmptyTable(Catalog& catalog, const TablePtr& old, int64_t replaced_millis,
                                      TablePtr* emptied) {
-  if (old->stale.load(std::memory_order_acquire)) return StaleTable(*old);
+  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
   auto table = std::make_shared<TableInfo>(*old);
   KDB_ASSIGN_OR_RETURN(table->id, catalog.TakeTableId());
   table->emptied_id = old->id;

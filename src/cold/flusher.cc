@@ -10,6 +10,7 @@
 #include "base/fault_point.h"
 #include "base/snowflake.h"
 #include "base/work_meter.h"
+#include "catalog/conflicts.h"
 #include "cold/manifest_writer.h"
 #include "cold/segment_paths.h"
 #include "shard/background_pace.h"
@@ -177,8 +178,7 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
   while (more) {
     const storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
     // The snapshot may have rows of a later version of the table.
-    if (table->stale.load(std::memory_order_acquire))
-      return Status(ErrorCode::kRetry, "the table was altered");
+    if (table->stale.load(std::memory_order_acquire)) return catalog::TableChanged();
     std::vector<NewSegment> written;
     uint64_t rows = 0;
     more = false;

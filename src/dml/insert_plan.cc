@@ -4,6 +4,7 @@
 
 #include "binder/assigned_literals.h"
 #include "binder/expr_binder.h"
+#include "catalog/conflicts.h"
 #include "catalog/index_key.h"
 #include "catalog/table_rules.h"
 #include "dml/assignments.h"
@@ -354,7 +355,7 @@ class InsertPlan::Builder final : public ResultSink {
 
 Result<PreparedDml> InsertPlan::Prepare(const RunContext& context) const {
   if (context.work == nullptr) return Prepare(MeteredContext(sources_, context).get());
-  if (stale()) return Status(ErrorCode::kRetry, "the table was changed");
+  if (stale()) return catalog::TableChanged();
   KDB_RETURN_IF_ERROR(CheckWrite(*table_, context.role));
   KDB_ASSIGN_OR_RETURN(const std::shared_ptr<const RowRules> rules,
                        RowRules::Of(sources_, *table_));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <unordered_set>
 
+#include "catalog/conflicts.h"
 #include "cold/segment.h"
 #include "dml/assignments.h"
 #include "dml/decided_mutation.h"
@@ -228,7 +229,7 @@ Result<bool> RowSelectionPlan::IsForAnalytics(const RunContext& context) const {
 
 Result<PreparedDml> RowSelectionPlan::Prepare(const RunContext& context) const {
   if (context.work == nullptr) return Prepare(MeteredContext(sources_, context).get());
-  if (stale()) return Status(ErrorCode::kRetry, "the table was changed");
+  if (stale()) return catalog::TableChanged();
   TableLookup lookup;
   lookup.table = table_;
   KDB_RETURN_IF_ERROR(CheckRead(lookup, context.role));

@@ -59,9 +59,9 @@ Status Attempts::PlanIfNeeded() {
 }
 
 bool Attempts::NeedsAnotherPlan(Status* outcome) {
-  const bool table_changed = outcome->code() == ErrorCode::kRetry;
+  const bool keeps_engine = outcome->code() == ErrorCode::kRetry;
   must_plan_ = replanning_.IsDue(outcome, &options_, &context_);
-  changed_engine_ |= must_plan_ && !table_changed;
+  changed_engine_ |= must_plan_ && !keeps_engine;
   return must_plan_;
 }
 

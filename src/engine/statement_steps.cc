@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "catalog/conflicts.h"
 #include "engine/transaction_statements.h"
 
 namespace kalamdb::engine {
@@ -42,7 +43,7 @@ Status CheckReadAsPlanned(const Plan& plan, const query::RunContext& context,
                           const storage::HotStore& store) {
   if (context.view.snapshot() != nullptr) return {};
   store.AwaitAnnouncement();
-  return plan.stale() ? Status(ErrorCode::kRetry, "the table was changed") : Status();
+  return plan.stale() ? catalog::TableChanged() : Status();
 }
 
 Status CheckTableFits(const catalog::TableInfo& table, const query::RunContext& context) {

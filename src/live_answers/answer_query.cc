@@ -7,6 +7,7 @@
 #include <set>
 
 #include "binder/relations.h"
+#include "catalog/conflicts.h"
 #include "expr/equality.h"
 #include "expr/functions.h"
 #include "expr/user_functions.h"
@@ -114,7 +115,7 @@ Status PlanAnswer(const query::Sources& sources, query::AnalyticalEngine* analyt
     current = current && table.ok();
     if (table.ok()) AddAnswerTable(*table, bound);
   });
-  if (!current || bound->plan->stale()) return {ErrorCode::kRetry, "a table was changed"};
+  if (!current || bound->plan->stale()) return catalog::TableChanged();
   return bound->tables.empty() ? InvalidSql("a live query has to read a table") : Status::Ok();
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/snowflake.h"
+#include "catalog/conflicts.h"
 #include "query/kept_groups.h"
 #include "shard/shard_map.h"
 
@@ -47,7 +48,7 @@ Result<AnswerRunner::Outcome> AnswerRunner::Run(const Committed& committed, cons
   // If a table was changed during the run, the run may have used old columns or old rights.
   if (computed.code() == ErrorCode::kRetry || query_->IsStale(*deps_.sources.catalog)) {
     query_ = nullptr;
-    return Status(ErrorCode::kRetry, "a table was changed");
+    return catalog::TableChanged();
   }
   KDB_RETURN_IF_ERROR(computed);
 

@@ -1,6 +1,7 @@
 // Running a row engine plan.
 #include "query/row_plan.h"
 
+#include "catalog/conflicts.h"
 #include "expr/functions.h"
 #include "query/late_outputs.h"
 #include "scan/ordered_walk.h"
@@ -137,7 +138,7 @@ Status RowPlan::Run(const RunContext& context, ResultSink& sink, bool* truncated
   if (context.work == nullptr) {
     return Run(MeteredContext(sources_, context).get(), sink, truncated);
   }
-  if (stale()) return {ErrorCode::kRetry, "the table was changed"};
+  if (stale()) return catalog::TableChanged();
   if (from_.table != nullptr || from_.virtual_table != nullptr) {
     KDB_RETURN_IF_ERROR(CheckRead(from_, context.role));
   }

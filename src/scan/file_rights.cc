@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "catalog/conflicts.h"
 #include "scan/row_rules.h"
 #include "scan/visibility.h"
 #include "shard/file_references.h"
@@ -30,7 +31,7 @@ Result<bool> MayReadFile(const Sources& sources, const catalog::TableInfo& table
     if (!found) return false;
     KDB_ASSIGN_OR_RETURN(const RowView view, RowView::Parse(bytes));
     if (view.schema_version() > table.schema->version()) {
-      return Status(ErrorCode::kRetry, "the table was altered");
+      return catalog::TableChanged();
     }
     StoredRow row(table);
     KDB_RETURN_IF_ERROR(row.Set(bytes));

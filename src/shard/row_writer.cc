@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "catalog/conflicts.h"
 #include "catalog/meta_keys.h"
 #include "catalog/stored_row.h"
 #include "shard/decision.h"
@@ -96,8 +97,7 @@ void RowWriter::Shrink(size_t max_bytes) {
 
 Status RowWriter::Add(RowCommand* rows, uint32_t index) {
   const catalog::TableInfo& table = *rows->table;
-  if (table.stale.load(std::memory_order_acquire))
-    return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
+  if (table.stale.load(std::memory_order_acquire)) return catalog::TableChanged(table.qualified());
   if (rows->watched != 0 && rows->watched != table.watch.WatchAndCount()) {
     return {
         ErrorCode::kConflict,
@@ -181,7 +181,7 @@ Status RowWriter::EnterIndexes(const Target& to, const RowWrite& w, const RowVie
   const bool is_newest = newest->seq() == w.expected_seq;
   if (to.proves_references) {
     if (newest->schema_version() > to.table->schema->version()) {
-      return {ErrorCode::kRetry, "the table was altered"};
+      return catalog::TableChanged();
     }
     // A later version has entered the indexes by itself, but may have kept a wrong reference.
     const std::string_view row = is_newest ? std::string_view(w.row) : newest->bytes();

@@ -91,7 +91,7 @@ Status Transaction::Write(TopicWrite write) {
 Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome* outcome) {
   const catalog::TableInfo& table = *part->table;
   if (table.stale.load(std::memory_order_acquire)) {
-    return {ErrorCode::kRetry, fmt::format("{}: the table changed", table.qualified())};
+    return catalog::TableChanged(table.qualified());
   }
   if (table.kind == TableKind::kStream) return InternalError("events are not staged");
   const auto [known, is_new] = parts_.try_emplace(storage::OwnerPrefix(table.id, part->owner));
