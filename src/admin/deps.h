@@ -27,8 +27,8 @@ using ddl::CountedAccount;
 using ddl::MakeAuditEntry;
 using ddl::MostWritesOf;
 using ddl::RecordAudit;
-using ddl::Report;
 using ddl::Scope;
+using query::Report;
 
 // Not owned; all outlive the statements.
 struct Deps : ddl::Deps {

@@ -7,6 +7,7 @@
 #include "ddl/constraint_validation.h"
 #include "ddl/dependents.h"
 #include "ddl/existing_rows.h"
+#include "ddl/ignored_clauses.h"
 #include "ddl/replaced_time.h"
 #include "ddl/rule_statements.h"
 #include "ddl/sequence_statements.h"

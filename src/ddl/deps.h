@@ -13,13 +13,14 @@
 #include "catalog/catalog.h"
 #include "config/config.h"
 #include "ddl/committer.h"
-#include "ddl/report.h"
 #include "jobs/jobs.h"
 #include "query/analytics.h"
+#include "query/report.h"
 #include "shard/executor.h"
 
 namespace kalamdb::ddl {
 
+using query::Report;
 using Scope = query::StatementScope;
 
 // Not owned; all outlive the statements.

@@ -8,6 +8,7 @@
 #include "catalog/meta_keys.h"
 #include "ddl/column_change.h"
 #include "ddl/dependents.h"
+#include "ddl/ignored_clauses.h"
 #include "ddl/index_statements.h"
 #include "ddl/reference_statements.h"
 #include "ddl/replaced_time.h"

@@ -13,9 +13,9 @@
 #include "base/status.h"
 #include "base/stop_token.h"
 #include "binder/context.h"
-#include "ddl/report.h"
 #include "dml/dml.h"
 #include "engine/encoded_columns.h"
+#include "query/report.h"
 
 namespace kalamdb::engine {
 
@@ -65,7 +65,7 @@ class Answer : public query::ResultSink {
   virtual Status BeginCached(EncodedColumns* cached) { return Begin(cached->columns()); }
   virtual void EndRows(std::string_view as_user, bool truncated) = 0;
   virtual void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) = 0;
-  virtual void Message(const ddl::Report& report, std::string_view as_user) = 0;
+  virtual void Message(const query::Report& report, std::string_view as_user) = 0;
   // For a request with SqlRequest::describes: one type for each parameter.
   virtual void Takes(std::vector<DataType> /*parameters*/) {}
 

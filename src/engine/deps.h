@@ -22,8 +22,8 @@ class TransactionBook;
 using ddl::MakeAuditEntry;
 using ddl::MostWritesOf;
 using ddl::RecordAudit;
-using ddl::Report;
 using ddl::Scope;
+using query::Report;
 
 using ddl::CommitPaused;
 

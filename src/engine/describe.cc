@@ -20,7 +20,7 @@ class ColumnsOnly final : public Answer {
   Status Row(std::span<const Datum>) override { return {ErrorCode::kUnavailable, ""}; }
   void EndRows(std::string_view, bool) override {}
   void Changed(query::DmlKind, uint64_t, std::string_view) override {}
-  void Message(const ddl::Report&, std::string_view) override {}
+  void Message(const query::Report&, std::string_view) override {}
   void End(const Ending&) override {}
   void Fail(const Failure&, const Ending&) override {}
   [[nodiscard]] std::vector<query::ResultColumn>& columns() { return columns_; }

@@ -61,6 +61,6 @@ struct RowsChanged {
   query::DmlKind kind;
   uint64_t count;
 };
-using StatementResult = std::variant<RowsGiven, RowsChanged, ddl::Report>;
+using StatementResult = std::variant<RowsGiven, RowsChanged, query::Report>;
 
 }  // namespace kalamdb::engine

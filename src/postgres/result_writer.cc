@@ -182,7 +182,7 @@ void ResultWriter::Changed(query::DmlKind kind, uint64_t rows, std::string_view 
                      rows));
 }
 
-void ResultWriter::Message(const ddl::Report& report, std::string_view /*as_user*/) {
+void ResultWriter::Message(const query::Report& report, std::string_view /*as_user*/) {
   if (options_.tells_message || report.warns) {
     AppendError(&body_, {.severity = "NOTICE", .state = kSuccess, .message = report.message});
   }

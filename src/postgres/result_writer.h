@@ -121,7 +121,7 @@ class ResultWriter final : public engine::Answer {
   Status Row(std::span<const Datum> cells) override;
   void EndRows(std::string_view as_user, bool truncated) override;
   void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) override;
-  void Message(const ddl::Report& report, std::string_view as_user) override;
+  void Message(const query::Report& report, std::string_view as_user) override;
   void Takes(std::vector<DataType> parameters) override;
   // Hexadecimal digits; the escapes of COPY.
   [[nodiscard]] Growth growth() const override { return {2, 2}; }

@@ -14,7 +14,7 @@ class NobodysAnswer final : public engine::Answer {
   Status Row(std::span<const Datum>) override { return {}; }
   void EndRows(std::string_view, bool) override {}
   void Changed(query::DmlKind, uint64_t, std::string_view) override {}
-  void Message(const ddl::Report&, std::string_view) override {}
+  void Message(const query::Report&, std::string_view) override {}
   void End(const engine::Ending&) override {}
   void Fail(const engine::Failure&, const engine::Ending&) override {}
 };

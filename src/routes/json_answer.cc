@@ -115,7 +115,7 @@ void JsonAnswer::Changed(query::DmlKind kind, uint64_t rows, std::string_view as
   AppendChangedResult(&body(), PastTense(kind), rows, as_user);
 }
 
-void JsonAnswer::Message(const ddl::Report& report, std::string_view as_user) {
+void JsonAnswer::Message(const query::Report& report, std::string_view as_user) {
   BeginResult(kMessageAnswerBytes);
   AppendMessageResult(&body(), report, as_user);
 }

@@ -30,7 +30,7 @@ class JsonAnswer final : public engine::Answer {
   Status Row(std::span<const Datum> cells) override;
   void EndRows(std::string_view as_user, bool truncated) override;
   void Changed(query::DmlKind kind, uint64_t rows, std::string_view as_user) override;
-  void Message(const ddl::Report& report, std::string_view as_user) override;
+  void Message(const query::Report& report, std::string_view as_user) override;
   // "255," and \u0001
   [[nodiscard]] Growth growth() const override { return {4, 6}; }
   void Resume(std::function<void()> rest) override { reply_.Resume(std::move(rest)); }

@@ -74,7 +74,7 @@ void AppendChangedResult(std::string* body, std::string_view verb, uint64_t rows
   EndResult(body, as_user);
 }
 
-void AppendMessageResult(std::string* body, const ddl::Report& report, std::string_view as_user) {
+void AppendMessageResult(std::string* body, const query::Report& report, std::string_view as_user) {
   body->append("{\"row_count\":0,\"message\":");
   AppendJsonString(body, report.message);
   for (size_t i = 0; i < report.job_ids.size(); ++i) {

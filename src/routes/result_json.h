@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "binder/context.h"
-#include "ddl/report.h"
+#include "query/report.h"
 
 namespace kalamdb::server {
 
@@ -22,6 +22,6 @@ void EndRows(std::string* body, uint64_t count, std::string_view as_user, bool t
 // `verb` needs no escapes: "Inserted".
 void AppendChangedResult(std::string* body, std::string_view verb, uint64_t rows,
                          std::string_view as_user);
-void AppendMessageResult(std::string* body, const ddl::Report& report, std::string_view as_user);
+void AppendMessageResult(std::string* body, const query::Report& report, std::string_view as_user);
 
 }  // namespace kalamdb::server

@@ -25,7 +25,7 @@ class Collected final : public Answer {
   }
   void EndRows(std::string_view as_user, bool) override { ended_as = as_user; }
   void Changed(query::DmlKind, uint64_t, std::string_view) override {}
-  void Message(const ddl::Report&, std::string_view) override {}
+  void Message(const query::Report&, std::string_view) override {}
   void End(const Ending&) override {}
   void Fail(const Failure&, const Ending&) override {}
   std::vector<query::ResultColumn> columns;

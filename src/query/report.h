@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-namespace kalamdb::ddl {
+namespace kalamdb::query {
 
 struct Report {
   std::string message;
@@ -21,7 +21,4 @@ struct Report {
   }
 };
 
-// Names the clauses without effect, if there are any.
-Report WithIgnoredClauses(Report report, const std::vector<std::string>& clauses);
-
-}  // namespace kalamdb::ddl
+}  // namespace kalamdb::query
