@@ -1,6 +1,7 @@
-# kdb_room(<name> [DEPS rooms...] [LINK libraries...] [EXCLUDE regexes of file names...] [SELDOM regexes...]
-#          [AFTER targets...]):
+# kdb_room(<name> [DEPS rooms...] [PRIVATE rooms...] [LINK libraries...] [EXCLUDE regexes of file names...]
+#          [SELDOM regexes...] [AFTER targets...]):
 # the static library of src/<name>, or an interface library if the room has only headers.
+# It may call the rooms of DEPS and PRIVATE. Its callers may call those of DEPS too.
 # AFTER names the targets that generate its headers. SELDOM names files whose
 # speed nobody notices. A release optimises them little, which compiles them in three fifths of the time
 # (docs/decisions/027-what-runs-seldom.md).
@@ -46,9 +47,11 @@ function(kdb_runs_seldom target)
 endfunction()
 
 function(kdb_room name)
-  cmake_parse_arguments(R "" "" "DEPS;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
+  cmake_parse_arguments(R "" "" "DEPS;PRIVATE;LINK;EXCLUDE;SELDOM;AFTER" ${ARGN})
   list(JOIN R_DEPS " " calls)
-  file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name} ${calls}\n")
+  list(JOIN R_PRIVATE " " private_calls)
+  file(APPEND ${CMAKE_BINARY_DIR}/rooms.txt "${name}:${calls}:${private_calls}\n")
+  list(APPEND R_DEPS ${R_PRIVATE})  # the linker needs both
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/src/${name}/*.cc)
   list(TRANSFORM R_DEPS PREPEND kdb_)
   if(NOT sources)

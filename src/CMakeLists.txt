@@ -1,4 +1,4 @@
-# The rooms, lowest first. Each may call the rooms that it names, and those that they may call.
+# The rooms, lowest first. Each may call the rooms that it names, and those that they name behind DEPS.
 file(WRITE ${CMAKE_BINARY_DIR}/rooms.txt "")  # kdb_room fills it for tests/rooms.py
 find_package(OpenSSL REQUIRED)
 find_path(KDB_BOOST_INCLUDE boost/beast.hpp REQUIRED)
@@ -63,7 +63,7 @@ if(KDB_SANITIZE)
   # Every step of a memtable calls it.
   set_source_files_properties(librocksdb/memtable_order.cc PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
 endif()
-kdb_room(storage DEPS types librocksdb)
+kdb_room(storage DEPS types PRIVATE librocksdb)
 if(KDB_SANITIZE MATCHES "fuzzer")
   foreach(room librocksdb storage)
     target_compile_options(kdb_${room} PRIVATE -fsanitize-coverage-allowlist=${CMAKE_SOURCE_DIR}/cmake/storage-coverage.txt)
@@ -99,12 +99,12 @@ kdb_room(system DEPS query auth topics jobs config
          SELDOM ".*_tables?" "pg_.*" information_schema ".*stats" memory_report node_query process_metrics retention)
 kdb_room(ddl DEPS dml auth jobs workers SELDOM ".*")
 kdb_room(admin DEPS ddl system topics backup SELDOM ".*")
-kdb_room(engine DEPS admin SELDOM describe explain file_service statement_actions)
+kdb_room(engine DEPS dml system backup workers PRIVATE admin SELDOM describe explain file_service statement_actions)
 kdb_room(net DEPS config LINK libssl.a libcrypto.a)
 if(KDB_ANALYTICS)
   kdb_room(libduckdb DEPS base)
   kdb_room(duckdb_sql DEPS query SELDOM ".*")
-  kdb_room(analytics DEPS duckdb_sql libduckdb
+  kdb_room(analytics DEPS query PRIVATE duckdb_sql libduckdb
            SELDOM "duckdb_(database|engine|runner)" cold_scan explain interval_arithmetic nested_walks pages "run_(attempts|watch)" semi_joins short_scans)
   # The C API's header only: the library is opened at run time, never linked.
   foreach(room libduckdb analytics)
@@ -116,7 +116,7 @@ kdb_room(live_api DEPS auth sql)
 if(KDB_LIVE)
   kdb_room(live_protocol DEPS live_api topics)
   kdb_room(live_answers DEPS live_protocol query config SELDOM "answer_(book|keys|query|runner)")
-  kdb_room(live DEPS live_answers)
+  kdb_room(live DEPS live_api query PRIVATE live_answers)
   list(APPEND optional_rooms live)
 endif()
 kdb_room(client DEPS types http LINK libssl.a libcrypto.a libz.a SELDOM ".*")
@@ -145,7 +145,7 @@ kdb_room(routes DEPS server AFTER page
 target_sources(kdb_routes PRIVATE ${web}/assets.S ${web}/assets.inc)
 set_source_files_properties(${web}/assets.S PROPERTIES COMPILE_OPTIONS -Wno-unused-command-line-argument)
 target_include_directories(kdb_routes PRIVATE ${web})
-kdb_room(assembly DEPS routes postgres_server ${optional_rooms} EXCLUDE main.cc operator_new.cc SELDOM ".*")
+kdb_room(assembly DEPS routes postgres_server admin ${optional_rooms} EXCLUDE main.cc operator_new.cc SELDOM ".*")
 # The version, the commit and the features of this build (assembly/features.h).
 configure_file(assembly/features.h.in ${CMAKE_BINARY_DIR}/generated/assembly/features.h)
 target_include_directories(kdb_assembly PUBLIC ${CMAKE_BINARY_DIR}/generated)

@@ -9,13 +9,21 @@ import re
 import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
-# CMake writes a line for each room: its name, then those that it calls.
-CALLS = {name: calls for name, *calls in map(str.split, (ROOT / "build/release/rooms.txt").read_text().splitlines())}
+# CMake writes a line for each room, name:DEPS:PRIVATE.
+LINES = [line.split(":") for line in (ROOT / "build/release/rooms.txt").read_text().splitlines()]
+SHARED = {name: deps.split() for name, deps, _ in LINES}
+CALLS = {name: deps.split() + private.split() for name, deps, private in LINES}
+
+
+@functools.cache
+def offered(room):
+    """The rooms that a caller of this one may call."""
+    return {room}.union(*map(offered, SHARED[room]))
 
 
 @functools.cache
 def reachable(room):
-    return {room}.union(*map(reachable, CALLS[room]))
+    return {room}.union(*map(offered, CALLS[room]))
 
 
 faults = ["%s includes a header of %s" % (path.relative_to(ROOT), other)
