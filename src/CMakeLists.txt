@@ -12,6 +12,12 @@ if(KDB_GIT)
                   OUTPUT_VARIABLE out OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE rc)
   if(rc EQUAL 0)
     set(git_commit ${out})
+    # Git appends to this file whenever HEAD moves, so the next build tells the new commit.
+    execute_process(COMMAND ${KDB_GIT} -C ${CMAKE_SOURCE_DIR} rev-parse --path-format=absolute --git-path logs/HEAD
+                    OUTPUT_VARIABLE head_log OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+    if(EXISTS "${head_log}")
+      set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${head_log}")
+    endif()
   endif()
   execute_process(COMMAND ${KDB_GIT} -C ${CMAKE_SOURCE_DIR} rev-parse --abbrev-ref HEAD
                   OUTPUT_VARIABLE out OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE rc)
