@@ -77,7 +77,7 @@ Result<sql::Statement> Call::Parse(size_t i, bool must_be_short, MemoryClaim* me
 bool Call::Impersonate(const sql::Impersonation& written, size_t i) {
   const auto find_scope = [&]() -> Result<Scope> {
     // A statement is described before its parameters have values, and alike for every target.
-    if (request.describes && written.parameter != 0)
+    if (request.describes() && written.parameter != 0)
       return ImpersonatedScopeAhead(deps, session.caller, session.caller.actor);
     KDB_ASSIGN_OR_RETURN(const std::string target, TargetOf(written, request.params));
     return ImpersonatedScope(deps, session.caller, target);

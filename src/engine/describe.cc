@@ -85,7 +85,7 @@ Result<Description> DescribeStatement(const StatementSteps& steps, const sql::St
   const SqlRequest& request = steps.session().request;
   Description described;
   KDB_ASSIGN_OR_RETURN(described.parameters, ParametersOf(steps, written));
-  if (request.skips_columns) return described;
+  if (request.purpose == SqlRequest::Purpose::kParameters) return described;
   std::vector<Value> params;
   for (const DataType& type : described.parameters) params.push_back(NullParameter(type));
   // A copy, translated as it will be when its parameters have these types.

@@ -157,7 +157,7 @@ bool TryInTransaction(const CallPtr& call, const InlineLimits& limits) {
 
 bool TryInline(const CallPtr& call, const InlineLimits& limits) {
   const SqlRequest& request = call->request;
-  if (request.describes) return false;
+  if (request.describes()) return false;
   if (request.begins_transaction || !request.transaction.empty()) {
     if (request.atomic) return false;
     if (call->AttachTransaction().ok() && TryInTransaction(call, limits)) return true;

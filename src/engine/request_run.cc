@@ -196,8 +196,8 @@ bool RequestRun::RunParsed(size_t i, const sql::Statement& statement) {
   if (!call_.RunAs(statement.execute_as, i)) return false;
   WorkMeter work(&*call_.stop);
   const StatementSteps steps(call_.deps, &session, call_.request.params, &work);
-  const Status status = call_.request.describes ? DescribeAndAnswer(steps, statement)
-                                                : RunAndAnswer(steps, statement);
+  const Status status = call_.request.describes() ? DescribeAndAnswer(steps, statement)
+                                                  : RunAndAnswer(steps, statement);
   session.impersonated = nullptr;
   if (!status.ok()) {
     call_.FailAt(i, status);

@@ -50,10 +50,12 @@ struct SqlRequest {
   bool begins_transaction = false;
   std::string transaction;
 
-  // Describe the statement instead of running it: Answer::Takes, and Begin if it returns rows.
-  bool describes = false;
-  // With `describes`: only Answer::Takes. The statement is not planned.
-  bool skips_columns = false;
+  enum class Purpose : uint8_t {
+    kRun,
+    kDescribe,    // Answer::Takes, and Begin if the statement returns rows
+    kParameters,  // only Answer::Takes; the statement is not planned
+  } purpose = Purpose::kRun;
+  [[nodiscard]] bool describes() const { return purpose != Purpose::kRun; }
   // Types that the client has declared for the first parameters; kNull: not declared.
   std::vector<DataType> declared;
 };

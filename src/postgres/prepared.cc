@@ -13,7 +13,7 @@ engine::SqlRequest Prepared::DescribingRequest() const {
   if (statement.own == nullptr) request.sql = statement.sql;
   if (const auto* cursor = std::get_if<DeclareCursor>(statement.own.get()))
     request.sql = cursor->sql;
-  request.describes = true;
+  request.purpose = engine::SqlRequest::Purpose::kDescribe;
   for (const int32_t type : types) request.declared.push_back(TypeOfOid(type));
   return request;
 }

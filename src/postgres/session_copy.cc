@@ -13,7 +13,7 @@ void Session::Run(const CopyStatement& s, const PortalPtr& portal) {
     return Submit(std::move(request),
                   {.tag = "COPY", .format = std::make_unique<CopyMessages>(s.format)}, nullptr);
   }
-  request.describes = true;
+  request.purpose = engine::SqlRequest::Purpose::kDescribe;
   Submit(std::move(request), {}, [this, s, portal](Outcome& outcome) {
     if (block_ == nullptr && !settings_->copies_in_parts()) OpenBlock();
     AppendCopyResponse(&Out(), 'G', s.format, outcome.columns.size());

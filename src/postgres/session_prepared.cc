@@ -49,7 +49,7 @@ bool Session::OnBind(std::string_view body) {
 void Session::TypeCompared(const PreparedPtr& prepared, std::function<void()> then) {
   if (!CheckBlock(prepared->statement)) return;
   engine::SqlRequest request = prepared->DescribingRequest();
-  request.skips_columns = true;
+  request.purpose = engine::SqlRequest::Purpose::kParameters;
   Submit(std::move(request), {.before = prepared->statement.before},
          [prepared, then = std::move(then)](Outcome& outcome) {
            const std::vector<bool> compared = std::exchange(prepared->compared, {});
@@ -72,7 +72,7 @@ void Session::DropOffsets(const PortalPtr& portal, std::function<void()> then) {
   engine::SqlRequest request = portal->prepared->DescribingRequest();
   if (request.sql.empty()) return then();
   if (!CheckBlock(portal->prepared->statement)) return;
-  request.skips_columns = true;
+  request.purpose = engine::SqlRequest::Purpose::kParameters;
   Submit(std::move(request), {.before = portal->prepared->statement.before},
          [this, portal, then = std::move(then)](Outcome& outcome) {
            outcome.parameters.resize(portal->values.size());
