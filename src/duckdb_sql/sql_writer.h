@@ -121,13 +121,14 @@ class SqlWriter {
                       Query* query);
   Status ExpandStar(const sql::Expr& star, const Scope& scope, std::vector<Fragment>* items,
                     std::vector<ScopeColumn>* columns);
+  // `sets` gets a copy of its ROLLUP, CUBE and GROUPING SETS.
   Status WriteGroupBy(const sql::Select& select, Scope& scope, const std::vector<Fragment>& items,
-                      const std::vector<ScopeColumn>& columns, std::string* sql);
+                      const std::vector<ScopeColumn>& columns, std::string* sql, std::string* sets);
   // A query grouped by a table's primary key may name its other columns. DuckDB wants them in GROUP
   // BY: this gives them, each behind a comma, once the whole SELECT is written.
   std::string DependentGroups(const sql::Select& select, const Scope& scope,
                               const std::vector<Fragment>& items,
-                              const std::vector<ScopeColumn>& outputs) const;
+                              const std::vector<ScopeColumn>& outputs, std::string_view sets) const;
   Status WriteOrderBy(const sql::Select& select, Scope* scope, Rows rows, Query* query);
   // For a query whose rows are rows of its only table.
   void KeepInputOrder(const sql::Select& select, const Scope& scope, bool is_correlated, Rows rows,

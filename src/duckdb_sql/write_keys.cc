@@ -8,33 +8,25 @@
 namespace kalamdb::analytics {
 namespace {
 
-// ScopeColumn::sql of the columns that GROUP BY lists, by name, alias or position.
-struct GroupedColumns {
-  std::set<std::string> always;
-  std::set<std::string> in_sets;  // of ROLLUP, CUBE and GROUPING SETS; NULL in their subtotals
-};
-
-GroupedColumns FindGroupedColumns(const sql::Select& select, const Scope& scope,
-                                  const std::vector<Fragment>& items,
-                                  const std::vector<ScopeColumn>& outputs) {
-  const auto add = [&](const sql::Expr& e, std::set<std::string>* columns) {
+// ScopeColumn::sql of the columns that GROUP BY lists outside of grouping sets, by name, alias or
+// position.
+std::set<std::string> GroupedColumns(const sql::Select& select, const Scope& scope,
+                                     const std::vector<Fragment>& items,
+                                     const std::vector<ScopeColumn>& outputs) {
+  std::set<std::string> columns;
+  for (const sql::GroupItem& group : select.group_by) {
+    if (group.kind != sql::GroupItem::Kind::kExpr) continue;
+    const sql::Expr& e = *group.expr;
     const size_t position = e.whole_number() ? static_cast<size_t>(*e.whole_number())
                                              : GroupedOutputPosition(e, scope, outputs);
     if (position != 0) {
-      columns->insert(items[position - 1].sql);  // WriteGroupBy has checked the position
+      columns.insert(items[position - 1].sql);  // WriteGroupBy has checked the position
     } else if (e.kind == sql::ExprKind::kColumn) {
       const Result<ResolvedColumn> found = ResolveColumn(scope, e.path);
-      if (found.ok() && found->local) columns->insert(found->column.sql);
-    }
-  };
-  GroupedColumns grouped;
-  for (const sql::GroupItem& group : select.group_by) {
-    if (group.kind == sql::GroupItem::Kind::kExpr) add(*group.expr, &grouped.always);
-    for (const auto& set : group.sets) {
-      for (const sql::ExprPtr& e : set) add(*e, &grouped.in_sets);
+      if (found.ok() && found->local) columns.insert(found->column.sql);
     }
   }
-  return grouped;
+  return columns;
 }
 
 bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
@@ -57,8 +49,9 @@ bool IsGroupedByKey(const Relation& relation, const ScanSource& scan,
 
 std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& scope,
                                        const std::vector<Fragment>& items,
-                                       const std::vector<ScopeColumn>& outputs) const {
-  const auto [grouped, in_sets] = FindGroupedColumns(select, scope, items, outputs);
+                                       const std::vector<ScopeColumn>& outputs,
+                                       std::string_view sets) const {
+  const std::set<std::string> grouped = GroupedColumns(select, scope, items, outputs);
   if (grouped.empty()) return {};
   std::set<std::string_view> shown;
   for (const Fragment& item : items) shown.insert(item.sql);
@@ -69,7 +62,8 @@ std::string SqlWriter::DependentGroups(const sql::Select& select, const Scope& s
     if (!IsGroupedByKey(*relation, scan, grouped)) continue;
     for (const ScopeColumn& column : relation->columns) {
       const bool used = shown.contains(column.sql) || named_columns_.contains(column.sql);
-      if (used && !grouped.contains(column.sql) && !in_sets.contains(column.sql))
+      // A column of a grouping set has to stay out, or it would not be NULL in the subtotals.
+      if (used && !grouped.contains(column.sql) && !sets.contains(column.sql))
         sql += ", " + column.sql;
     }
   }

@@ -388,10 +388,9 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   const size_t behind_items = query.sql.size();
   query.sql += from;
   if (!where.empty()) query.sql += " WHERE " + where;
-  KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql));
-  const auto is_set = [](const sql::GroupItem& g) { return g.kind != sql::GroupItem::Kind::kExpr; };
-  if (std::ranges::any_of(select.group_by, is_set))
-    std::ranges::for_each(query.columns, &ScopeColumn::ClearConstraints);
+  std::string sets;
+  KDB_RETURN_IF_ERROR(WriteGroupBy(select, scope, items, query.columns, &query.sql, &sets));
+  if (!sets.empty()) std::ranges::for_each(query.columns, &ScopeColumn::ClearConstraints);
   const size_t behind_groups = query.sql.size();
   level.outputs = &outputs;
   std::string having;
@@ -410,8 +409,8 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   const bool numbers_sorted_rows =
       !level.numbering.empty() && !level.input_order.empty() && !grouped && select.order_by.empty();
   query.sql.insert(behind_groups,
-                   fmt::format("{}{}{}", DependentGroups(select, scope, items, outputs), having,
-                               numbers_sorted_rows ? kOnOneThread : ""));
+                   fmt::format("{}{}{}", DependentGroups(select, scope, items, outputs, sets),
+                               having, numbers_sorted_rows ? kOnOneThread : ""));
   if (!grouped) KeepInputOrder(select, scope, !watch.UsedLevels().empty(), rows, &query);
   if (grouped && scope.relations.size() == 1 && scope.relations[0]->scan >= 0)
     statement_.scans[static_cast<size_t>(scope.relations[0]->scan)].is_aggregated = true;
@@ -448,7 +447,8 @@ Result<std::string> SqlWriter::WriteKey(const sql::Expr& e, const Scope& scope) 
 
 Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
                                const std::vector<Fragment>& items,
-                               const std::vector<ScopeColumn>& columns, std::string* sql) {
+                               const std::vector<ScopeColumn>& columns, std::string* sql,
+                               std::string* sets) {
   if (select.group_by.empty()) return Status::Ok();
   auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
     if (e.whole_number()) return sql::Ordinal(e, items.size(), "GROUP BY");
@@ -470,6 +470,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
       *sql += key;
       continue;
     }
+    const size_t begin = sql->size();
     *sql += group.kind == sql::GroupItem::Kind::kRollup ? "ROLLUP ("
             : group.kind == sql::GroupItem::Kind::kCube ? "CUBE ("
                                                         : "GROUPING SETS (";
@@ -490,6 +491,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
       *sql += ")";
     }
     *sql += ")";
+    sets->append(*sql, begin);
   }
   return Status::Ok();
 }

@@ -108,6 +108,12 @@ SELECT id, name, dept, count(*) FROM emp WHERE id <= 2 GROUP BY id, ROLLUP (dept
 2|Bob|1|1
 2|Bob|NULL|1
 
+query
+SELECT id, dept::int, grouping(dept::int) FROM emp WHERE id = 1 GROUP BY id, ROLLUP (dept::int) ORDER BY 3
+----
+1|1|0
+1|NULL|1
+
 statement error GROUP BY
 SELECT id, name FROM emp GROUP BY ROLLUP (id)
 
