@@ -41,6 +41,8 @@ Status Corruption(std::string_view m) { return {ErrorCode::kCorruption, m}; }
 Status InternalError(std::string_view m) { return {ErrorCode::kInternal, m}; }
 Status StorageError(std::string_view m) { return {ErrorCode::kStorage, m}; }
 Status NeedsAnalytics(std::string_view m) { return {ErrorCode::kNeedsAnalytics, m}; }
+Status ResultWithoutValue() { return InternalError("a result has neither a value nor an error"); }
+
 Status NotEnoughMemory() { return {ErrorCode::kUnavailable, "not enough memory; retry"}; }
 
 }  // namespace kalamdb

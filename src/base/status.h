@@ -63,7 +63,8 @@ inline constexpr size_t kErrorCodes = static_cast<size_t>(ErrorCode::kNeedsWorke
 
 // Whether the error is the server's fault, so that the operator needs to know.
 constexpr bool IsOurFault(ErrorCode code) {
-  return code >= ErrorCode::kStorage && code <= ErrorCode::kInternal;
+  return code == ErrorCode::kStorage || code == ErrorCode::kOutcomeUnknown ||
+         code == ErrorCode::kCorruption || code == ErrorCode::kInternal;
 }
 
 // Whether the same work may succeed later. Such an error says nothing about the input, so a caller
@@ -147,12 +148,18 @@ class [[nodiscard]] Status {
   Rep* rep_ = nullptr;  // owned
 };
 
-// A value or the Status that says why there is none. Never holds an OK status.
+[[gnu::cold]] Status ResultWithoutValue();
+
+// A value or the Status that says why there is none. An OK status becomes kInternal, so that no
+// caller takes a missing value for success.
 template <typename T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : value_(std::move(value)) {}          // NOLINT: implicit by design
-  Result(Status status) : status_(std::move(status)) {}  // NOLINT
+  Result(T value) : value_(std::move(value)) {}         // NOLINT: implicit by design
+  Result(Status status) : status_(std::move(status)) {  // NOLINT
+    if (status_.ok()) [[unlikely]]
+      status_ = ResultWithoutValue();
+  }
   [[nodiscard]] bool ok() const { return value_.has_value(); }
   [[nodiscard]] const Status& status() const { return status_; }
   [[nodiscard]] ErrorCode code() const { return ok() ? ErrorCode::kOk : status_.code(); }
