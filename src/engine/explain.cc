@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "admin/handmade_columns.h"
+#include "engine/execute_as.h"
 #include "engine/replanning.h"
 #include "query/explanation.h"
 #include "sql/parser.h"
@@ -69,13 +70,15 @@ Result<PlanParts> ExplainPlan(const StatementSteps& steps, const sql::Statement&
   return explanation.Take();
 }
 
-// How `text` would run.
-Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bool analyze) {
-  const SqlRequest& request = steps.session().request;
+Result<sql::Statement> ParseExplained(const EngineDeps& deps, const SqlRequest& request,
+                                      std::span<const Value> params, std::string_view text) {
   // The EXPLAIN around it has claimed the memory for these tokens.
-  KDB_ASSIGN_OR_RETURN(
-      const sql::Statement statement,
-      ParseAndTranslate(steps.deps(), request, text, {steps.params(), request.declared}, nullptr));
+  return ParseAndTranslate(deps, request, text, {params, request.declared}, nullptr);
+}
+
+// How `statement` would run.
+Result<PlanParts> PartsOf(const StatementSteps& steps, const sql::Statement& statement,
+                          bool analyze) {
   if (analyze && !std::holds_alternative<sql::SelectPtr>(statement.body)) {
     return InvalidOperation(
         "EXPLAIN ANALYZE runs the statement, and is for SELECT only; EXPLAIN alone changes "
@@ -98,7 +101,10 @@ Result<PlanParts> PartsOf(const StatementSteps& steps, std::string_view text, bo
 }  // namespace
 
 Status Explain(const StatementSteps& steps, const sql::Explain& s, StatementRows& rows) {
-  KDB_ASSIGN_OR_RETURN(const PlanParts parts, PartsOf(steps, s.query, s.analyze));
+  KDB_ASSIGN_OR_RETURN(
+      const sql::Statement statement,
+      ParseExplained(steps.deps(), steps.session().request, steps.params(), s.query));
+  KDB_ASSIGN_OR_RETURN(const PlanParts parts, PartsOf(steps, statement, s.analyze));
   static constexpr admin::HandmadeColumn kColumns[] = {{"plan_type", TypeKind::kText},
                                                        {"plan", TypeKind::kText}};
   KDB_RETURN_IF_ERROR(rows.Begin(admin::HandmadeColumns(kColumns)));
@@ -113,13 +119,23 @@ std::string PlanOf(const EngineDeps& deps, const SqlRequest& request) {
   constexpr uint64_t kMostSeconds = 2;
   const Result<std::vector<std::string_view>> texts = sql::SplitBatch(request.sql);
   if (!texts.ok() || texts->size() != 1) return {};
+  const Result<sql::Statement> statement =
+      ParseExplained(deps, request, request.params, texts->front());
+  if (!statement.ok()) return {};
   Session session(request);
+  if (statement->execute_as) {
+    const Result<std::string> target = TargetOf(*statement->execute_as, request.params);
+    Result<Scope> scope =
+        target.ok() ? ImpersonatedScopeAhead(deps, session.caller, *target) : target.status();
+    if (!scope.ok()) return {};
+    session.impersonated = std::make_unique<const Scope>(scope.Take());
+  }
   StopToken stop;
   stop.LimitTime(deps.clock, kMostSeconds);
   stop.WatchServer(deps.stopping);
   WorkMeter work(&stop);
   const StatementSteps steps(deps, &session, request.params, &work);
-  const Result<PlanParts> parts = PartsOf(steps, texts->front(), /*analyze=*/false);
+  const Result<PlanParts> parts = PartsOf(steps, *statement, /*analyze=*/false);
   std::string plan;
   if (!parts.ok()) return plan;
   for (const query::Explanation::Part& part : *parts) {

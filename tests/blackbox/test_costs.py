@@ -60,6 +60,15 @@ class Costs(unittest.TestCase):
             for table in ("costs", "slow_statements"):
                 self.assertEqual(ann.error("SELECT * FROM system." + table).status, 403)
 
+    def test_the_plan_of_a_statement_for_another_user_is_that_user_s(self):
+        with Attentive(extra=GENEROUS) as server:
+            root = server.login()
+            root.sql("CREATE USER ann WITH PASSWORD '%s' ROLE user" % PASSWORD)
+            root.sql("CREATE TABLE posts (id INT PRIMARY KEY) WITH (TYPE = 'USER'); EXECUTE AS USER ann (INSERT INTO posts VALUES (1), (2), (3))")
+            root.sql("EXECUTE AS USER ann (SELECT COUNT(*) FROM posts, generate_series(1, 2000) a, generate_series(1, 2000) b WHERE a + b = 7 OR id > 0)")
+            [found] = wait_for(lambda: root.dicts("SELECT plan FROM system.slow_statements WHERE query LIKE 'EXECUTE%COUNT%' AND plan IS NOT NULL"))
+            self.assertIn("Rows looked at: 3", found["plan"])
+
     def test_a_statement_is_ended_by_hand(self):
         with Server(extra=GENEROUS) as server:
             root = server.login()
