@@ -92,8 +92,8 @@ void PostgresConnection::BeginLogin(postgres::StartUp start) {
 
 void PostgresConnection::FindLeader() {
   ServerContext& context = *loop_->context();
-  // A request to cancel ends at once, and its sender does not try again.
-  if (login_->start.kind == postgres::StartUp::Kind::kSession && !context.AllowLogin(peer_))
+  const bool cancels = login_->start.kind == postgres::StartUp::Kind::kCancel;
+  if (!(cancels ? context.AllowRelayedCancel(peer_) : context.AllowLogin(peer_)))
     return WaitForTurn(&PostgresConnection::FindLeader);
   const bool is_full = sessions_->RoomForRelay(context) != PostgresSessions::Room::kAnybody;
   loop_->CountRequest();

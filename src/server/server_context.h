@@ -36,6 +36,11 @@ struct ServerContext {
   [[nodiscard]] bool AllowLogin(const IpAddress& client) {
     return clients->logins.Allow(client.Network().ToString(), IoLoop::NowMillis());
   }
+  // A follower opens a connection to the leader for each request to cancel. These have the rate of
+  // logins, but count apart, so that a pool that connects does not delay them.
+  [[nodiscard]] bool AllowRelayedCancel(const IpAddress& client) {
+    return clients->logins.Allow("cancel " + client.Network().ToString(), IoLoop::NowMillis());
+  }
   // Whether the memory budget leaves no room for further connections that stay.
   [[nodiscard]] bool MemoryIsShort() const {
     return MemoryGuard::IsShort(deps.memory_guard, *deps.clock);

@@ -97,6 +97,16 @@ class Sessions(Relays):
             until(lambda: not self.running(), "it ends")
         until(lambda: sockets_of(follower) <= before, "the follower closes its sockets")
 
+    def test_requests_to_cancel_have_a_rate_at_a_follower(self):
+        rate = 20
+        _, follower, _ = self.serve("")
+        begun = time.monotonic()
+        for _ in range(2 * rate):
+            with socket.create_connection((follower.host, follower.pg_port), 10) as stranger:
+                stranger.sendall(struct.pack("!iiii", 16, 80877102, 1, 2))
+                self.assertEqual(stranger.recv(100), b"")
+        self.assertGreater(time.monotonic() - begun, 0.9)
+
     def test_a_client_that_does_not_read_costs_a_follower_no_memory(self):
         _, follower, _ = self.serve()
         wire = self.wire(follower)
