@@ -17,6 +17,10 @@ AnsweredStream::AddressSlot AnsweredStream::TakeAddressSlot(IoLoop* loop, const 
 
 void AnsweredStream::ReleaseCounts() {
   unread_charge_.reset();
+  ReleaseAddressSlot();
+}
+
+void AnsweredStream::ReleaseAddressSlot() {
   if (std::exchange(counted_, false)) loop_->context()->connections_per_address.Close(peer_);
 }
 

@@ -38,6 +38,8 @@ class AnsweredStream : public Stream {
   static AddressSlot TakeAddressSlot(IoLoop* loop, const IpAddress& peer);
   // The socket closes or changes hands: releases its slot and the charge of its unread answer.
   void ReleaseCounts();
+  // From now on the connection does not count for its address.
+  void ReleaseAddressSlot();
   // Nothing more arrives through the channel, if there is one.
   void DropChannel();
   // Counts what the client has not read of a complete answer, until it has read all. ChooseWait

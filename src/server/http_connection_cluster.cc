@@ -55,6 +55,7 @@ void HttpConnection::Resume(IoLoop* loop, ParkedConnection parked) {
     if (parked.ending) c->state_ = State::kEnding;
     c->account_ = std::move(parked.account);
     c->from_node_ = parked.from_node;
+    if (c->from_node_) c->ReleaseAddressSlot();
     c->handled_before_ = parked.handled_before;
     std::string_view input = parked.input;
     if (parked.chunked && !parked.ending) {
