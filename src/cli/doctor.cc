@@ -312,13 +312,17 @@ void LookAtLeader(Context* context, Report* report) {
 }
 
 void LookAtNodes(Server* server, Report* report) {
-  const auto answer =
-      server->Ask("SELECT node_id, api_addr, status FROM system.cluster WHERE status <> 'active'");
+  const auto answer = server->Ask(
+      "SELECT node_id, api_addr, status, role FROM system.cluster WHERE status <> 'active'");
   if (!answer || answer->rows() == nullptr) return;
   for (size_t i = 0; i < answer->rows()->size(); ++i) {
     report->Note(fmt::format("Node {} at {} is {}", answer->Text(i, 0), answer->Text(i, 1),
                              answer->Text(i, 2)),
-                 "The cluster may not survive the loss of another node. Run this on that machine.");
+                 fmt::format("{} Run this on that machine. If that node runs, the leader's log "
+                             "says why it is not reached.",
+                             answer->Text(i, 3) == "learner"
+                                 ? "It is a standby, and no write waits for it."
+                                 : "The cluster may not survive the loss of another node."));
   }
 }
 

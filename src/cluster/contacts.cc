@@ -13,6 +13,8 @@ Status Clash(const Peer& peer, const Peer& known) {
                       peer.address, known.id, known.address)};
 }
 
+bool IsRecent(int64_t time, int64_t now) { return time >= 0 && now < time + Contacts::kGoneMillis; }
+
 }  // namespace
 
 bool Contacts::IsMember(const Peer& peer) const {
@@ -31,15 +33,16 @@ const Contacts::Contact* Contacts::Find(uint64_t id) const {
   return contact == contacts_.end() ? nullptr : &contact->second;
 }
 
-bool Contacts::WasHeardRecently(uint64_t id, int64_t now) const {
+bool Contacts::IsReached(uint64_t id, int64_t now) const {
   const Contact* const contact = Find(id);
-  return contact != nullptr && contact->heard >= 0 && now < contact->heard + kGoneMillis;
+  return contact != nullptr && IsRecent(contact->answered, now);
 }
 
 Status Contacts::CheckId(const Peer& peer, int64_t now) const {
   if (peer.id == self_.id) return Clash(peer, self_);
-  if (WasHeardRecently(peer.id, now) && Find(peer.id)->address != peer.address) {
-    return Clash(peer, {peer.id, Find(peer.id)->address});
+  const Contact* const known = Find(peer.id);
+  if (known != nullptr && IsRecent(known->heard, now) && known->address != peer.address) {
+    return Clash(peer, {peer.id, known->address});
   }
   return {};
 }

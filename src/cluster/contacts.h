@@ -27,7 +27,10 @@ class Contacts {
 
   struct Contact {
     std::string address;
-    int64_t heard = -1;      // when, by this node's clock; -1: never
+    int64_t heard = -1;  // when, by this node's clock; -1: never
+    // Likewise, when it last answered a request. A node that cannot be reached is still heard, but
+    // gets no entries. So a leader goes by this time.
+    int64_t answered = -1;
     uint64_t committed = 0;  // entries, as far as it said
     int64_t stamp = 0;       // of the newest request that was worked on, by its clock
     int64_t confirms = 0;    // when this leader sent the newest request that it answered
@@ -55,7 +58,8 @@ class Contacts {
   // The node wants to be a member at this address.
   void AddJoining(const Peer& peer) { joining_[peer.id] = peer.address; }
   [[nodiscard]] Joining TakeJoining() { return std::exchange(joining_, {}); }
-  [[nodiscard]] bool WasHeardRecently(uint64_t id, int64_t now) const;
+  // Whether it has answered within kGoneMillis.
+  [[nodiscard]] bool IsReached(uint64_t id, int64_t now) const;
   // Fails if another node of the cluster has this id.
   [[nodiscard]] Status CheckId(const Peer& peer, int64_t now) const;
   // Fails if another node of the cluster has this id or this address.

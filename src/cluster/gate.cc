@@ -118,9 +118,10 @@ NodeStatus Gate::status() const {
       std::ranges::count(contacts_.members(), true, &Member::votes) >= options_.voters;
   for (NodeStatus::Other& other : out.members) {
     const Contacts::Contact* const contact = contacts_.Find(other.member.id);
-    const bool heard =
-        other.member.id == options_.id ||
-        (contact != nullptr && contact->heard >= 0 && now <= contact->heard + kAwayMillis);
+    const int64_t last = contact == nullptr          ? -1
+                         : out.leader == options_.id ? contact->answered
+                                                     : contact->heard;
+    const bool heard = other.member.id == options_.id || (last >= 0 && now <= last + kAwayMillis);
     if (contact != nullptr) other.program = contact->traits.program;
     if (other.member.id == options_.id) other.program = options_.program;
     const bool leads = other.member.id == out.leader;
@@ -179,6 +180,7 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   Contacts::Contact& contact = contacts_[sender.id];
   contact.address = sender.address;
   contact.heard = Now();
+  if (!reply) contact.answered = contact.heard;
   if (!envelope.follows()) contact.committed = envelope.reached;
   if (envelope.leader == sender.id) read_barrier_->OnLeader(envelope.confirms, envelope.reached);
   // A stamp from before a restart of this machine may lie ahead of its clock.

@@ -82,6 +82,12 @@ Status Membership::Drain(uint64_t id, std::span<const Replica> replicas) {
     return r.id != id && r.state != Replica::State::kLeaving;
   });
   if (drained->votes && others < options_.voters) {
+    const auto idle = std::ranges::find_if(
+        replicas, [this](const Replica& r) { return !r.votes && drained_.contains(r.id); });
+    if (idle != replicas.end()) {
+      return InvalidOperation(fmt::format(
+          "the standby {} is drained itself: CLUSTER STEPDOWN ends all drains", idle->id));
+    }
     return InvalidOperation("no standby can take the place of that node: start another node first");
   }
   drained_.insert(id);

@@ -31,9 +31,9 @@ class Membership {
   // now.
   void OnLead(int64_t now);
   [[nodiscard]] int64_t leads_since() const { return leads_since_; }
-  // Whether the node has been silent for so long that it may be replaced or removed.
+  // Whether the node has not answered for so long that it may be replaced or removed.
   [[nodiscard]] bool IsGone(const Contacts::Contact& contact, int64_t now) const {
-    return now >= std::max(contact.heard, leads_since_) + Contacts::kGoneMillis;
+    return now >= std::max(contact.answered, leads_since_) + Contacts::kGoneMillis;
   }
   // Whether it has not answered for the time of an election, although this node has led that long.
   [[nodiscard]] bool IsSilent(const Contacts::Contact& contact, int64_t now) const {

@@ -64,8 +64,7 @@ uint64_t Node::SlowestMatch(int64_t now) {
     uint64_t slowest = UINT64_MAX;
     for (const Member& member : contacts.members()) {
       const uint64_t match = replica_->match(member.id);
-      if (match != 0 && contacts.WasHeardRecently(member.id, now))
-        slowest = std::min(slowest, match);
+      if (match != 0 && contacts.IsReached(member.id, now)) slowest = std::min(slowest, match);
     }
     return slowest;
   });

@@ -109,10 +109,11 @@ Status Node::CheckSuccessor(uint64_t to) {
   if (duties_.hands_over())
     return {ErrorCode::kUnavailable, "the lead is being handed over already"};
   const std::vector<Member> members = replica_->members();
-  if (std::ranges::none_of(members, [to](const Member& m) { return m.id == to && m.votes; })) {
-    return {ErrorCode::kUnavailable,
-            to == 0 ? "no other node can lead now" : "there is no such node, or it does not vote"};
-  }
+  if (to == 0) return {ErrorCode::kUnavailable, "no other node can lead now"};
+  const auto member = std::ranges::find(members, to, &Member::id);
+  if (member == members.end()) return {ErrorCode::kUnavailable, "there is no such node"};
+  if (!member->votes)
+    return {ErrorCode::kUnavailable, "that node is a standby: only a voter can lead"};
   const Contacts::Contact contact =
       gate_.WithContacts([to](Contacts& contacts) { return contacts[to]; });
   if (membership_.IsSilent(contact, Now()))

@@ -431,8 +431,9 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
     if (fetched.code() == ErrorCode::kStorage) return fetched;
     if (const std::string now(fetched.message()); now != said) {
       log->Warn("cluster", "waits for a leader to copy the data from: {}{}", now,
-                before.term == 0 ? ". If the cluster is new, start one node once with "
-                                   "--first-node; the others keep their ports closed until then"
+                before.term == 0 ? ". Only if the cluster is new, start one node once with "
+                                   "--first-node; the others keep their ports closed until then. "
+                                   "If most voters have lost their data, see docs/cluster.md"
                                  : "");
       said = now;
     }

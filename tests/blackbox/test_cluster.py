@@ -1,5 +1,6 @@
 """Three nodes, any of which takes requests, while others are killed, lose their disk or were away."""
 import hmac
+import http.client
 import shutil
 import socket
 import subprocess
@@ -10,7 +11,9 @@ import unittest
 
 from clusters import Cluster, health, log_of, until
 from kalamcli import KALAM
-from kalamdb import PASSWORD, Live, SqlError, free_port
+from kalamdb import GENEROUS, PASSWORD, Live, SqlError, free_port
+
+KEY = hmac.new(b"a-secret-of-the-tests-that-is-long-enough", b"kalamdb cluster tests", "sha256").hexdigest()  # of the nodes
 
 
 class Writer:
@@ -148,22 +151,32 @@ class TestCluster(unittest.TestCase):
     def test_of_two_nodes_with_one_address_one_joins(self):
         cluster = self.enterContext(Cluster(1))
         leader = cluster.leader()
-        key = hmac.new(b"a-secret-of-the-tests-that-is-long-enough", b"kalamdb cluster tests", "sha256").hexdigest()
         for pair in range(5):
             address = "http://127.0.0.1:%d" % free_port()
             sockets = [self.enterContext(socket.create_connection((leader.host, leader.port))) for _ in range(2)]
             for i, connection in enumerate(sockets):
                 body = "%d %s" % (2 + 2 * pair + i, address)
                 connection.sendall(("POST /v1/api/cluster/join HTTP/1.1\r\nHost: a\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s"
-                                    % (key, len(body), body)).encode())
+                                    % (KEY, len(body), body)).encode())
             until(lambda: len(cluster.members()) == 2 + pair, "one of them is a member")
+
+    def test_connections_of_nodes_do_not_count_for_their_address(self):
+        most = 5
+        leader = self.enterContext(Cluster(1, GENEROUS + "limit_loopback_connections = true\nmax_http_connections_per_ip = %d\n" % most)).leader()
+
+        def ask(path, headers):
+            connection = http.client.HTTPConnection(leader.host, leader.port, timeout=10, source_address=("127.0.1.1", 0))
+            self.addCleanup(connection.close)
+            connection.request("GET", path, headers=headers)
+            return connection.getresponse().status
+        self.assertEqual({ask("/v1/api/cluster/leader", {"Authorization": "Bearer " + KEY}) for _ in range(2 * most)}, {200})
+        self.assertEqual([ask("/health", {}) for _ in range(most + 1)], [200] * most + [503])
 
     def test_the_key_goes_to_no_other_machine_in_plain_text(self):
         cluster = Cluster(1)
         cluster.nodes[0].extra = cluster.nodes[0].extra.replace("allow_http = true", "")
         leader = self.enterContext(cluster).leader()
-        key = hmac.new(b"a-secret-of-the-tests-that-is-long-enough", b"kalamdb cluster tests", "sha256").hexdigest()
-        _, _, answer = leader.request("POST", "/v1/api/cluster/join", b"2 http://192.0.2.2:8080", {"Authorization": "Bearer " + key})
+        _, _, answer = leader.request("POST", "/v1/api/cluster/join", b"2 http://192.0.2.2:8080", {"Authorization": "Bearer " + KEY})
         self.assertIn("has to begin with https://", str(answer))
         self.assertEqual(len(cluster.members()), 1)
 
@@ -215,6 +228,17 @@ class TestCluster(unittest.TestCase):
         until(lambda: voters() == wanted, "the standby of that zone votes in its place")
         cluster.leader().kill()
         cluster.leader().login().sql("CREATE NAMESPACE after_two_losses")
+
+    def test_a_standby_replaces_a_voter_that_sends_requests_but_cannot_be_reached(self):
+        cluster = self.enterContext(Cluster(4, distance=1))
+        cluster.settle()
+        roles = {role: number for number, (role, _) in cluster.members().items()}
+        hidden, standby = roles["follower"], roles["learner"]
+        cluster.ways[hidden - 1].__exit__()
+        until(lambda: cluster.members()[hidden] == ("learner", "offline"), "it loses its vote")
+        self.assertEqual(cluster.members()[standby], ("follower", "active"))
+        with cluster.ways[hidden - 1]:
+            cluster.settle()
 
 
 if __name__ == "__main__":

@@ -29,7 +29,7 @@ class MembershipTest : public testing::Test {
   }
   void Hear(uint64_t id, int64_t now) {
     contacts_[id].traits.log_version = 2;
-    contacts_[id].heard = contacts_[id].confirms = now;
+    contacts_[id].heard = contacts_[id].answered = contacts_[id].confirms = now;
   }
   std::vector<Replica> Judge(int64_t now) {
     return membership_.Judge(*replica_, replica_->committed(), &contacts_, now);
