@@ -246,7 +246,7 @@ void Session::Run(const CloseCursor& s, const PortalPtr& portal) {
     return;
   }
   portals_.Close(s.name);
-  Complete(*portal, "CLOSE CURSOR");
+  Complete(*portal, s.name.empty() ? "CLOSE CURSOR ALL" : "CLOSE CURSOR");
 }
 
 void Session::Run(const Listen& s, const PortalPtr& portal) {

@@ -121,6 +121,7 @@ Result<std::string> ParseSettingName(TokenCursor* cursor) {
 
 Parsed ParseSet(TokenCursor* cursor) {
   const bool defaults = cursor->AcceptAll({"SESSION", "CHARACTERISTICS", "AS"});
+  if (cursor->Is("TRANSACTION", 1) && !cursor->Accept("SESSION")) cursor->Accept("LOCAL");
   if (cursor->Accept("TRANSACTION")) {
     KDB_ASSIGN_OR_RETURN(const sql::TransactionModes modes, sql::ParseTransactionModes(*cursor));
     return Is(SetSettings{SettingsOf(modes, defaults ? "default_transaction_" : "transaction_")});

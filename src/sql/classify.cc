@@ -235,7 +235,7 @@ class Classifier {
   Parsed Create() {
     const bool replace = cursor_.AcceptAll({"OR", "REPLACE"});
     if (cursor_.Is("MATERIALIZED") && cursor_.Is("VIEW", 1)) {
-      return InvalidSql("MATERIALIZED VIEWS are not supported yet");
+      return InvalidSql("MATERIALIZED VIEWS are not supported yet", Reason::kUnsupportedSyntax);
     }
     if ((cursor_.Is("TEMP") || cursor_.Is("TEMPORARY")) && cursor_.Is("VIEW", 1)) {
       return NotYet("CREATE TEMPORARY VIEW");

@@ -328,7 +328,7 @@ class TestMessages(PgTest):
         for sql, state in {"INSERT INTO t VALUES (9, NULL)": "23502", "INSERT INTO t VALUES (9, -1)": "23514", "SELECT x FROM t": "42703",
                            "SELECT * FROM nowhere": "42P01", "SELECT nothing()": "42883", "SELEC": "42601", "SELECT 'x'::int": "22P02",
                            "CREATE TABLE t (id INT)": "42P07", "BEGIN ISOLATION LEVEL SERIALIZABLE": "0A000", "SET nothing = 1": "42704",
-                           "SELECT 2147483647 + id FROM t": "22003", "SAVEPOINT a": "25P01",
+                           "SELECT 2147483647 + id FROM t": "22003", "SAVEPOINT a": "25P01", "CREATE MATERIALIZED VIEW v AS SELECT 1": "0A000",
                            "SELECT now() AT TIME ZONE 'division by zero'": "22023"}.items():
             self.assertEqual(self.state(sql), state, sql)
         with self.assertRaises(psycopg.Error) as raised:
@@ -393,7 +393,7 @@ class TestMessages(PgTest):
 
     def test_read_only(self):
         for begin in ("BEGIN READ ONLY", "BEGIN READ ONLY; RESET ALL", "BEGIN; SELECT set_config('Transaction_Read_Only', 'on', true)",
-                      "BEGIN READ ONLY; SET default_transaction_read_only = off",
+                      "BEGIN READ ONLY; SET default_transaction_read_only = off", "BEGIN; SET SESSION TRANSACTION READ ONLY",
                       "SET default_transaction_read_only = on"):
             self.db.execute("DELETE FROM t WHERE id = 9")
             self.db.execute(begin)
