@@ -134,13 +134,13 @@ void Assembly::StopForNext(Succession* next) {
 
 std::string Assembly::Unfinished() const {
   constexpr size_t kLoggedTextBytes = 300;
-  std::string statements;
+  std::string text = impl_->stops.load();
   for (const workers::RunningJob& job : impl_->runtime.workers->Unfinished()) {
-    statements +=
-        fmt::format("{}{} for {} s: {}", statements.empty() ? "" : "; ", job.account, job.seconds,
-                    sql::RedactSecrets(CutAtCharacter(job.what, kLoggedTextBytes)));
+    text += fmt::format("; {} for {} s in {}", job.account, job.seconds, job.pool);
+    if (!job.what.empty())
+      text += ": " + sql::RedactSecrets(CutAtCharacter(job.what, kLoggedTextBytes));
   }
-  return statements.empty() ? impl_->stops.load() : statements;
+  return text;
 }
 
 ActivityMonitor& Assembly::activity() { return *impl_->runtime.activity; }

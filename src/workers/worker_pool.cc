@@ -381,7 +381,8 @@ std::vector<RunningJob> WorkerPool::Running() const {
   std::lock_guard lock(impl_->mutex);
   for (const Impl::Current* job : impl_->running) {
     out.push_back({job->entry->first, std::string(job->what),
-                   std::chrono::duration_cast<std::chrono::seconds>(now - job->since).count()});
+                   std::chrono::duration_cast<std::chrono::seconds>(now - job->since).count(),
+                   impl_->options.name});
   }
   return out;
 }

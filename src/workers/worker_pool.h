@@ -47,7 +47,8 @@ struct Job {
 
 struct RunningJob {
   std::string account, what;
-  int64_t seconds = 0;  // since it began
+  int64_t seconds = 0;    // since it began
+  std::string pool = {};  // its name
 };
 
 // Threads are made when needed and end after some idle seconds, so that an idle server has none.
@@ -59,7 +60,7 @@ class WorkerPool {
   WorkerPool& operator=(const WorkerPool&) = delete;
 
   // Finishes running jobs, drops waiting ones (their clients are gone when the server ends), and
-  // joins the threads. Safe to call again; the other methods may still be called.
+  // waits until the threads have ended. Safe to call again; the other methods may still be called.
   void Stop();
 
   enum class Admission : uint8_t {

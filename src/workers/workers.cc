@@ -177,9 +177,9 @@ int Workers::threads() {
   return n;
 }
 
-std::vector<RunningJob> Workers::Unfinished() const {
+std::vector<RunningJob> Workers::Unfinished() {
   std::vector<RunningJob> all;
-  for (const WorkerPool* pool : {&statements, &admin, &jobs, &identities}) {
+  for (const WorkerPool* pool : All()) {
     std::ranges::move(pool->Running(), std::back_inserter(all));
   }
   return all;

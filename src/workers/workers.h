@@ -18,7 +18,7 @@ struct Workers {
   // Ends all pools; see WorkerPool::Stop.
   void Stop();
   // The jobs that can hold up a shutdown. Their texts may contain secrets.
-  [[nodiscard]] std::vector<RunningJob> Unfinished() const;
+  [[nodiscard]] std::vector<RunningJob> Unfinished();
   // Of all pools, idle ones included.
   [[nodiscard]] int threads();
   // `known`: the account has logged in from the client's network before.
