@@ -41,7 +41,7 @@ std::optional<Response> Identify(Exchange* x) {
 
 workers::WorkerPool* PoolOf(const Exchange& x) {
   workers::Workers& all = *x.context->deps.workers;
-  if (IsDownload(x.head)) return &all.downloads;
+  if (IsDownload(x.head)) return all.DownloadsOf(x.identity.role);
   if (!x.identity.user.empty()) return &all.forwards;
   const bool has_no_password =
       !IsForAuth(x.head) ||
