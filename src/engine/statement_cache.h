@@ -2,7 +2,7 @@
 //
 // The key is the request's text, its default namespace and the shapes of its parameters.
 // Call::FindPlan adds what else a plan depends on, such as the dialect and the role. The
-// identity, rights and values are bound when a plan runs, so one entry serves every user. Plans
+// identity, rights and values are bound when a plan runs, so one entry serves all users of a role. Plans
 // notice that a table changed (stale()) and are then dropped. Bounded in entries and bytes; entries
 // idle for longer than the time to live go when the cache is trimmed. Thread-safe.
 #pragma once

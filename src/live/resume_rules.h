@@ -21,9 +21,10 @@ int64_t ResumableSince(const RowSubscription& s, const HubDeps& deps);
 bool LookUpsMayDiffer(const SubscriptionQuery& query, int64_t seq,
                       const storage::Snapshot& snapshot);
 
-// A _seq below all changes that follow the boundary. The boundary itself is too old for a resume
-// when its shard has had no write since ResumableSince. But DDL sets that time ahead of its commit,
-// so it must have passed before the snapshot was taken.
+// The _seq from which a client may resume after its snapshot. That is the snapshot's boundary, but if
+// the shard has had no write since ResumableSince, such a resume would be refused as too old. The
+// result then rises to that time, provided that it had passed when the snapshot was taken: DDL sets
+// it ahead of its commit, and a later change must not get a lower _seq than the result.
 int64_t PositionAtBoundary(const RowSubscription& s, const HubDeps& deps);
 
 }  // namespace kalamdb::live

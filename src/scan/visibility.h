@@ -27,13 +27,13 @@ class Visibility {
     if (oldest_seq_ == 0) return include_deleted_ || !row.deleted();
     return row.insert_seq() >= oldest_seq_ && row.insert_seq() <= newest_;
   }
-  // Rows with a lower _seq have expired; 0 if the table's rows do not expire.
+  // Rows with a lower RowView::insert_seq have expired; 0 if the table's rows do not expire.
   [[nodiscard]] int64_t oldest_seq() const { return oldest_seq_; }
 
  private:
   bool include_deleted_;
   int64_t oldest_seq_ = 0;
-  // Events with a later _seq were written while the clock was ahead, so their age is unknown.
+  // Events with a higher insert_seq were written while the clock was ahead, so their age is unknown.
   // Hiding them keeps any event from living longer than twice its time to live.
   int64_t newest_ = 0;
 };

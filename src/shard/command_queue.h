@@ -95,7 +95,7 @@ class CommandQueue {
   void AdvanceRounds();
   // An account that is alone fills a whole batch, so that it needs fewer syncs.
   void AddRounds(Turn* turn);
-  // Of the sender whose last long command is longest ago.
+  // Senders take turns: it chooses the one that has gone longest without running a long command.
   std::deque<PendingCommand>::iterator NextLong();
   bool FillTurn(Turn* turn);
   [[nodiscard]] bool IsIdle() const {

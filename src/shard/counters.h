@@ -16,7 +16,8 @@
 
 namespace kalamdb::shard {
 
-// Thread-safe. A transaction with DDL puts a guard before it (ddl/staged_counters.h).
+// Thread-safe. A transaction with DDL uses it through a subclass that checks each move
+// (ddl/staged_counters.h).
 class Counters {
  public:
   // Both outlive it.
