@@ -7,6 +7,7 @@
 #include "duckdb_sql/own_functions.h"
 #include "duckdb_sql/repeated_operands.h"
 #include "duckdb_sql/sql_writer.h"
+#include "sql/expr_children.h"
 #include "sql/ordinal.h"
 
 namespace kalamdb::analytics {
@@ -483,6 +484,13 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
           text = NoPosition(items[position - 1].sql);
           size_.expressions += 1 + text.size() / kBytesPerExpression;
           KDB_RETURN_IF_ERROR(size_.Check());
+        } else if (sql::AnyNode(*group.sets[s][k],
+                                [](const sql::Expr& e) { return e.subquery != nullptr; })) {
+          // DuckDB would not recognise it among the outputs, which would then not be NULL in subtotals.
+          return InvalidSql(
+              "name a subquery in ROLLUP, CUBE or GROUPING SETS by the position or the alias of "
+              "its output",
+              Reason::kUnsupportedSyntax);
         } else {
           KDB_ASSIGN_OR_RETURN(text, WriteKey(*group.sets[s][k], scope));
         }

@@ -114,6 +114,15 @@ SELECT id, dept::int, grouping(dept::int) FROM emp WHERE id = 1 GROUP BY id, ROL
 1|1|0
 1|NULL|1
 
+statement error position or the alias
+SELECT id, (SELECT max(id) FROM dept) FROM emp GROUP BY id, ROLLUP ((SELECT max(id) FROM dept))
+
+query
+SELECT id, (SELECT max(id) FROM dept) AS last FROM emp WHERE id = 1 GROUP BY id, ROLLUP (last) ORDER BY 2 NULLS LAST
+----
+1|3
+1|NULL
+
 statement error GROUP BY
 SELECT id, name FROM emp GROUP BY ROLLUP (id)
 
