@@ -28,6 +28,13 @@ std::string TooManyWrongPasswords(int wait_seconds) {
   return fmt::format("too many wrong passwords; try again in {} s", wait_seconds);
 }
 
+// Removes from `bytes` what the socket has taken.
+void SendAtOnce(net::Transport* transport, std::string* bytes) {
+  const iovec piece{bytes->data(), bytes->size()};
+  const ssize_t sent = transport->Send(&piece, 1);
+  if (sent > 0) bytes->erase(0, static_cast<size_t>(sent));
+}
+
 }  // namespace
 
 void PostgresConnection::OnGreeting(std::string_view body) {
@@ -99,10 +106,12 @@ void PostgresConnection::FindLeader() {
   loop_->CountRequest();
   phase_ = Phase::kChecking;
   DisarmRead();
-  const auto connect = [login = login_, &deps = context.deps,
+  const auto connect = [login = login_, &deps = context.deps, cancels,
                         client = RelayedClient{peer_, has_private_line(), is_full},
                         since = std::chrono::steady_clock::now()] {
     login->link = ConnectToLeader(deps.cluster, client, since, deps.stopping);
+    // The sender of such a request need not wait, so its connection may be closed by now.
+    if (cancels && login->link->ok()) SendAtOnce(&(*login->link)->transport, &login->greeting);
   };
   if (!RunOn(&context.deps.workers->anonymous_forwards, {ClientKey({}, peer_), connect}))
     WaitForTurn(&PostgresConnection::FindLeader);

@@ -195,7 +195,7 @@ size_t HttpConnection::BeginRequest(std::string_view in, size_t head_size) {
   const bool anew = exchange.issuer_answer != nullptr;
   // Messages between cluster nodes do not count as client requests.
   exchange.from_node = from_node_ = IsFromNode(exchange);
-  if (from_node_) ReleaseAddressSlot();  // a follower speaks for many clients
+  if (from_node_ || forwarded) ReleaseAddressSlot();  // a follower speaks for many clients
   if (node_only_ && !from_node_) {
     Fail(NoFreeConnection());
     return in.size();

@@ -15,7 +15,7 @@ from kalamdb import GENEROUS, PASSWORD, Client, SqlError
 from network import Network
 from pgwire import PgServer, Wire, message, psycopg
 from tlsproxy import Authority
-from uploads import END, begin_form, download, insert, part, post_form, staged
+from uploads import END, address, begin_form, download, insert, part, post_form, staged
 
 MEASURES = True  # a busy machine causes elections that nobody has planned
 WAITS = True
@@ -96,6 +96,30 @@ class Sessions(Relays):
             wire.close()
             until(lambda: not self.running(), "it ends")
         until(lambda: sockets_of(follower) <= before, "the follower closes its sockets")
+
+    def test_a_request_to_cancel_arrives_although_its_sender_does_not_wait(self):
+        _, follower, _ = self.serve()
+        wire = self.wire(follower)
+        wire.send(message("Q", ENDLESS))
+        until(self.running, "it runs")
+        with socket.create_connection((follower.host, follower.pg_port), 10) as other:
+            other.sendall(message("", struct.pack("!i", 80877102), wire.key))
+        until(lambda: not self.running(), "it ends")
+        self.assertRegex(wire.ask(), "E57014 Z$")
+
+    def test_forwarded_requests_do_not_count_for_the_address_of_the_follower(self):
+        most = 6
+        _, follower, _ = self.serve(GENEROUS + "limit_loopback_connections = true\nmax_http_connections_per_ip = %d\n" % most)
+        body = os.urandom(20 << 20)
+        path = address("public.t", insert(self.root, "public.t", 1, body))
+        for i in range(most):
+            self.root.sql("CREATE USER s%d WITH PASSWORD '%s' ROLE dba" % (i, PASSWORD))
+            headers = {"Authorization": "Bearer " + follower.login("s%d" % i).token}
+            for j in range(2):  # nobody reads the file, so the follower needs a further connection each time
+                client = http.client.HTTPConnection(follower.host, follower.port, timeout=10, source_address=("127.0.%d.%d" % (i + 1, j + 1), 0))
+                self.addCleanup(client.close)
+                client.request("GET", path, headers=headers)
+                self.assertEqual(client.getresponse().status, 200)
 
     def test_requests_to_cancel_have_a_rate_at_a_follower(self):
         rate = 20
