@@ -34,8 +34,7 @@ std::string RedactSecrets(std::string_view sql) {
       out += "'[REDACTED]'";
       // A lone $ begins a mistyped value, and nobody knows where that ends.
       if (token.symbol == '$') break;
-      secret_follows = false;
-      continue;
+      continue;  // the next string may continue this one
     }
     out += text;
     secret_follows = IntroducesSecret(text) || (secret_follows && MayPrecedeSecret(token, text));

@@ -46,6 +46,8 @@ TEST(RedactSecrets, LeavesTheRestAlone) {
     EXPECT_EQ(RedactSecrets(sql), sql);
   }
   EXPECT_EQ(RedactSecrets("A PASSWORD 'x' ROLE user"), "A PASSWORD '[REDACTED]' ROLE user");
+  EXPECT_EQ(RedactSecrets("A PASSWORD 'x'\n'y' ROLE user"),
+            "A PASSWORD '[REDACTED]'\n'[REDACTED]' ROLE user");
 }
 
 }  // namespace
