@@ -17,20 +17,15 @@ Status ErrnoError(std::string_view doing, const std::string& path) {
 }
 
 Status SyncPath(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  Status status = fd >= 0 && ::fsync(fd) == 0 ? Status() : ErrnoError("sync", path);
-  if (fd >= 0) ::close(fd);
-  return status;
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  return file.open() && ::fsync(file.fd()) == 0 ? Status() : ErrnoError("sync", path);
 }
 
 Status WriteFileDurably(const std::string& path, std::string_view bytes, mode_t mode) {
   const std::string aside = path + ".tmp";
-  const int fd = ::open(aside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-  if (fd < 0) return ErrnoError("create", aside);
-  const Status written =
-      WriteAll(fd, bytes) && ::fsync(fd) == 0 ? Status() : ErrnoError("write", aside);
-  ::close(fd);
-  KDB_RETURN_IF_ERROR(written);
+  const FileDescriptor file(::open(aside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode));
+  if (!file.open()) return ErrnoError("create", aside);
+  if (!WriteAll(file.fd(), bytes) || ::fsync(file.fd()) != 0) return ErrnoError("write", aside);
   if (::rename(aside.c_str(), path.c_str()) != 0) return ErrnoError("rename", aside);
   return SyncPath(std::filesystem::path(path).replace_filename("."));
 }

@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <fstream>
 
+#include "base/descriptors.h"
 #include "base/durable_file.h"
 
 namespace kalamdb {
@@ -157,11 +158,9 @@ Status SyncFile(const std::filesystem::path& base, const std::filesystem::path& 
 }
 
 Status SyncFileSystem(const std::filesystem::path& path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool synced = fd >= 0 && syncfs(fd) == 0;
-  const std::error_code error(errno, std::generic_category());
-  if (fd >= 0) close(fd);
-  return synced ? Status::Ok() : FileError("sync", path, error);
+  const FileDescriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.open() && syncfs(file.fd()) == 0) return {};
+  return FileError("sync", path, {errno, std::generic_category()});
 }
 
 Status CopyTree(const std::filesystem::path& from, const std::filesystem::path& to,

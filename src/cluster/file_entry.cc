@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/descriptors.h"
 #include "base/durable_file.h"
 #include "base/local_files.h"
 #include "cold/directory_store.h"
@@ -49,16 +50,15 @@ Status WritePiece(const std::filesystem::path& path, const FileChange& change, b
   if (change.offset == 0) std::filesystem::remove(path, error);
   const bool exists = !error && std::filesystem::exists(path, error);
   if (error) return FileError("replace", path, error);
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-  errno = fd < 0 ? errno : ENOSPC;  // of a short write
+  const FileDescriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0666));
+  errno = file.open() ? ENOSPC : errno;  // of a short write
   const bool durable = change.kind == FileChange::Kind::kWriteDurably;
   const bool written =
-      fd >= 0 &&
-      pwrite(fd, change.bytes.data(), change.bytes.size(), static_cast<off_t>(change.offset)) ==
-          static_cast<ssize_t>(change.bytes.size()) &&
-      (!durable || !exists || fdatasync(fd) == 0);
+      file.open() &&
+      pwrite(file.fd(), change.bytes.data(), change.bytes.size(),
+             static_cast<off_t>(change.offset)) == static_cast<ssize_t>(change.bytes.size()) &&
+      (!durable || !exists || fdatasync(file.fd()) == 0);
   error.assign(errno, std::generic_category());
-  if (fd >= 0) close(fd);
   if (durable && !exists) *new_names = true;
   return written ? Status() : FileError("write", path, error);
 }

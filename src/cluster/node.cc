@@ -64,7 +64,6 @@ Node::~Node() {
     links_.CloseAll();
     links_.TakeClosed().clear();
   }
-  close(alarm_);
 }
 
 void Node::Run() {
@@ -149,7 +148,7 @@ void Node::SetDuty(Duty duty) {
   store_watch_.AskForServer(Now());
   gate_.Close();
   changed_.notify_all();
-  (void)eventfd_write(alarm_, 1);
+  (void)eventfd_write(alarm_.fd(), 1);
 }
 
 void Node::UpdateDuty(int64_t now) {
@@ -315,7 +314,7 @@ Duty Node::Begin() {
   // The other duties need no server. Their alarm stays readable, which ends this one at once.
   if (duties_.duty() == Duty::kFollow || duties_.duty() == Duty::kLead) {
     eventfd_t value;
-    (void)eventfd_read(alarm_, &value);
+    (void)eventfd_read(alarm_.fd(), &value);
   }
   duties_.BeginServer();
   serves_readers_ = interrupted_ = false;

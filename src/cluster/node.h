@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "base/logging.h"
 #include "client/endpoint.h"
 #include "cluster/consensus.h"
@@ -59,7 +60,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
 
   // --- the servers of this node, one after the other
   // Readable when the server has to be put together anew, for another duty or for another term.
-  [[nodiscard]] int alarm() const { return alarm_; }
+  [[nodiscard]] int alarm() const { return alarm_.fd(); }
   // Returns the duty of the next server. From now on the previous server decides and applies
   // nothing.
   Duty Begin();
@@ -206,7 +207,7 @@ class Node final : public shard::RecordLog, private ConsensusHost {
   const NodeOptions options_;
   const Clock* const clock_;
   Logger* const logger_;
-  const int alarm_;
+  const FileDescriptor alarm_;
   // These have locks of their own, which are taken after mutex_.
   StoreWatch store_watch_;
   ReadBarrier read_barrier_;  // its waits end and are dropped under mutex_

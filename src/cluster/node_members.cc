@@ -164,7 +164,7 @@ Status Node::Remove(uint64_t id) {
   });
   if (!is_gone) {
     return InvalidOperation(fmt::format(
-        "node {} is at work, or just was: it can be removed {} seconds after it has stopped", id,
+        "node {} is at work, or just was: it can be removed {} seconds after its last answer", id,
         Contacts::kGoneMillis / 1000));
   }
   KDB_RETURN_IF_ERROR(ChangeMembers(members, Now()));

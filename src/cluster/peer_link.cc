@@ -90,7 +90,6 @@ PeerLink::PeerLink(client::Endpoint endpoint, std::string key, uint64_t history,
 PeerLink::~PeerLink() {
   Stop();
   thread_.join();
-  close(interrupt_);
 }
 
 void PeerLink::Stop() {
@@ -99,7 +98,7 @@ void PeerLink::Stop() {
     stopping_ = true;
   }
   wake_.notify_one();
-  (void)eventfd_write(interrupt_, 1);
+  (void)eventfd_write(interrupt_.fd(), 1);
 }
 
 bool PeerLink::Gathers() const {
@@ -154,7 +153,7 @@ void PeerLink::SetCatchUpRate(uint64_t bytes_per_second, uint64_t proposed) {
 
 void PeerLink::Run() {
   pthread_setname_np(pthread_self(), "kdb-peer");
-  client::HttpPipeline http(endpoint_, LinkTimeouts(), interrupt_);
+  client::HttpPipeline http(endpoint_, LinkTimeouts(), interrupt_.fd());
   ProblemLog problems(endpoint_.Url(), log_);
   while (http.unanswered() != 0 || AwaitMessages()) {
     SendWaiting(&http);

@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/descriptors.h"
 #include "base/logging.h"
 #include "base/round_trips.h"
 #include "client/endpoint.h"
@@ -91,8 +92,8 @@ class PeerLink {
   const Wrap wrap_;
   const OnAnswer on_answer_;
   Logger* const log_;
-  // An eventfd that ends the request in flight. Without one (-1), Stop waits for its timeout.
-  const int interrupt_;
+  // An eventfd that ends the request in flight. Without one, Stop waits for its timeout.
+  const FileDescriptor interrupt_;
   std::atomic<bool> ended_ = false;
   RoundTrips trips_;  // only for thread_
   std::mutex mutex_;

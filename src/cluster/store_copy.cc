@@ -96,20 +96,14 @@ Status CheckRoomForCopy(const storage::DataDirectory& data, const fs::path& to) 
                   needed >> 20, data.Path(part::kTemporary), free >> 20));
 }
 
-// Closes itself.
 struct File {
   explicit File(const std::string& path)
-      : fd(open(path.c_str(), O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600)) {}
-  ~File() {
-    if (fd >= 0) close(fd);
-  }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
+      : descriptor(open(path.c_str(), O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600)) {}
   Status Write(std::string_view bytes) const {
-    if (WriteAll(fd, bytes)) return {};
+    if (WriteAll(descriptor.fd(), bytes)) return {};
     return StorageError(fmt::format("write a copied file: {}", std::strerror(errno)));
   }
-  const int fd;
+  const FileDescriptor descriptor;
 };
 
 client::Timeouts CopyTimeouts() {
@@ -250,8 +244,10 @@ class Fetch {
     std::error_code error;
     fs::create_directories(path.parent_path(), error);
     const File file(path);
-    if (file.fd < 0) return ErrnoError("write", path);
-    const auto sync = [&] { return fsync(file.fd) == 0 ? Status() : ErrnoError("sync", path); };
+    if (!file.descriptor.open()) return ErrnoError("write", path);
+    const auto sync = [&] {
+      return fsync(file.descriptor.fd()) == 0 ? Status() : ErrnoError("sync", path);
+    };
     for (uint64_t from = 0; from < size;) {
       KDB_ASSIGN_OR_RETURN(
           const std::string piece,
@@ -400,12 +396,11 @@ Result<std::string> CopySource::Read(std::string_view name, uint64_t from) {
   const std::string path =
       current ? deps_.data.Path(part::kLocalStorage, name.substr(kCurrentFiles.size()))
               : (kept_.directory() / name).string();
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return NotFound("no such file");
-  const auto size = static_cast<uint64_t>(std::max<off_t>(0, lseek(fd, 0, SEEK_END)));
+  const FileDescriptor file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.open()) return NotFound("no such file");
+  const auto size = static_cast<uint64_t>(std::max<off_t>(0, lseek(file.fd(), 0, SEEK_END)));
   std::string piece(AwaitPiece(size - std::min(size, from)), '\0');
-  const ssize_t n = pread(fd, piece.data(), piece.size(), static_cast<off_t>(from));
-  close(fd);
+  const ssize_t n = pread(file.fd(), piece.data(), piece.size(), static_cast<off_t>(from));
   if (n < 0) return StorageError(fmt::format("read '{}': {}", path, std::strerror(errno)));
   piece.resize(static_cast<size_t>(n));
   return piece;
@@ -455,7 +450,8 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
   for (const storage::DataPart& one : {part::kLocalStorage, part::kExports})
     KDB_RETURN_IF_ERROR(MakeDirectory(copy.Path(one)));
   const File complete(copy.CompleteMark());
-  if (complete.fd < 0 || fsync(complete.fd) != 0) return StorageError("cannot finish the copy");
+  if (!complete.descriptor.open() || fsync(complete.descriptor.fd()) != 0)
+    return StorageError("cannot finish the copy");
   log->Info("cluster", "has copied the data of another node");
   return SyncPath(copy.root());
 }

@@ -1,7 +1,7 @@
 #include "routes/spooled_form.h"
 
+#include "base/descriptors.h"
 #include "base/id_source.h"
-#include "net/socket.h"
 #include "routes/append_to_file.h"
 #include "server/server_context.h"
 #include "server/staging_budget.h"
@@ -32,7 +32,7 @@ class SpooledForm final : public BodyReader {
   }
 
   void Finish(const std::shared_ptr<ReplyChannel>& channel) override {
-    const net::Socket file(open(path_.c_str(), O_RDONLY | O_CLOEXEC));
+    const FileDescriptor file(open(path_.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file.open() && bytes_ != 0) return channel->Complete(Refusal(ErrnoError("read", path_)));
     request_.http.file = {file.fd(), bytes_};
     request_.arrived = std::chrono::steady_clock::now();

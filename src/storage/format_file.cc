@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <filesystem>
 
+#include "base/descriptors.h"
 #include "base/durable_file.h"
 #include "base/local_files.h"
 
@@ -23,13 +24,11 @@ std::string Expected(int format = kFormatVersion) {
 }
 
 Result<std::string> ReadSmallFile(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return ErrnoError("open", path);
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.open()) return ErrnoError("open", path);
   std::string text(kMaxFormatBytes, '\0');
-  const ssize_t n = ::read(fd, text.data(), text.size());
-  Status status = n < 0 ? ErrnoError("read", path) : Status::Ok();
-  ::close(fd);
-  KDB_RETURN_IF_ERROR(status);
+  const ssize_t n = ::read(file.fd(), text.data(), text.size());
+  if (n < 0) return ErrnoError("read", path);
   text.resize(static_cast<size_t>(n));
   return text;
 }

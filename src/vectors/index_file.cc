@@ -12,6 +12,7 @@
 #include <cstring>
 #include <vector>
 
+#include "base/descriptors.h"
 #include "types/data_type.h"
 #include "vectors/kernels.h"
 
@@ -52,19 +53,18 @@ Result<IndexFilePtr> IndexFile::Open(const std::string& path) {
   const auto failure = [&path](int error) {
     return StorageError(fmt::format("cannot read {}: {}", path, std::strerror(error)));
   };
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return errno == ENOENT ? Result<IndexFilePtr>(IndexFilePtr()) : failure(errno);
+  const FileDescriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.open()) return errno == ENOENT ? Result<IndexFilePtr>(IndexFilePtr()) : failure(errno);
   FileHeader header;
   struct stat status{};
-  const bool whole = ::pread(fd, &header, sizeof header, 0) == sizeof header &&
+  const bool whole = ::pread(file.fd(), &header, sizeof header, 0) == sizeof header &&
                      header.magic == FileHeader::kMagic && header.check == header.ComputeCheck() &&
-                     header.after < header.until && ::fstat(fd, &status) == 0 &&
+                     header.after < header.until && ::fstat(file.fd(), &status) == 0 &&
                      static_cast<size_t>(status.st_size) == FileLayout(header).end;
   void* const data =
-      whole ? ::mmap(nullptr, FileLayout(header).end, PROT_READ, MAP_SHARED, fd, 0) : nullptr;
-  const int error = errno;
-  ::close(fd);
-  if (data == MAP_FAILED) return failure(error);
+      whole ? ::mmap(nullptr, FileLayout(header).end, PROT_READ, MAP_SHARED, file.fd(), 0)
+            : nullptr;
+  if (data == MAP_FAILED) return failure(errno);
   return IndexFilePtr(whole ? new IndexFile(static_cast<const char*>(data), header) : nullptr);
 }
 

@@ -188,9 +188,7 @@ IndexFileWriter::IndexFileWriter(std::string path, const FileHeader& header,
 }
 
 IndexFileWriter::~IndexFileWriter() {
-  if (fd_ < 0) return;
-  ::close(fd_);
-  ::unlink(new_path_.c_str());
+  if (file_.open()) ::unlink(new_path_.c_str());
 }
 
 Status IndexFileWriter::Failure(int error) const {
@@ -208,8 +206,9 @@ Status IndexFileWriter::Add(int64_t seq, std::string_view code) {
 }
 
 Status IndexFileWriter::WriteBuffer() {
-  if (fd_ < 0) fd_ = ::open(new_path_.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd_ < 0 || !WriteAll(fd_, buffer_)) return Failure(errno);
+  if (!file_.open())
+    file_ = FileDescriptor(::open(new_path_.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file_.open() || !WriteAll(file_.fd(), buffer_)) return Failure(errno);
   buffer_.clear();
   return {};
 }
@@ -224,9 +223,10 @@ Status IndexFileWriter::Finish() {
   const size_t bytes = FileLayout(header_).end;
   // Allocate now, so that a full disk is an error. During a write to the mapping it would raise a
   // signal.
-  if (const int error = ::posix_fallocate(fd_, 0, static_cast<off_t>(bytes))) return Failure(error);
+  if (const int error = ::posix_fallocate(file_.fd(), 0, static_cast<off_t>(bytes)))
+    return Failure(error);
   if (header_.lists != 0) {
-    void* const data = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, fd_, 0);
+    void* const data = ::mmap(nullptr, bytes, PROT_READ | PROT_WRITE, MAP_SHARED, file_.fd(), 0);
     if (data == MAP_FAILED) return Failure(errno);
     const auto unmap = [bytes](void* mapped) { ::munmap(mapped, bytes); };
     const std::unique_ptr<void, decltype(unmap)> mapping(data, unmap);
@@ -235,11 +235,11 @@ Status IndexFileWriter::Finish() {
   KDB_ASSIGN_OR_RETURN(header_.body_check,
                        Crc32OfFile(new_path_, sizeof(FileHeader), work_->stop()));
   header_.check = header_.ComputeCheck();
-  if (::pwrite(fd_, &header_, sizeof header_, 0) != sizeof header_ || ::fsync(fd_) != 0 ||
-      ::rename(new_path_.c_str(), path_.c_str()) != 0) {
+  if (::pwrite(file_.fd(), &header_, sizeof header_, 0) != sizeof header_ ||
+      ::fsync(file_.fd()) != 0 || ::rename(new_path_.c_str(), path_.c_str()) != 0) {
     return Failure(errno);
   }
-  ::close(std::exchange(fd_, -1));
+  file_.Close();
   return {};
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 #include "base/work_meter.h"
 #include "vectors/index_file.h"
@@ -37,7 +38,7 @@ class IndexFileWriter {
   const std::string path_, new_path_;
   FileHeader header_;
   WorkMeter* const work_;
-  int fd_ = -1;
+  FileDescriptor file_;
   std::string buffer_;
   double lengths_ = 0;  // their sum
 };
