@@ -108,17 +108,21 @@ Result<Report> FlushOrCompactAll(const Deps& deps, const Scope& scope, const sql
         return true;
       }));
   std::vector<std::string> jobs;
+  bool has_open_job = false;
   for (const TableId id : ids) {
     KDB_ASSIGN_OR_RETURN(const catalog::TablePtr table, deps.sources.catalog->FindTableOrNull(id));
     if (table == nullptr) continue;  // dropped meanwhile
     auto job = SubmitJob(deps, s.work, *table);
+    has_open_job |= job.code() == ErrorCode::kIdempotentConflict;
     if (job.code() == ErrorCode::kNotFound || job.code() == ErrorCode::kIdempotentConflict)
       continue;
     KDB_RETURN_IF_ERROR(job.status());
     jobs.push_back(job.Take());
   }
   if (jobs.empty() && s.work == StorageWork::kFlush) {
-    return Report{fmt::format("Storage flush skipped: no pending writes in namespace '{}'", ns)};
+    return Report{fmt::format(
+        "Storage flush skipped: {} in namespace '{}'",
+        has_open_job ? "a flush is already queued or running" : "no pending writes", ns)};
   }
   if (jobs.empty()) return NotFound(fmt::format("No compactable tables found in namespace {}", ns));
   return Started(fmt::format("Storage {} started for {} table(s) in namespace '{}'. Job IDs: [{}]",

@@ -44,9 +44,9 @@ Status AwaitJob(Context* context, const std::string& id) {
 Result<bool> AwaitOpenJobs(Context* context, std::string_view type) {
   KDB_ASSIGN_OR_RETURN(
       const client::SqlReply open,
-      context->session->Execute(
-          "SELECT job_id FROM system.jobs WHERE job_type = $1 AND status IN ('queued', 'running')",
-          {boost::json::string(type)}));
+      context->session->Execute("SELECT job_id FROM system.jobs WHERE job_type = $1 AND status IN "
+                                "('queued', 'running', 'retrying')",
+                                {boost::json::string(type)}));
   if (!open.ok() || open.results.empty()) return false;
   const client::SqlResult& jobs = open.results[0];
   for (size_t i = 0; jobs.rows() != nullptr && i < jobs.rows()->size(); ++i) {
