@@ -74,9 +74,12 @@ Result<std::optional<SnapshotOptions>> ParseOptions(const json::object& subscrip
   return std::optional<SnapshotOptions>(out);
 }
 
-bool IsSet(const json::object& o, std::string_view name) {
+// False if it is missing.
+Result<bool> Flag(const json::object& o, std::string_view name) {
   const json::value* v = o.if_contains(name);
-  return v != nullptr && v->is_bool() && v->get_bool();
+  if (v == nullptr || v->is_null()) return false;
+  if (!v->is_bool()) return Malformed(fmt::format("field `{}` must be true or false", name));
+  return v->get_bool();
 }
 
 Result<ClientMessage> ParseSubscribe(const json::object& message) {
@@ -91,7 +94,7 @@ Result<ClientMessage> ParseSubscribe(const json::object& message) {
   if (ns != nullptr && !ns->is_null() && !(ns->is_string() && out.SetNamespace(ns->get_string()))) {
     return Malformed("field `namespace` must be the name of a namespace");
   }
-  out.replaces = IsSet(o, "replaces");
+  KDB_ASSIGN_OR_RETURN(out.replaces, Flag(o, "replaces"));
   return ClientMessage(std::move(out));
 }
 
@@ -248,7 +251,10 @@ Result<ClientMessage> ParseClientMessage(Serialization serialization, std::strin
   if (!v.is_object()) return Malformed("expected an object");
   const json::object& o = v.as_object();
   KDB_ASSIGN_OR_RETURN(const std::string type, RequiredText(o, "type"));
-  if (type == "ping") return ClientMessage(PingRequest{IsSet(o, "reply")});
+  if (type == "ping") {
+    KDB_ASSIGN_OR_RETURN(const bool reply, Flag(o, "reply"));
+    return ClientMessage(PingRequest{reply});
+  }
   if (type == "authenticate") return ParseAuthenticate(o);
   if (type == "subscribe") return ParseSubscribe(o);
   if (type == "next_batch") return ParseWithId<NextBatchRequest>(o);
