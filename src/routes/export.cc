@@ -49,6 +49,10 @@ class ExportRoute final : public Route {
         EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
     if (*user != x->identity.user && !IsAdmin(x->identity.role))
       return x->Answer(Response(refusal));
+    if (*user != x->identity.user) {
+      // It writes to the audit log, as EXECUTE AS USER does.
+      if (auto too_many = RequireStatementRate(*x)) return x->Answer(std::move(*too_many));
+    }
     if (files_ == nullptr) return x->Answer(NotThere());
     const engine::FileReader reader{x->identity, x->client.ToString()};
     const auto send = [files = files_, data = x->context->data, reader, refusal,
