@@ -34,7 +34,9 @@ Status ChangeCluster(const Deps& deps, const Scope& scope, const sql::ClusterCha
   const std::string asked =
       change.node == 0 ? "requested" : fmt::format("requested for node {}", change.node);
   RecordAudit(deps, MakeAuditEntry(scope, "CLUSTER", change.action, asked));
-  (void)deps.executor->Execute(shard::Command());  // waits until the entry is committed
+  // Waits for the commit of the entry. If that fails the change goes on: it may be the remedy for a
+  // full disk.
+  (void)deps.executor->Execute(shard::Command());
   const Result<uint64_t> done = deps.change_cluster(change);
   const Status status = done.status();
   const auto number = [](uint64_t n) {

@@ -82,7 +82,8 @@ class Backup {
  private:
   [[nodiscard]] fs::path CopyAt(uint64_t number) const { return directory_ / NameOfCopy(number); }
 
-  // It goes on after KILL JOB. A server that stops cannot wait for it: it may be changing its role.
+  // KILL JOB does not end the removal. A stop of the server does, because a node that changes its
+  // role must not wait for it.
   Status RemoveCopy(const fs::path& copy) const {
     StopToken stop;
     stop.WatchServer(source_.stopping);

@@ -1,5 +1,5 @@
-// A node replicates when it has a Raft role and a term: a single server calls itself leader, of
-// nothing.
+// A server without a cluster also reports the role of leader. So a node counts as part of a cluster
+// only if it has a term too.
 #include "cli/cluster_commands.h"
 
 #include <fmt/format.h>

@@ -35,8 +35,10 @@ void FileCache::Open() {
     if (file->path().extension() == kPart) {
       parts.push_back(file->path());
     } else {
+      const uintmax_t bytes = file->file_size(unreadable);
+      if (unreadable) continue;
       EvictTo(UINT64_MAX);
-      Insert(file->path().lexically_relative(directory_), file->file_size(unreadable), true);
+      Insert(file->path().lexically_relative(directory_), bytes, true);
     }
   }
   // With the directories that become empty. A file that stays takes only space.

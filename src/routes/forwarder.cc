@@ -12,7 +12,8 @@ using cluster::LeaderWatch;
 constexpr size_t kMostIdle = 64;
 // For the answers to running requests, which then have to reach their clients.
 constexpr std::chrono::milliseconds kShutdownGrace{kEndingGraceMillis - 300};
-// What is of the connection, or is written anew.
+// The headers of the leader's answer that are not passed on: they describe its connection, or this
+// node writes its own.
 constexpr std::string_view kOwnHeaders[] = {
     "content-length", "connection", "keep-alive", "transfer-encoding", "date", "server", "vary"};
 
