@@ -1,4 +1,4 @@
-# The rooms, lowest first. Each may call the rooms that it names, and those that they name behind DEPS.
+# The rooms, lowest first. Each may call the rooms that it names, and those that these list under DEPS.
 file(WRITE ${CMAKE_BINARY_DIR}/rooms.txt "")  # kdb_room fills it for tests/rooms.py
 find_package(OpenSSL REQUIRED)
 find_path(KDB_BOOST_INCLUDE boost/beast.hpp REQUIRED)

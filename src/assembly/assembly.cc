@@ -44,7 +44,7 @@ struct Assembly::Impl final : shard::CommitObserver {
   NetworkLayer network{&runtime, &data, &services, &sql};
 
   Succession* next = nullptr;                     // see StopForNext
-  std::atomic<const char*> stops{"connections"};  // what Stop waits for, besides statements
+  std::atomic<const char*> stops{"connections"};  // what Stop waits for, besides the jobs of pools
   bool has_stopped = false;
   // dba.stats is written while the server works, not while it is idle: snapshots of idleness would
   // be its only activity.

@@ -16,8 +16,6 @@ Result<std::unique_ptr<Alarm>> Alarm::Create() {
   return std::unique_ptr<Alarm>(new Alarm(fd));
 }
 
-Alarm::~Alarm() { close(fd_); }
-
 void Alarm::Set(int64_t micros) {
   itimerspec when{};
   if (micros >= 0) {
@@ -25,12 +23,12 @@ void Alarm::Set(int64_t micros) {
     const int64_t wait = std::max<int64_t>(1, micros);
     when.it_value = {wait / 1'000'000, wait % 1'000'000 * 1000};
   }
-  timerfd_settime(fd_, 0, &when, nullptr);
+  timerfd_settime(fd(), 0, &when, nullptr);
 }
 
 void Alarm::Clear() {
   uint64_t times;
-  [[maybe_unused]] const ssize_t n = read(fd_, &times, sizeof times);
+  [[maybe_unused]] const ssize_t n = read(fd(), &times, sizeof times);
 }
 
 }  // namespace kalamdb

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 
 namespace kalamdb {
@@ -13,18 +14,17 @@ namespace kalamdb {
 class Alarm {
  public:
   static Result<std::unique_ptr<Alarm>> Create();
-  ~Alarm();
   Alarm(const Alarm&) = delete;
   Alarm& operator=(const Alarm&) = delete;
 
   // Rings after `micros` and replaces the earlier setting. A negative value turns the alarm off.
   void Set(int64_t micros);
-  [[nodiscard]] int fd() const { return fd_; }
+  [[nodiscard]] int fd() const { return timer_.fd(); }
   void Clear();
 
  private:
-  explicit Alarm(int fd) : fd_(fd) {}
-  const int fd_;
+  explicit Alarm(int fd) : timer_(fd) {}
+  const FileDescriptor timer_;
 };
 
 }  // namespace kalamdb

@@ -173,8 +173,8 @@ class Catalog {
 
   virtual DdlLock& ddl_lock();
 
-  // For catalog/changes.h, which holds the lock.
-  // The id behind the highest one in the store.
+  // For catalog/changes.h, whose callers hold the lock.
+  // The id after the highest one in the store.
   [[nodiscard]] Result<TableId> NextTableId() const;
   // The id of a new table. A StagedCatalog commits it at once, so that no other table gets it.
   virtual Result<TableId> TakeTableId() { return NextTableId(); }

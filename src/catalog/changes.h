@@ -31,7 +31,7 @@ Result<MetaChange> PrepareDropNamespace(Catalog& catalog, std::string_view ns,
                                         std::vector<TableId>* dropped);
 
 // --- table_changes.cc
-// `table.id` and `schema` are set here from `columns` (ids 1..n, then those of the system).
+// Sets the table's id, and its schema from `columns` (ids 1..n, then those of the system).
 Result<MetaChange> PrepareCreateTable(Catalog& catalog, TableInfo table_without_schema,
                                       std::vector<Column> columns, TablePtr* created);
 // A new version (or, with the same schema, new options) of `old`. It takes the checks and

@@ -7,7 +7,7 @@
 
 namespace kalamdb::cli {
 
-// Waits for the jobs of this type that are queued or running. False: this account may not see jobs.
+// Waits for the jobs of this type that have not ended. False: this account may not see jobs.
 Result<bool> AwaitOpenJobs(Context* context, std::string_view type);
 
 // Runs and prints the statement, and then waits for the jobs that its message names. Fails if one

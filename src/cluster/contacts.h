@@ -22,7 +22,8 @@ struct Peer {
 // Not thread-safe. Times are milliseconds.
 class Contacts {
  public:
-  // A node that was silent for this long counts as gone, and another node may take its id.
+  // A node that has not answered for this long counts as gone. If it was not heard either, another
+  // node may take its id.
   static constexpr int64_t kGoneMillis = 10'000;
 
   struct Contact {

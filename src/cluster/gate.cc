@@ -121,12 +121,13 @@ NodeStatus Gate::status() const {
     const int64_t last = contact == nullptr          ? -1
                          : out.leader == options_.id ? contact->answered
                                                      : contact->heard;
-    const bool heard = other.member.id == options_.id || (last >= 0 && now <= last + kAwayMillis);
+    const bool is_online =
+        other.member.id == options_.id || (last >= 0 && now <= last + kAwayMillis);
     if (contact != nullptr) other.program = contact->traits.program;
     if (other.member.id == options_.id) other.program = options_.program;
     const bool leads = other.member.id == out.leader;
     other.role = leads ? "leader" : other.member.votes ? "follower" : "learner";
-    if (!heard) {
+    if (!is_online) {
       // Followers hear from the leader alone.
       other.away = out.leader == options_.id || leads;
       other.status = other.away || out.leader == 0 ? "offline" : "unknown";

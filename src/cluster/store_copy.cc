@@ -96,15 +96,9 @@ Status CheckRoomForCopy(const storage::DataDirectory& data, const fs::path& to) 
                   needed >> 20, data.Path(part::kTemporary), free >> 20));
 }
 
-struct File {
-  explicit File(const std::string& path)
-      : descriptor(open(path.c_str(), O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600)) {}
-  Status Write(std::string_view bytes) const {
-    if (WriteAll(descriptor.fd(), bytes)) return {};
-    return StorageError(fmt::format("write a copied file: {}", std::strerror(errno)));
-  }
-  const FileDescriptor descriptor;
-};
+FileDescriptor CreateEmpty(const std::string& path) {
+  return FileDescriptor(open(path.c_str(), O_CREAT | O_WRONLY | O_TRUNC | O_CLOEXEC, 0600));
+}
 
 client::Timeouts CopyTimeouts() {
   client::Timeouts t;
@@ -243,17 +237,15 @@ class Fetch {
                    const fs::path& path) {
     std::error_code error;
     fs::create_directories(path.parent_path(), error);
-    const File file(path);
-    if (!file.descriptor.open()) return ErrnoError("write", path);
-    const auto sync = [&] {
-      return fsync(file.descriptor.fd()) == 0 ? Status() : ErrnoError("sync", path);
-    };
+    const FileDescriptor file = CreateEmpty(path);
+    if (!file.open()) return ErrnoError("write", path);
+    const auto sync = [&] { return fsync(file.fd()) == 0 ? Status() : ErrnoError("sync", path); };
     for (uint64_t from = 0; from < size;) {
       KDB_ASSIGN_OR_RETURN(
           const std::string piece,
           Ask(http, "GET", fmt::format("{}?from={}&{}", kCopyPath, from, NameParameter(name)), {}));
       if (piece.empty()) return {ErrorCode::kUnavailable, "a copied file has become shorter"};
-      KDB_RETURN_IF_ERROR(file.Write(piece));
+      if (!WriteAll(file.fd(), piece)) return ErrnoError("write", path);
       from += piece.size();
       // One sync for a whole file would hold up every other sync on this disk.
       if (from < size) KDB_RETURN_IF_ERROR(sync());
@@ -449,9 +441,8 @@ Status FetchCopy(const NodeOptions& options, const ReplicaState& before, int int
   // They take the place of this node's files also when the leader has none.
   for (const storage::DataPart& one : {part::kLocalStorage, part::kExports})
     KDB_RETURN_IF_ERROR(MakeDirectory(copy.Path(one)));
-  const File complete(copy.CompleteMark());
-  if (!complete.descriptor.open() || fsync(complete.descriptor.fd()) != 0)
-    return StorageError("cannot finish the copy");
+  const FileDescriptor complete = CreateEmpty(copy.CompleteMark());
+  if (!complete.open() || fsync(complete.fd()) != 0) return StorageError("cannot finish the copy");
   log->Info("cluster", "has copied the data of another node");
   return SyncPath(copy.root());
 }

@@ -1,6 +1,4 @@
 // What the primary keys of stored tables add to DuckDB's GROUP BY.
-#include <fmt/format.h>
-
 #include <set>
 
 #include "duckdb_sql/sql_writer.h"

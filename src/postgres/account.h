@@ -10,7 +10,8 @@
 
 namespace kalamdb::postgres {
 
-// Bytes that an I/O thread reads itself, and that are not counted while nothing names them.
+// The longest message that an I/O thread parses itself. The memory of an unnamed statement or portal
+// up to this size is not counted.
 inline constexpr size_t kShortMessage = 4096;
 
 struct Account {

@@ -42,7 +42,7 @@ class Block {
   Block(const Account* account, SessionState before)
       : account_(account), before_(std::move(before)), lasting_(before_.settings) {}
 
-  // --- its course
+  // --- state
   // A script, a pipeline or a COPY has opened it, and it ends with that.
   [[nodiscard]] bool implicit() const { return implicit_; }
   void MakeExplicit() { implicit_ = false; }

@@ -8,7 +8,7 @@ namespace kalamdb::postgres {
 
 namespace {
 
-// Of one session, beside the bound of its memory: the end of each transaction looks at them.
+// Of one session. Memory is not the only bound, because the end of each transaction visits them all.
 constexpr size_t kMostPortals = 256;
 
 }  // namespace

@@ -39,7 +39,7 @@ struct Prepared {
 using PreparedPtr = std::shared_ptr<Prepared>;
 
 using NamedPrepared = std::pair<std::string, PreparedPtr>;
-// Of the body of a Parse message.
+// Reads the body of a Parse message.
 Result<NamedPrepared> ReadPrepared(std::string_view body);
 
 // One thread. The empty name is that of the unnamed statement, which the next one replaces.

@@ -94,7 +94,7 @@ Parsed ParseMaintenance(TokenCursor* cursor) {
   return EndWithoutEffect(cursor);
 }
 
-// The modes as the settings `prefix`isolation and `prefix`read_only.
+// Turns the modes into settings whose names begin with `prefix`.
 std::vector<SetSetting> SettingsOf(const sql::TransactionModes& modes, const std::string& prefix) {
   std::vector<SetSetting> changes;
   if (!modes.isolation.empty())

@@ -47,9 +47,8 @@ class ExportRoute final : public Route {
     }
     const Response refusal =
         EnvelopeError(*x, 403, "PERMISSION_DENIED", "This export belongs to somebody else");
-    if (*user != x->identity.user && !IsAdmin(x->identity.role))
-      return x->Answer(Response(refusal));
     if (*user != x->identity.user) {
+      if (!IsAdmin(x->identity.role)) return x->Answer(Response(refusal));
       // It writes to the audit log, as EXECUTE AS USER does.
       if (auto too_many = RequireStatementRate(*x)) return x->Answer(std::move(*too_many));
     }

@@ -103,8 +103,8 @@ class Sessions(Relays):
         wire.send(message("Q", ENDLESS))
         until(self.running, "it runs")
         with socket.create_connection((follower.host, follower.pg_port), 10) as other:
-            other.sendall(message("", struct.pack("!i", 80877102), wire.key))
-        until(lambda: not self.running(), "it ends")
+            other.sendall(message("", struct.pack("!i", 80877102), wire.key), socket.MSG_MORE)  # it leaves with the close
+        wire.socket.settimeout(15)  # the time limit of the statement would end it later
         self.assertRegex(wire.ask(), "E57014 Z$")
 
     def test_forwarded_requests_do_not_count_for_the_address_of_the_follower(self):

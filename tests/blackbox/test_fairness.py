@@ -277,7 +277,7 @@ class TestStopInTime(unittest.TestCase):
             client.close()
             with open(s.directory + "/logs/server.log") as f:
                 log = f.read()
-            self.assertIn("still ran: root for", log)
+            self.assertRegex(log, r"still ran: .*; root for \d+ s in ")
             self.assertIn("CREATE USER 'slow' WITH PASSWORD '[REDACTED]' ROLE user", log)
             del s.write_config
             s.start()
