@@ -6,13 +6,26 @@
 #include "catalog/records.h"
 
 namespace kalamdb::catalog {
+namespace {
 
 using storage::Family;
 
-MetaChange PrepareTopic(const TopicInfo& topic) {
+MetaChange PutRecord(std::string_view key, std::string_view record) {
   MetaChange change;
-  change.batch.Put(Family::kMeta, TopicKey(topic.name), EncodeTopic(topic));
+  change.batch.Put(Family::kMeta, key, record);
   return change;
+}
+
+MetaChange DeleteRecord(std::string_view key) {
+  MetaChange change;
+  change.batch.Delete(Family::kMeta, key);
+  return change;
+}
+
+}  // namespace
+
+MetaChange PrepareTopic(const TopicInfo& topic) {
+  return PutRecord(TopicKey(topic.name), EncodeTopic(topic));
 }
 
 Result<MetaChange> PrepareDropTopic(Catalog& catalog, const TopicInfo& topic) {
@@ -22,8 +35,7 @@ Result<MetaChange> PrepareDropTopic(Catalog& catalog, const TopicInfo& topic) {
     if (std::ranges::any_of(table.routes, feeds)) sources.push_back(table.id);
     return true;
   }));
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, TopicKey(topic.name));
+  MetaChange change = DeleteRecord(TopicKey(topic.name));
   for (const TableId id : sources) {
     KDB_ASSIGN_OR_RETURN(const TablePtr table, catalog.FindTableById(id));
     TableInfo wanted = *table;
@@ -40,51 +52,33 @@ Result<MetaChange> PrepareView(Catalog& catalog, const ViewInfo& view) {
   KDB_RETURN_IF_ERROR(catalog.CheckHasNamespace(view.ns));
   KDB_ASSIGN_OR_RETURN(const bool replaces, catalog.HasRecord(ViewKey(view.ns, view.name)));
   if (!replaces) KDB_RETURN_IF_ERROR(catalog.CheckFree(view.ns, view.name));
-  MetaChange change;
-  change.batch.Put(Family::kMeta, ViewKey(view.ns, view.name), EncodeView(view));
-  return change;
+  return PutRecord(ViewKey(view.ns, view.name), EncodeView(view));
 }
 
 MetaChange PrepareDropView(const ViewInfo& view) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, ViewKey(view.ns, view.name));
-  return change;
+  return DeleteRecord(ViewKey(view.ns, view.name));
 }
 
 MetaChange PrepareType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, TypeKey(type.ns, type.name), EncodeType(type));
-  return change;
+  return PutRecord(TypeKey(type.ns, type.name), EncodeType(type));
 }
 
 MetaChange PrepareDropType(const TypeInfo& type) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, TypeKey(type.ns, type.name));
-  return change;
+  return DeleteRecord(TypeKey(type.ns, type.name));
 }
 
 MetaChange PrepareStorage(const StorageInfo& storage) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, StorageKey(storage.id), EncodeStorage(storage));
-  return change;
+  return PutRecord(StorageKey(storage.id), EncodeStorage(storage));
 }
 
-MetaChange PrepareDropStorage(std::string_view id) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, StorageKey(id));
-  return change;
-}
+MetaChange PrepareDropStorage(std::string_view id) { return DeleteRecord(StorageKey(id)); }
 
 MetaChange PrepareSequence(const SequenceInfo& sequence) {
-  MetaChange change;
-  change.batch.Put(Family::kMeta, SequenceKey(sequence.ns, sequence.name),
-                   EncodeSequence(sequence));
-  return change;
+  return PutRecord(SequenceKey(sequence.ns, sequence.name), EncodeSequence(sequence));
 }
 
 MetaChange PrepareDropSequence(const SequenceInfo& sequence) {
-  MetaChange change;
-  change.batch.Delete(Family::kMeta, SequenceKey(sequence.ns, sequence.name));
+  MetaChange change = DeleteRecord(SequenceKey(sequence.ns, sequence.name));
   change.batch.Delete(Family::kMeta, SequenceCounterKey(sequence.counter));
   return change;
 }

@@ -28,6 +28,10 @@ TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) 
   return table;
 }
 
+Status CheckNotStale(const TableInfo& table) {
+  return table.stale.load(std::memory_order_acquire) ? TableChanged(table.qualified()) : Status();
+}
+
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
   if (a.version() != b.version()) return false;
   std::string x, y;
@@ -79,7 +83,7 @@ Result<MetaChange> PrepareCreateTable(Catalog& catalog, TableInfo table_without_
 Result<MetaChange> PrepareAlterTable(Catalog& catalog, const TablePtr& old, SchemaPtr schema,
                                      const TableOptions& options, int64_t now_millis,
                                      TablePtr* altered, const TableInfo* rules) {
-  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
+  KDB_RETURN_IF_ERROR(CheckNotStale(*old));
   auto table = std::make_shared<TableInfo>(*old);
   table->options = options;
   if (rules != nullptr) {
@@ -117,7 +121,7 @@ Result<MetaChange> PrepareAlterTable(Catalog& catalog, const TablePtr& old, Sche
 
 Result<MetaChange> PrepareChangeRules(Catalog& catalog, const TablePtr& old, TableInfo wanted,
                                       TablePtr* changed) {
-  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
+  KDB_RETURN_IF_ERROR(CheckNotStale(*old));
   KDB_RETURN_IF_ERROR(CheckRules(old.get(), wanted));
   auto table = std::make_shared<TableInfo>(std::move(wanted));
   for (IndexInfo& index : table->indexes) {
@@ -149,7 +153,7 @@ Result<MetaChange> PrepareChangeRules(Catalog& catalog, const TablePtr& old, Tab
 Result<MetaChange> PrepareRenameTable(Catalog& catalog, const TablePtr& old,
                                       const std::string& name, int64_t replaced_millis,
                                       TablePtr* renamed) {
-  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
+  KDB_RETURN_IF_ERROR(CheckNotStale(*old));
   auto table = std::make_shared<TableInfo>(*old);
   table->name = name;
   table->replaced_millis = std::max(table->replaced_millis, replaced_millis);
@@ -163,7 +167,7 @@ Result<MetaChange> PrepareRenameTable(Catalog& catalog, const TablePtr& old,
 }
 
 Result<MetaChange> PrepareDropTable(Catalog& catalog, const TablePtr& table) {
-  if (table->stale.load(std::memory_order_acquire)) return TableChanged(table->qualified());
+  KDB_RETURN_IF_ERROR(CheckNotStale(*table));
   MetaChange change;
   KDB_RETURN_IF_ERROR(ChangeReferrers(catalog, {table.get()}, 0, &change.batch));
   DeleteTable(*table, &change.batch);
@@ -173,7 +177,7 @@ Result<MetaChange> PrepareDropTable(Catalog& catalog, const TablePtr& table) {
 
 Result<MetaChange> PrepareEmptyTable(Catalog& catalog, const TablePtr& old, int64_t replaced_millis,
                                      TablePtr* emptied) {
-  if (old->stale.load(std::memory_order_acquire)) return TableChanged(old->qualified());
+  KDB_RETURN_IF_ERROR(CheckNotStale(*old));
   auto table = std::make_shared<TableInfo>(*old);
   KDB_ASSIGN_OR_RETURN(table->id, catalog.TakeTableId());
   table->emptied_id = old->id;

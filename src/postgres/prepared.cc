@@ -8,12 +8,12 @@
 
 namespace kalamdb::postgres {
 
-engine::SqlRequest Prepared::DescribingRequest() const {
+engine::SqlRequest Prepared::DescribingRequest(engine::SqlRequest::Purpose purpose) const {
   engine::SqlRequest request;
   if (statement.own == nullptr) request.sql = statement.sql;
   if (const auto* cursor = std::get_if<DeclareCursor>(statement.own.get()))
     request.sql = cursor->sql;
-  request.purpose = engine::SqlRequest::Purpose::kDescribe;
+  request.purpose = purpose;
   for (const int32_t type : types) request.declared.push_back(TypeOfOid(type));
   return request;
 }

@@ -32,7 +32,7 @@ struct Prepared {
 
   [[nodiscard]] bool compares_untyped() const { return !described && !compared.empty(); }
   // Asks the engine for the types. It has no SQL if the session answers the statement itself.
-  [[nodiscard]] engine::SqlRequest DescribingRequest() const;
+  [[nodiscard]] engine::SqlRequest DescribingRequest(engine::SqlRequest::Purpose purpose) const;
   // Sets `told`, and counts it with `other_bytes`.
   Status Remember(const Account& account, Signature signature, size_t other_bytes);
 };

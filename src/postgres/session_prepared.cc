@@ -48,8 +48,8 @@ bool Session::OnBind(std::string_view body) {
 // As in DropOffsets, the other parameters stay without a type.
 void Session::TypeCompared(const PreparedPtr& prepared, std::function<void()> then) {
   if (!CheckBlock(prepared->statement)) return;
-  engine::SqlRequest request = prepared->DescribingRequest();
-  request.purpose = engine::SqlRequest::Purpose::kParameters;
+  engine::SqlRequest request =
+      prepared->DescribingRequest(engine::SqlRequest::Purpose::kParameters);
   Submit(std::move(request), {.before = prepared->statement.before},
          [prepared, then = std::move(then)](Outcome& outcome) {
            const std::vector<bool> compared = std::exchange(prepared->compared, {});
@@ -69,10 +69,10 @@ void Session::DropOffsets(const PortalPtr& portal, std::function<void()> then) {
   for (size_t i = 0; portal->prepared->zoneless.empty() && i < portal->values.size(); ++i)
     has_offset = has_offset || (portal->prepared->types[i] == 0 && HasOffset(portal->values[i]));
   if (!has_offset) return then();
-  engine::SqlRequest request = portal->prepared->DescribingRequest();
+  engine::SqlRequest request =
+      portal->prepared->DescribingRequest(engine::SqlRequest::Purpose::kParameters);
   if (request.sql.empty()) return then();
   if (!CheckBlock(portal->prepared->statement)) return;
-  request.purpose = engine::SqlRequest::Purpose::kParameters;
   Submit(std::move(request), {.before = portal->prepared->statement.before},
          [this, portal, then = std::move(then)](Outcome& outcome) {
            outcome.parameters.resize(portal->values.size());
@@ -159,7 +159,7 @@ void Session::Describe(const PreparedPtr& prepared, std::function<void()> then,
     prepared->described = true;
     then();
   };
-  engine::SqlRequest request = prepared->DescribingRequest();
+  engine::SqlRequest request = prepared->DescribingRequest(engine::SqlRequest::Purpose::kDescribe);
   if (request.sql.empty()) {
     Outcome nothing;
     return learn(nothing);
