@@ -31,7 +31,7 @@ Ending::Ending(int signals, Logger* log, int orderly_millis)
       log_(log),
       orderly_millis_(orderly_millis) {
   try {
-    if (done_ >= 0) thread_ = std::thread([this] { Run(); });
+    if (done_.open()) thread_ = std::thread([this] { Run(); });
   } catch (const std::exception& e) {
     log_->Warn("server", "no thread that limits the time of a stop: {}", e.what());
   }
@@ -40,10 +40,9 @@ Ending::Ending(int signals, Logger* log, int orderly_millis)
 Ending::~Ending() {
   log_->Flush();  // within the time limit, because the disk may hang
   if (thread_.joinable()) {
-    eventfd_write(done_, 1);
+    eventfd_write(done_.fd(), 1);
     thread_.join();
   }
-  if (done_ >= 0) close(done_);
 }
 
 void Ending::Watch(std::function<std::string()> describe_running) {
@@ -53,8 +52,8 @@ void Ending::Watch(std::function<std::string()> describe_running) {
 
 void Ending::Run() {
   pthread_setname_np(pthread_self(), "ending");
-  if (!WaitFor(signals_, done_, -1)) return;
-  if (!WaitFor(done_, -1, orderly_millis_)) EndNow();
+  if (!WaitFor(signals_, done_.fd(), -1)) return;
+  if (!WaitFor(done_.fd(), -1, orderly_millis_)) EndNow();
 }
 
 void Ending::EndNow() {

@@ -6,6 +6,7 @@
 #include <string>
 #include <thread>
 
+#include "base/descriptors.h"
 #include "base/logging.h"
 
 namespace kalamdb::server {
@@ -35,7 +36,7 @@ class Ending {
   [[noreturn]] void EndNow();
 
   const int signals_;
-  const int done_;  // an eventfd
+  const FileDescriptor done_;  // an eventfd
   Logger* const log_;
   const int orderly_millis_;
   std::mutex mutex_;

@@ -15,17 +15,15 @@ Result<std::unique_ptr<ActivityMonitor>> ActivityMonitor::Create() {
   return std::unique_ptr<ActivityMonitor>(new ActivityMonitor(fd));
 }
 
-ActivityMonitor::~ActivityMonitor() { close(event_fd_); }
-
 void ActivityMonitor::Notify() {
   const uint64_t one = 1;
   // Fails only when the counter is full, and then the fd is readable already.
-  [[maybe_unused]] const ssize_t n = write(event_fd_, &one, sizeof one);
+  [[maybe_unused]] const ssize_t n = write(event_fd(), &one, sizeof one);
 }
 
 void ActivityMonitor::Drain() {
   uint64_t count;
-  [[maybe_unused]] const ssize_t n = read(event_fd_, &count, sizeof count);
+  [[maybe_unused]] const ssize_t n = read(event_fd(), &count, sizeof count);
 }
 
 bool ActivityMonitor::FallAsleepIfQuiet() {

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <memory>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 
 namespace kalamdb {
@@ -14,9 +15,6 @@ namespace kalamdb {
 class ActivityMonitor {
  public:
   static Result<std::unique_ptr<ActivityMonitor>> Create();
-  ~ActivityMonitor();
-  ActivityMonitor(const ActivityMonitor&) = delete;
-  ActivityMonitor& operator=(const ActivityMonitor&) = delete;
 
   void Touch() {
     if (state_.load(std::memory_order_relaxed) == kTouched) return;
@@ -28,7 +26,7 @@ class ActivityMonitor {
 
   // For the waiting thread. `event_fd` becomes readable when Touch() ends a sleep; Drain() clears
   // it.
-  [[nodiscard]] int event_fd() const { return event_fd_; }
+  [[nodiscard]] int event_fd() const { return event_fd_.fd(); }
   void Drain();
   // True when nothing was touched since the last call; the monitor then sleeps until the next
   // Touch().
@@ -39,7 +37,7 @@ class ActivityMonitor {
   void Notify();
   enum State : int { kAsleep, kWatching, kTouched };
   std::atomic<int> state_{kTouched};
-  int event_fd_;
+  const FileDescriptor event_fd_;
 };
 
 }  // namespace kalamdb

@@ -114,11 +114,11 @@ Result<std::unique_ptr<Logger>> Logger::Open(const LogOptions& options) {
       }
     }
     path = LogPath(options.directory, options.json);
-    log->fd_ = OpenForAppending(path);
-    if (log->fd_ < 0) {
+    log->fd_ = FileDescriptor(OpenForAppending(path));
+    if (!log->fd_.open()) {
       return StorageError(fmt::format("cannot open log file {}: {}", path, strerror(errno)));
     }
-    log->bytes_ = BytesOf(log->fd_);
+    log->bytes_ = BytesOf(log->fd_.fd());
     log->path_ = path;
     log->most_bytes_ = options.most_bytes;
     log->kept_files_ = options.kept_files;
@@ -135,7 +135,6 @@ std::unique_ptr<Logger> Logger::Null() {
 Logger::~Logger() {
   if (writer_.joinable()) writer_.join();
   Flush();  // in case no thread could be started for the last lines
-  if (fd_ >= 0) close(fd_);
 }
 
 void Logger::NeverBlockThisThread() { thread_must_not_block = true; }
@@ -260,7 +259,7 @@ void Logger::WriteQueued() {
 }
 
 void Logger::Emit(const Line& line) {
-  if (fd_ >= 0) AppendToFile(line.formatted);
+  if (fd_.open()) AppendToFile(line.formatted);
   if (console_) Show(STDERR_FILENO, line.formatted);
   if (listener_) listener_(line.level, line.target, line.message);
 }
@@ -271,18 +270,18 @@ void Logger::set_listener(Listener listener) {
 }
 
 void Logger::AppendToFile(std::string_view line) {
-  if (const int fresh = WasMoved(fd_, path_) ? OpenForAppending(path_) : -1; fresh >= 0) {
-    close(std::exchange(fd_, fresh));
-    bytes_ = BytesOf(fd_);
+  if (const int fresh = WasMoved(fd_.fd(), path_) ? OpenForAppending(path_) : -1; fresh >= 0) {
+    fd_ = FileDescriptor(fresh);
+    bytes_ = BytesOf(fd_.fd());
   }
   if (most_bytes_ != 0 && bytes_ + line.size() > most_bytes_) {
-    bytes_ = BytesOf(fd_);  // somebody else may have cut it
+    bytes_ = BytesOf(fd_.fd());  // somebody else may have cut it
     const int error = bytes_ + line.size() > most_bytes_ ? BeginNewFile() : 0;
     if (error != 0) {
       const std::string warning = FormatLine(
           LogLevel::kWarn, "server",
           fmt::format("cannot rotate {} and its former files: {}", path_, std::strerror(error)));
-      WriteAll(fd_, warning);
+      WriteAll(fd_.fd(), warning);
       if (console_) Show(STDERR_FILENO, warning);
     }
   }
@@ -292,10 +291,10 @@ void Logger::AppendToFile(std::string_view line) {
         '\n' +
         FormatLine(LogLevel::kWarn, "server",
                    fmt::format("lines that could not be written to this file: {}", lost_lines_));
-    if (WriteAll(fd_, gap)) lost_lines_ = 0;
+    if (WriteAll(fd_.fd(), gap)) lost_lines_ = 0;
   }
   // A log that cannot be written must not stop the server.
-  if (lost_lines_ != 0 || !WriteAll(fd_, line)) ++lost_lines_;
+  if (lost_lines_ != 0 || !WriteAll(fd_.fd(), line)) ++lost_lines_;
   bytes_ += line.size();
 }
 
@@ -303,7 +302,7 @@ void Logger::AppendToFile(std::string_view line) {
 // again.
 int Logger::BeginNewFile() {
   bytes_ = 0;
-  if (kept_files_ == 0) return ftruncate(fd_, 0) == 0 ? 0 : errno;
+  if (kept_files_ == 0) return ftruncate(fd_.fd(), 0) == 0 ? 0 : errno;
   // The older files move last, and only up to the first free name: else each try that fails would
   // cost the oldest of them.
   const std::string full = path_ + ".full";
@@ -327,7 +326,7 @@ int Logger::BeginNewFile() {
     if (set_aside) (void)rename(full.c_str(), path_.c_str());
     return error;
   }
-  close(std::exchange(fd_, fresh));
+  fd_ = FileDescriptor(fresh);
   return set_aside ? shift() : 0;  // else somebody has removed the file
 }
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "base/descriptors.h"
 #include "base/status.h"
 
 namespace kalamdb {
@@ -136,7 +137,7 @@ class Logger {
 
   std::mutex mutex_;  // held while a line is written
   Listener listener_;
-  int fd_ = -1;
+  FileDescriptor fd_;
   uint64_t bytes_ = 0;       // of the file, as far as this process knows
   uint64_t lost_lines_ = 0;  // since the last line that the file took whole
 };

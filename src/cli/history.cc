@@ -41,37 +41,31 @@ class LockedFile {
  public:
   explicit LockedFile(const std::string& path) {
     for (int i = 0; i < kMaxReopens; ++i) {
-      fd_ = open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-      if (fd_ < 0) return;
-      const bool locked = LockExclusively(fd_);
+      fd_ = FileDescriptor(open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+      if (!fd_.open()) return;
+      const bool locked = LockExclusively(fd_.fd());
       struct stat mine{};
       struct stat there{};
-      fstat(fd_, &mine);
+      fstat(fd_.fd(), &mine);
       // On a file system without locks the file is used unlocked.
       if (!locked || (stat(path.c_str(), &there) == 0 && there.st_ino == mine.st_ino &&
                       there.st_dev == mine.st_dev)) {
-        if ((mine.st_mode & 077) != 0) fchmod(fd_, 0600);
+        if ((mine.st_mode & 077) != 0) fchmod(fd_.fd(), 0600);
         return;
       }
-      close(fd_);
-      fd_ = -1;
+      fd_.Close();
     }
   }
-  ~LockedFile() {
-    if (fd_ >= 0) close(fd_);
-  }
-  LockedFile(const LockedFile&) = delete;
-  LockedFile& operator=(const LockedFile&) = delete;
-  [[nodiscard]] bool is_open() const { return fd_ >= 0; }
+  [[nodiscard]] bool is_open() const { return fd_.open(); }
 
   std::string Read() const {
     struct stat info{};
-    if (fstat(fd_, &info) != 0 || !S_ISREG(info.st_mode)) return {};
+    if (fstat(fd_.fd(), &info) != 0 || !S_ISREG(info.st_mode)) return {};
     const auto size = static_cast<size_t>(std::max<off_t>(info.st_size, 0));
     std::string text(std::min(size, kMaxFileBytes), '\0');
     size_t done = 0;
     while (done < text.size()) {
-      const ssize_t n = pread(fd_, text.data() + done, text.size() - done,
+      const ssize_t n = pread(fd_.fd(), text.data() + done, text.size() - done,
                               static_cast<off_t>(size - text.size() + done));
       if (n <= 0) break;
       done += static_cast<size_t>(n);
@@ -85,8 +79,8 @@ class LockedFile {
     const std::string end = fmt::format("\n{}\n", kSeparator);
     std::string tail(end.size(), '\0');
     struct stat info{};
-    if (fstat(fd_, &info) == 0 && info.st_size > 0 &&
-        (pread(fd_, tail.data(), tail.size(),
+    if (fstat(fd_.fd(), &info) == 0 && info.st_size > 0 &&
+        (pread(fd_.fd(), tail.data(), tail.size(),
                std::max<off_t>(0, info.st_size - static_cast<off_t>(tail.size()))) < 0 ||
          tail != end)) {
       if (!Append(end)) return false;
@@ -95,9 +89,9 @@ class LockedFile {
   }
 
  private:
-  bool Append(std::string_view bytes) const { return WriteAll(fd_, bytes); }
+  bool Append(std::string_view bytes) const { return WriteAll(fd_.fd(), bytes); }
 
-  int fd_ = -1;
+  FileDescriptor fd_;
 };
 
 size_t CountRecords(std::string_view file) {

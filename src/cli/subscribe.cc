@@ -8,6 +8,7 @@
 #include <ranges>
 
 #include "base/ascii.h"
+#include "base/descriptors.h"
 #include "base/sql_scanner.h"
 #include "base/whole_number.h"
 #include "cli/event_printer.h"
@@ -83,17 +84,14 @@ class Interruption {
     Watch(signal_.fd());
     if (keys_.active()) Watch(STDIN_FILENO);
   }
-  ~Interruption() { close(fd_); }
-  Interruption(const Interruption&) = delete;
-  Interruption& operator=(const Interruption&) = delete;
-  [[nodiscard]] int fd() const { return fd_; }
+  [[nodiscard]] int fd() const { return fd_.fd(); }
 
   // Takes what is waiting: true for Ctrl+C and 'q'.
   bool Take() {
     if (signal_.Take()) return true;
     epoll_event event{};
     char key = 0;
-    if (!keys_.active() || epoll_wait(fd_, &event, 1, 0) != 1) return false;
+    if (!keys_.active() || epoll_wait(fd_.fd(), &event, 1, 0) != 1) return false;
     return ReadWaitingByte(&key) != 1 || key == 'q' || key == 'Q';
   }
 
@@ -101,12 +99,12 @@ class Interruption {
   void Watch(int fd) const {
     epoll_event event{};
     event.events = EPOLLIN;
-    epoll_ctl(fd_, EPOLL_CTL_ADD, fd, &event);
+    epoll_ctl(fd_.fd(), EPOLL_CTL_ADD, fd, &event);
   }
 
   InterruptSignal signal_;
   KeyInput keys_;
-  int fd_;
+  const FileDescriptor fd_;
 };
 
 client::LiveQuery::Options QueryOptions(Context* context, std::string_view sql,

@@ -113,19 +113,19 @@ SignalQueue::SignalQueue(std::initializer_list<int> signals) {
   for (const int signal : signals) sigaddset(&mask, signal);
   // Of this thread: the shell's other thread is started while they are blocked.
   pthread_sigmask(SIG_BLOCK, &mask, &before_);
-  fd_ = signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC);
+  fd_ = FileDescriptor(signalfd(-1, &mask, SFD_NONBLOCK | SFD_CLOEXEC));
 }
 
 SignalQueue::~SignalQueue() {
   while (Take() != 0) {
   }
-  if (fd_ >= 0) close(fd_);
   pthread_sigmask(SIG_SETMASK, &before_, nullptr);
 }
 
 int SignalQueue::Take() {
   signalfd_siginfo info;
-  if (fd_ < 0 || read(fd_, &info, sizeof info) != static_cast<ssize_t>(sizeof info)) return 0;
+  if (!fd_.open() || read(fd_.fd(), &info, sizeof info) != static_cast<ssize_t>(sizeof info))
+    return 0;
   return static_cast<int>(info.ssi_signo);
 }
 

@@ -11,6 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptors.h"
+
 namespace kalamdb::cli {
 
 bool InputIsTerminal();
@@ -45,12 +47,12 @@ class SignalQueue {
   ~SignalQueue();
   SignalQueue(const SignalQueue&) = delete;
   SignalQueue& operator=(const SignalQueue&) = delete;
-  [[nodiscard]] int fd() const { return fd_; }
+  [[nodiscard]] int fd() const { return fd_.fd(); }
   // The next one that has been signalled, 0 when there is none.
   int Take();
 
  private:
-  int fd_ = -1;
+  FileDescriptor fd_;
   sigset_t before_;
 };
 

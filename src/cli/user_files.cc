@@ -94,12 +94,8 @@ DirectoryLock::DirectoryLock(const std::string& path) {
   const std::filesystem::path directory =
       std::filesystem::absolute(FileBehind(path), error).parent_path();
   std::filesystem::create_directories(directory, error);
-  fd_ = open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd_ >= 0) LockExclusively(fd_);
-}
-
-DirectoryLock::~DirectoryLock() {
-  if (fd_ >= 0) close(fd_);
+  fd_ = FileDescriptor(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (fd_.open()) LockExclusively(fd_.fd());
 }
 
 std::string TomlString(std::string_view text) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 
 namespace kalamdb::cli {
@@ -33,12 +34,9 @@ bool LockExclusively(int fd);
 class DirectoryLock {
  public:
   explicit DirectoryLock(const std::string& path);
-  ~DirectoryLock();
-  DirectoryLock(const DirectoryLock&) = delete;
-  DirectoryLock& operator=(const DirectoryLock&) = delete;
 
  private:
-  int fd_ = -1;
+  FileDescriptor fd_;
 };
 
 // A TOML string.

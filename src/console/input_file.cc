@@ -9,6 +9,7 @@
 
 #include <cerrno>
 #include <cstring>
+
 #include "client/mistakes.h"
 
 namespace kalamdb::console {
@@ -31,14 +32,12 @@ Result<std::unique_ptr<InputFile>> InputFile::Open(std::string path, int interru
   return file;
 }
 
-InputFile::~InputFile() { close(fd_); }
-
 Result<size_t> InputFile::Read(char* buffer, size_t size) {
   for (;;) {
-    pollfd entries[2] = {{fd_, POLLIN, 0}, {interrupt_, POLLIN, 0}};
+    pollfd entries[2] = {{fd_.fd(), POLLIN, 0}, {interrupt_, POLLIN, 0}};
     const int ready = poll(entries, 2, -1);
     if (entries[1].revents != 0) return Unreadable(path_, "cancelled");
-    const ssize_t n = ready < 0 ? -1 : read(fd_, buffer, size);
+    const ssize_t n = ready < 0 ? -1 : read(fd_.fd(), buffer, size);
     if (n >= 0) return static_cast<size_t>(n);
     if (errno != EINTR && errno != EAGAIN) return Unreadable(path_, std::strerror(errno));
   }

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 
 namespace kalamdb::console {
@@ -23,9 +24,6 @@ class InputFile : private std::streambuf {
  public:
   // Never waits. Reading fails while the descriptor `interrupt` is readable; -1: never.
   static Result<std::unique_ptr<InputFile>> Open(std::string path, int interrupt = -1);
-  ~InputFile() override;
-  InputFile(const InputFile&) = delete;
-  InputFile& operator=(const InputFile&) = delete;
 
   // Waits for at least one byte; returns 0 at the end.
   Result<size_t> Read(char* buffer, size_t size);
@@ -45,7 +43,7 @@ class InputFile : private std::streambuf {
       : fd_(fd), interrupt_(interrupt), path_(std::move(path)) {}
   int_type underflow() override;
 
-  const int fd_;
+  const FileDescriptor fd_;
   const int interrupt_;
   const std::string path_;
   uint64_t size_ = 0;

@@ -429,7 +429,7 @@ class Connection {
   std::string user_;
 };
 
-Result<int> OpenListener(const client::Endpoint& address) {
+Result<FileDescriptor> OpenListener(const client::Endpoint& address) {
   const auto failed = [&](const char* why) {
     return Status(ErrorCode::kUnavailable,
                   fmt::format("cannot listen on {}: {}", address.Authority(), why));
@@ -441,29 +441,30 @@ Result<int> OpenListener(const client::Endpoint& address) {
       getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &list);
   if (rc != 0) return failed(gai_strerror(rc));
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> first(list, freeaddrinfo);
-  const int fd = socket(first->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd < 0) return failed(std::strerror(errno));
+  FileDescriptor listener(socket(first->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!listener.open()) return failed(std::strerror(errno));
   const int one = 1;
-  setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
-  if (bind(fd, first->ai_addr, first->ai_addrlen) == 0 && listen(fd, SOMAXCONN) == 0) return fd;
-  const Status status = failed(std::strerror(errno));
-  close(fd);
-  return status;
+  setsockopt(listener.fd(), SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+  if (bind(listener.fd(), first->ai_addr, first->ai_addrlen) != 0 ||
+      listen(listener.fd(), SOMAXCONN) != 0) {
+    return failed(std::strerror(errno));
+  }
+  return listener;
 }
 
 }  // namespace
 
 Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
-  KDB_ASSIGN_OR_RETURN(const int listener, OpenListener(options.address));
+  KDB_ASSIGN_OR_RETURN(const FileDescriptor listener, OpenListener(options.address));
   options.on_listening();
   Shared shared{*service, options, stop};
   Threads threads(kThreads);
-  while (Await(stop, listener, client::In(kBetweenSweeps)) != Awaited::kFirst) {
+  while (Await(stop, listener.fd(), client::In(kBetweenSweeps)) != Awaited::kFirst) {
     shared.sessions.EndIdle();
     sockaddr_storage peer{};
     socklen_t size = sizeof peer;
-    const int fd =
-        accept4(listener, reinterpret_cast<sockaddr*>(&peer), &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const int fd = accept4(listener.fd(), reinterpret_cast<sockaddr*>(&peer), &size,
+                           SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0) {
       // Without a free descriptor the listener stays readable.
       if (errno != EAGAIN) PauseUntil(client::In(std::chrono::milliseconds(100)), stop);
@@ -473,7 +474,6 @@ Status ServeHttp(Service* service, const HttpOptions& options, int stop) {
         std::make_shared<Connection>(&shared, fd, IpAddress::FromSockaddr(peer));
     if (!threads.Start([connection] { connection->Serve(); })) connection->TurnAway();
   }
-  close(listener);
   return {};
 }
 

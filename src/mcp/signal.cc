@@ -4,7 +4,6 @@
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -29,28 +28,23 @@ Status AddToSet(int set, int fd, uint32_t events) {
 Result<std::unique_ptr<Signal>> Signal::Make() {
   std::unique_ptr<Signal> signal(
       new Signal(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), epoll_create1(EPOLL_CLOEXEC)));
-  if (signal->event_ < 0 || signal->any_ < 0) return CannotWait();
-  KDB_RETURN_IF_ERROR(signal->RaiseWith(signal->event_));
+  if (!signal->event_.open() || !signal->any_.open()) return CannotWait();
+  KDB_RETURN_IF_ERROR(signal->RaiseWith(signal->event_.fd()));
   return signal;
 }
 
-Signal::~Signal() {
-  if (any_ >= 0) close(any_);
-  if (event_ >= 0) close(event_);
-}
+bool Signal::raised() const { return !PauseUntil(client::Clock::now(), any_.fd()); }
 
-bool Signal::raised() const { return !PauseUntil(client::Clock::now(), any_); }
-
-void Signal::Raise() const { eventfd_write(event_, 1); }
+void Signal::Raise() const { eventfd_write(event_.fd(), 1); }
 
 void Signal::Clear() const {
   eventfd_t count = 0;
-  eventfd_read(event_, &count);
+  eventfd_read(event_.fd(), &count);
 }
 
-Status Signal::RaiseWith(int fd) const { return AddToSet(any_, fd, EPOLLIN); }
+Status Signal::RaiseWith(int fd) const { return AddToSet(any_.fd(), fd, EPOLLIN); }
 
-Status Signal::RaiseAtHangUp(int socket) const { return AddToSet(any_, socket, EPOLLRDHUP); }
+Status Signal::RaiseAtHangUp(int socket) const { return AddToSet(any_.fd(), socket, EPOLLRDHUP); }
 
 Awaited Await(int first, int second, client::Deadline deadline) {
   pollfd entries[2] = {{first, POLLIN, 0}, {second, POLLIN, 0}};

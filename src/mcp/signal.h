@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 #include "client/timeouts.h"
 
@@ -14,12 +15,9 @@ class Signal {
  public:
   // kUnavailable when the process has no descriptors left.
   static Result<std::unique_ptr<Signal>> Make();
-  ~Signal();
-  Signal(const Signal&) = delete;
-  Signal& operator=(const Signal&) = delete;
 
   // Readable from Raise() until Clear().
-  [[nodiscard]] int fd() const { return any_; }
+  [[nodiscard]] int fd() const { return any_.fd(); }
   [[nodiscard]] bool raised() const;
   void Raise() const;
   void Clear() const;
@@ -30,8 +28,8 @@ class Signal {
  private:
   Signal(int event, int any) : event_(event), any_(any) {}
 
-  const int event_;  // an eventfd
-  const int any_;    // an epoll set: the eventfd, and what was added
+  const FileDescriptor event_;  // an eventfd
+  const FileDescriptor any_;    // an epoll set: the eventfd, and what was added
 };
 
 enum class Awaited { kFirst, kSecond, kDeadline };

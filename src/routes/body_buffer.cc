@@ -9,7 +9,6 @@
 #include <cstdlib>
 #include <cstring>
 
-#include "base/descriptors.h"
 #include "storage/spare_space.h"
 
 namespace kalamdb::server {
@@ -32,15 +31,11 @@ int OpenUnnamed(const std::string& directory) {
 
 }  // namespace
 
-BodyBuffer::~BodyBuffer() {
-  if (fd_ >= 0) close(fd_);
-}
-
 Status BodyBuffer::SpillIfFull() {
   if (tail_.size() < bound_) return {};
-  if (fd_ < 0) {
-    fd_ = OpenUnnamed(directory_);
-    if (fd_ < 0) {
+  if (!fd_.open()) {
+    fd_ = FileDescriptor(OpenUnnamed(directory_));
+    if (!fd_.open()) {
       return StorageError(fmt::format("cannot create a temporary file in {}: {}", directory_,
                                       std::strerror(errno)));
     }
@@ -55,7 +50,7 @@ Status BodyBuffer::SpillIfFull() {
                   "the disk is nearly full, and the results of the batch need it; send its "
                   "statements one by one");
   }
-  if (!WriteAll(fd_, tail_)) {
+  if (!WriteAll(fd_.fd(), tail_)) {
     return StorageError(fmt::format("cannot write a temporary file: {}", std::strerror(errno)));
   }
   file_bytes_ += tail_.size();
@@ -67,7 +62,7 @@ Status BodyBuffer::SpillIfFull() {
 }
 
 bool BodyBuffer::SendTo(int http_status, Reply& reply) {
-  if (fd_ < 0 && tail_.size() <= kMostAtOnceBytes) {
+  if (!fd_.open() && tail_.size() <= kMostAtOnceBytes) {
     reply.Complete(http_status, std::move(tail_));
     return true;
   }
@@ -77,7 +72,7 @@ bool BodyBuffer::SendTo(int http_status, Reply& reply) {
   if (!reply.Begin(http_status)) return false;
   for (uint64_t sent = 0; sent < file_bytes_;) {
     std::string chunk(std::min<uint64_t>(kChunkBytes, file_bytes_ - sent), '\0');
-    const ssize_t n = pread(fd_, chunk.data(), chunk.size(), static_cast<off_t>(sent));
+    const ssize_t n = pread(fd_.fd(), chunk.data(), chunk.size(), static_cast<off_t>(sent));
     if (n < 0 && errno == EINTR) continue;
     // An answer that breaks off must not look complete.
     if (n <= 0) return false;

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/descriptors.h"
 #include "base/status.h"
 #include "server/reply.h"
 
@@ -19,9 +20,6 @@ class BodyBuffer {
   // `directory`: where the file goes once it is needed.
   BodyBuffer(std::string directory, size_t memory_bound, uint64_t file_bound = kMaxFileBytes)
       : directory_(std::move(directory)), bound_(memory_bound), file_bound_(file_bound) {}
-  ~BodyBuffer();
-  BodyBuffer(const BodyBuffer&) = delete;
-  BodyBuffer& operator=(const BodyBuffer&) = delete;
 
   // The tail that is still written to. Call SpillIfFull after growing it.
   std::string* tail() { return &tail_; }
@@ -37,7 +35,7 @@ class BodyBuffer {
   const uint64_t file_bound_;
   uint64_t file_bytes_ = 0;
   std::string tail_;
-  int fd_ = -1;
+  FileDescriptor fd_;
 };
 
 }  // namespace kalamdb::server
