@@ -11,7 +11,6 @@
 #include "base/ascii.h"
 #include "base/ip_address.h"
 #include "base/usable_cores.h"
-#include "config/ip_range.h"
 #include "config/raw_config.h"
 
 namespace kalamdb {

@@ -6,15 +6,15 @@
 #include <optional>
 #include <string_view>
 
+#include "base/ip_address.h"
+
 namespace kalamdb::config {
 
 class IpRange {
  public:
   // "10.0.0.0/8", "192.0.2.7", "fd00::/8", "::1". Nothing when the text is neither.
   static std::optional<IpRange> Parse(std::string_view text);
-  // `address` is a bare literal; an IPv4 address mapped into IPv6 counts as IPv4. False for
-  // anything else.
-  [[nodiscard]] bool Contains(std::string_view address) const;
+  [[nodiscard]] bool Contains(const IpAddress& address) const;
 
  private:
   std::array<unsigned char, 16> base_{};  // IPv4 stands in its mapped form

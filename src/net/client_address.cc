@@ -23,10 +23,8 @@ Result<ProxyRules> ProxyRules::Parse(const std::vector<std::string>& ranges) {
 }
 
 bool ProxyRules::Trusted(const IpAddress& peer) const {
-  if (ranges_.empty()) return false;
-  const std::string text = peer.ToString();
-  return std::any_of(ranges_.begin(), ranges_.end(),
-                     [&](const config::IpRange& range) { return range.Contains(text); });
+  return std::ranges::any_of(ranges_,
+                             [&](const config::IpRange& range) { return range.Contains(peer); });
 }
 
 // Each proxy appends the address of its peer, to the list or on a new line. The last address that

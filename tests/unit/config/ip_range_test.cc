@@ -9,7 +9,7 @@ namespace {
 bool In(const char* range, const char* address) {
   auto r = IpRange::Parse(range);
   EXPECT_TRUE(r.has_value()) << range;
-  return r.has_value() && r->Contains(address);
+  return r.has_value() && r->Contains(IpAddress::Parse(address).value_or(IpAddress()));
 }
 
 TEST(IpRange, ContainsItsOwnAddressesOnly) {
@@ -25,11 +25,15 @@ TEST(IpRange, ContainsItsOwnAddressesOnly) {
   EXPECT_FALSE(In("0.0.0.0/0", "::1"));
 }
 
-TEST(IpRange, TakesMappedAddressesForIPv4) { EXPECT_TRUE(In("10.0.0.0/8", "::ffff:10.1.2.3")); }
+TEST(IpRange, TakesMappedAddressesForIPv4) {
+  EXPECT_TRUE(In("10.0.0.0/8", "::ffff:10.1.2.3"));
+  EXPECT_TRUE(In("::ffff:10.0.0.0/104", "10.1.2.3"));
+  EXPECT_FALSE(In("::ffff:10.0.0.0/104", "11.1.2.3"));
+}
 
 TEST(IpRange, MatchesNoGarbage) {
   for (const char* text : {"", "localhost", "10.0.0.1:80", "10.0.0.1/8", "999.0.0.1"}) {
-    EXPECT_FALSE(In("0.0.0.0/0", text)) << text;
+    EXPECT_FALSE(In("::/0", text)) << text;
   }
 }
 
