@@ -92,7 +92,7 @@ kdb_room(shard DEPS catalog)
 kdb_room(jobs DEPS shard catalog SELDOM ".*")
 kdb_room(topics DEPS jobs shard catalog)
 kdb_room(cold DEPS jobs shard catalog http LINK libexpat.a libz.a
-         SELDOM bucket_settings "file_.*" flush_job "manifest.*" ".*_store" object_answer restored_files "segment_(paths|remover)" "storage.*" "upload.*")
+         SELDOM bucket_settings "file_.*" flush_job "manifest.*" ".*_store" object_answer restored_files segment_paths part_remover "storage.*" "upload.*")
 kdb_room(backup DEPS cold LINK libminizip.a libz.a SELDOM ".*")
 kdb_room(auth DEPS catalog shard config http LINK libssl.a libcrypto.a libcrypt.a
          SELDOM audit enrollment external_link issuers key_set "login_.*" "password.*" scram)

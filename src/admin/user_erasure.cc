@@ -9,8 +9,7 @@
 
 #include "backup/user_export.h"
 #include "cold/flush_job.h"
-#include "cold/segment_remover.h"
-#include "cold/uploads.h"
+#include "cold/part_remover.h"
 #include "ddl/existing_rows.h"
 #include "jobs/parameters.h"
 #include "jobs/reclaim.h"
@@ -60,37 +59,12 @@ Result<size_t> EraseRows(const Deps& deps, shard::OwnerEraser* eraser,
   return rows;
 }
 
-// A query that still reads the files fails. That is acceptable, because the account is gone. The
-// files of dropped tables go too, because their clean-up may never end.
-// False: as Uploads::RemoveParts.
 Result<bool> EraseFiles(const Deps& deps, const std::string& user, const shard::OwnerEraser& eraser,
                         const jobs::JobContext& context) {
   KDB_ASSIGN_OR_RETURN(std::vector<std::string> scopes, eraser.Scopes());
-  KDB_ASSIGN_OR_RETURN(const auto dropped, cold::DroppedTablesWithFiles(*deps.sources.store));
-  for (const TableId id : dropped) scopes.push_back(storage::OwnerPrefix(id, user));
-  deps.sources.storages->DropUnfinishedCopies();
-  // One storage that fails does not keep the files in the others.
-  Status first_failure;
-  if (deps.uploads != nullptr) {
-    KDB_ASSIGN_OR_RETURN(
-        const bool leased,
-        deps.uploads->RemoveParts(scopes, context.files, context.stop, &first_failure));
-    if (!leased) return false;
-  }
-  for (const std::string& scope : scopes) {
-    Status removed = cold::RemoveSegments(*deps.sources.store, deps.sources.storages, deps.executor,
-                                          scope, storage::PrefixEnd(scope), context.stop);
-    if (first_failure.ok()) first_failure = std::move(removed);
-    KDB_RETURN_IF_ERROR(context.stop.Check());
-  }
-  const Status old = cold::RemoveOldFiles(*deps.sources.store, deps.sources.storages, deps.executor,
-                                          user, context.stop);
-  KDB_RETURN_IF_ERROR(first_failure);
-  KDB_RETURN_IF_ERROR(old);
-  // Its file may have gone with a directory, and its row is refused only while `eraser` lives.
-  if (deps.uploads != nullptr && deps.uploads->HasHoldIn(scopes))
-    return Status(ErrorCode::kRetry, "an upload for the account is under way");
-  return true;
+  return cold::RemoveFilesOfOwner(
+      {deps.sources.store, deps.sources.storages, deps.executor, deps.uploads}, user,
+      std::move(scopes), context);
 }
 
 // Asks the store to rewrite every file that has bytes of the erased rows.

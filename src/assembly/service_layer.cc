@@ -5,7 +5,7 @@
 #include "base/secret_file.h"
 #include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
-#include "cold/segment_remover.h"
+#include "cold/part_remover.h"
 #include "jobs/cleanup.h"
 #include "jobs/eviction.h"
 #include "jobs/purge.h"
@@ -76,21 +76,10 @@ Status ServiceLayer::OpenJobs() {
                        data_.executor.get(), data_.ids.get(), &runtime_.clock, StorageOfUser(),
                        runtime_.config.files.max_files_per_folder},
       jobs.get());
-  const auto remove_files = [this](TableId first, TableId last,
-                                   const jobs::JobContext& job) -> Result<bool> {
-    std::vector<std::string> tables;
-    for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
-    Status failure;
-    KDB_ASSIGN_OR_RETURN(const bool leased,
-                         uploads->RemoveParts(tables, job.files, job.stop, &failure));
-    if (!leased) return false;
-    KDB_RETURN_IF_ERROR(cold::RemoveSegments(*data_.store, data_.storages.get(),
-                                             data_.executor.get(), storage::TablePrefix(first),
-                                             storage::TablePrefix(last + 1), job.stop));
-    KDB_RETURN_IF_ERROR(failure);
-    return true;
-  };
-  jobs->Register(jobs::CleanupType(data_.store.get(), remove_files));
+  const cold::RemovalDeps removal{data_.store.get(), data_.storages.get(), data_.executor.get(),
+                                  uploads.get()};
+  jobs->Register(
+      jobs::CleanupType(data_.store.get(), std::bind_front(cold::RemoveFilesOfTables, removal)));
   // A later id may be that of a table which an open transaction creates.
   KDB_ASSIGN_OR_RETURN(
       const int64_t last_table,

@@ -78,7 +78,7 @@ Status CleanUpAgain(Jobs* jobs, std::vector<TableId> tables) {
   return jobs->Submit({kCleanup, std::move(parameters)}).status();
 }
 
-Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remove_segments,
+Result<JobOutcome> CleanUp(storage::HotStore* store, const RemoveFiles& remove_files,
                            JobContext* context) {
   boost::system::error_code bad;
   const boost::json::value parameters = boost::json::parse(context->parameters, bad);
@@ -102,7 +102,7 @@ Result<JobOutcome> CleanUp(storage::HotStore* store, const SegmentRemover& remov
   if (!context->files->TryTake()) return JobOutcome::AwaitFiles();
   for (const TableRange& range : tables) {
     KDB_RETURN_IF_ERROR(context->stop.Check());
-    KDB_ASSIGN_OR_RETURN(const bool done, remove_segments(range.first, range.last, *context));
+    KDB_ASSIGN_OR_RETURN(const bool done, remove_files(range.first, range.last, *context));
     if (!done) return JobOutcome::AwaitFiles();
   }
   const boost::json::value* target = parameters.get_object().if_contains("table_id");
@@ -136,12 +136,12 @@ JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables) 
   return {kCleanup, std::move(parameters)};
 }
 
-JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments) {
+JobType CleanupType(storage::HotStore* store, RemoveFiles remove_files) {
   JobType type;
   type.name = kCleanup;
   type.prefix = "CL";
-  type.run = [store, remove_segments = std::move(remove_segments)](JobContext& context) {
-    return CleanUp(store, remove_segments, &context);
+  type.run = [store, remove_files = std::move(remove_files)](JobContext& context) {
+    return CleanUp(store, remove_files, &context);
   };
   type.max_retries = kMaxRetries;
   return type;

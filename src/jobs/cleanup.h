@@ -22,9 +22,8 @@ JobRequest CleanupOfNamespace(std::string_view ns, std::vector<TableId> tables);
 
 // Deletes what the tables with ids from `first` to `last` have in files. It is called with the
 // job's FileLease. False: it has lost the lease, and is called again.
-using SegmentRemover =
-    std::function<Result<bool>(TableId first, TableId last, const JobContext& job)>;
-JobType CleanupType(storage::HotStore* store, SegmentRemover remove_segments);
+using RemoveFiles = std::function<Result<bool>(TableId first, TableId last, const JobContext& job)>;
+JobType CleanupType(storage::HotStore* store, RemoveFiles remove_files);
 // At each start: repeats the clean-ups that were killed or have failed. `dropped` returns the ids of
 // dropped tables that still have files.
 RecurringType LostCleanupsType(Jobs* jobs, std::function<Result<std::vector<TableId>>()> dropped);

@@ -1,4 +1,4 @@
-#include "cold/segment_remover.h"
+#include "cold/part_remover.h"
 
 #include <algorithm>
 #include <set>
@@ -15,13 +15,16 @@ namespace kalamdb::cold {
 
 using storage::Family;
 
-Status RemoveSegments(const storage::HotStore& store, Storages* storages,
-                      shard::CommandExecutor* executor, const std::string& begin,
-                      const std::string& end, const StopToken& stop) {
+namespace {
+
+// Deletes the directories, and then the records, of all parts with a scope in [begin, end).
+Status RemoveSegments(const RemovalDeps& deps, const std::string& begin, const std::string& end,
+                      const StopToken& stop) {
+  const storage::HotStore& store = *deps.store;
   const std::string first = catalog::SegmentPrefix(begin);
   const std::string last = catalog::SegmentPrefix(end);
   storage::Iterator it = store.NewIterator(Family::kMeta, first, last, nullptr);
-  FileRemover remover(storages, &stop);
+  FileRemover remover(deps.storages, &stop);
   uint64_t number = 0;
   for (it.SeekToFirst(); it.Valid(); it.Next()) {
     KDB_ASSIGN_OR_RETURN(const Segment segment, DecodeSegment(it.key(), it.value()));
@@ -45,13 +48,14 @@ Status RemoveSegments(const storage::HotStore& store, Storages* storages,
   change.batch.DeleteRange(Family::kMeta, first, last);
   change.batch.DeleteRange(Family::kMeta, catalog::SupersededPrefix(begin),
                            catalog::SupersededPrefix(end));
-  return executor->Execute(std::move(change));
+  return deps.executor->Execute(std::move(change));
 }
 
-Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
-                      shard::CommandExecutor* executor, std::string_view owner,
-                      const StopToken& stop) {
-  FileRemover remover(storages, &stop);
+// Deletes the directories in which files of this owner, in any table, wait for the FileCollector,
+// and the files that an interrupted flush has begun.
+Status RemoveOldFiles(const RemovalDeps& deps, std::string_view owner, const StopToken& stop) {
+  const storage::HotStore& store = *deps.store;
+  FileRemover remover(deps.storages, &stop);
   catalog::MetaChange change;
   storage::Iterator it =
       storage::WalkPrefix(store, Family::kMeta, catalog::kOldFilePrefix, nullptr);
@@ -75,8 +79,52 @@ Status RemoveOldFiles(const storage::HotStore& store, Storages* storages,
     if (removed) change.batch.Delete(Family::kMeta, begun.key());
   }
   KDB_RETURN_IF_ERROR(begun.status());
-  if (!change.batch.empty()) KDB_RETURN_IF_ERROR(executor->Execute(std::move(change)));
+  if (!change.batch.empty()) KDB_RETURN_IF_ERROR(deps.executor->Execute(std::move(change)));
   return remover.first_failure();
+}
+
+// As Uploads::RemoveParts.
+Result<bool> RemoveUploads(const RemovalDeps& deps, std::span<const std::string> prefixes,
+                           const jobs::JobContext& job, Status* failure) {
+  if (deps.uploads == nullptr) return true;
+  return deps.uploads->RemoveParts(prefixes, job.files, job.stop, failure);
+}
+
+}  // namespace
+
+Result<bool> RemoveFilesOfTables(const RemovalDeps& deps, TableId first, TableId last,
+                                 const jobs::JobContext& job) {
+  std::vector<std::string> tables;
+  for (TableId id = first; id <= last; ++id) tables.push_back(storage::TablePrefix(id));
+  Status failure;
+  KDB_ASSIGN_OR_RETURN(const bool leased, RemoveUploads(deps, tables, job, &failure));
+  if (!leased) return false;
+  KDB_RETURN_IF_ERROR(
+      RemoveSegments(deps, storage::TablePrefix(first), storage::TablePrefix(last + 1), job.stop));
+  KDB_RETURN_IF_ERROR(failure);
+  return true;
+}
+
+Result<bool> RemoveFilesOfOwner(const RemovalDeps& deps, const std::string& owner,
+                                std::vector<std::string> scopes, const jobs::JobContext& job) {
+  KDB_ASSIGN_OR_RETURN(const auto dropped, DroppedTablesWithFiles(*deps.store));
+  for (const TableId id : dropped) scopes.push_back(storage::OwnerPrefix(id, owner));
+  deps.storages->DropUnfinishedCopies();
+  Status failure;
+  KDB_ASSIGN_OR_RETURN(const bool leased, RemoveUploads(deps, scopes, job, &failure));
+  if (!leased) return false;
+  for (const std::string& scope : scopes) {
+    Status removed = RemoveSegments(deps, scope, storage::PrefixEnd(scope), job.stop);
+    if (failure.ok()) failure = std::move(removed);
+    KDB_RETURN_IF_ERROR(job.stop.Check());
+  }
+  const Status old = RemoveOldFiles(deps, owner, job.stop);
+  KDB_RETURN_IF_ERROR(failure);
+  KDB_RETURN_IF_ERROR(old);
+  // Its file may have gone with a directory, and its row is refused only during the erasure.
+  if (deps.uploads != nullptr && deps.uploads->HasHoldIn(scopes))
+    return Status(ErrorCode::kRetry, "an upload for the account is under way");
+  return true;
 }
 
 Result<std::vector<TableId>> DroppedTablesWithFiles(const storage::HotStore& store) {
