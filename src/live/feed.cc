@@ -229,23 +229,111 @@ void Feed::Rebind(const catalog::TablePtr& table) {
   shapes_ = std::move(rebound);
 }
 
-Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSink& sink,
-                        std::vector<FilterFailure>* failures) {
-  Status unreadable;
-  SendMemory& memory = sink.memory();
-  const bool late = sink.IsLate();
-  // By shape: the last change on which its filter failed, and why.
-  std::unordered_map<const Shape*, std::pair<int64_t, Status>> failing;
-  Arena arena;
+// Offers the changes of one call of Distribute, one after the other.
+class Feed::Distribution {
+ public:
+  Distribution(const catalog::TableInfo& table, size_t projections, ChangeSink* sink)
+      : sink_(*sink),
+        memory_(sink->memory()),
+        version_(table.schema->version()),
+        most_inline_(table.kind == TableKind::kStream ? kMostInlineEventBytes
+                                                      : kMostInlineRowBytes),
+        encodings_(projections) {}
+
+  // Call it before a change is offered.
+  void BeginChange() {
+    std::ranges::fill(encodings_, Encodings());
+    encoded_bytes_ = 0;
+  }
+
+  void Offer(const DecodedChange& row, const std::vector<Shape*>& shapes) {
+    const shard::RowChange& change = row.change;
+    const bool is_long = std::max(change.old_row.size(), change.new_row.size()) > most_inline_;
+    for (Shape* shape : shapes) {
+      // Bound to columns that these rows may not have. Its snapshots hold these changes.
+      if (shape->query->table->schema->version() > version_) continue;
+      const Result<Event> event = shape->costly && shape->IsBehind()
+                                      ? Status(ErrorCode::kNeedsWorker, "read from storage")
+                                      : EventOf(*shape->query, row, &arena_);
+      shape->costly = event.code() == ErrorCode::kNeedsWorker;
+      if (shape->costly) {
+        LeaveToWorker(*shape, change);
+      } else if (!event.ok()) {
+        failing_[shape] = {change.seq, event.status()};
+      } else if (*event == Event::kNone) {
+        continue;
+      } else if (is_long && ShowsMore(*shape->query, row, most_inline_)) {
+        LeaveToWorker(*shape, change);
+      } else {
+        Deliver(*shape, row, *event);
+      }
+    }
+  }
+
+  void ReportFailures(std::vector<FilterFailure>* failures) const {
+    for (const auto& [shape, failure] : failing_) {
+      for (RowSubscription* s : shape->subscribers) {
+        // A change that is in the subscriber's snapshot does not count as a failure.
+        if (failure.seq > s->boundary) failures->push_back({s, failure.why});
+      }
+    }
+  }
+
+ private:
   // What a change looks like to one projection: for each event and serialization.
   struct Encodings {
     SharedBytes bodies[static_cast<size_t>(Event::kCount)][kSerializations];
   };
-  std::vector<Encodings> encodings(projections_.size());
+  // The last change on which a filter has failed.
+  struct Failure {
+    int64_t seq;
+    Status why;
+  };
+
+  void LeaveToWorker(const Shape& shape, const shard::RowChange& change) {
+    for (RowSubscription* s : shape.subscribers) sink_.LeaveToWorker(*s, change.seq - 1);
+  }
+
+  void Deliver(const Shape& shape, const DecodedChange& row, Event event) {
+    const int64_t seq = row.change.seq;
+    auto& bodies = encodings_[shape.projection].bodies[static_cast<size_t>(event)];
+    const bool waits = memory_.full() && ShowsMore(*shape.query, row, SendMemory::kSmallBytes);
+    const auto failed = failing_.find(&shape);
+    for (RowSubscription* s : shape.subscribers) {
+      // It gets an error next, and a resume has to begin before the change that it has missed.
+      if (failed != failing_.end() && failed->second.seq > s->boundary) continue;
+      SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
+      if (body == nullptr && encoded_bytes_ < kEncodedBytesOfChange && !waits) {
+        body = memory_.Share(Encode(*shape.query, row, event, s->serialization));
+        if (body->size() > SendMemory::kSmallBytes) encoded_bytes_ += body->size();
+      }
+      if (body != nullptr) {
+        sink_.Deliver(*s, seq, body);
+      } else if (encoded_bytes_ < kEncodedBytesOfChange) {
+        sink_.LeaveForLater(*s, seq - 1);
+      } else {
+        sink_.LeaveToWorker(*s, seq - 1);
+      }
+    }
+  }
+
+  ChangeSink& sink_;
+  SendMemory& memory_;
+  const uint32_t version_;  // of the table's columns
+  const size_t most_inline_;
+  Arena arena_;
+  std::unordered_map<const Shape*, Failure> failing_;
+  // Of the current change.
+  std::vector<Encodings> encodings_;  // by projection
+  size_t encoded_bytes_ = 0;
+};
+
+Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSink& sink,
+                        std::vector<FilterFailure>* failures) {
+  Status unreadable;
+  const bool late = sink.IsLate();
+  Distribution distribution(*changes.table, projections_.size(), &sink);
   query::StoredRow old_row(*changes.table), new_row(*changes.table);
-  const Schema& schema = *changes.table->schema;
-  const size_t most_inline =
-      changes.table->kind == TableKind::kStream ? kMostInlineEventBytes : kMostInlineRowBytes;
   for (size_t& i = *next; i < changes.changes.size();) {
     const shard::RowChange& change = changes.changes[i++];
     const bool has_old = change.kind != shard::RowChange::Kind::kInsert;
@@ -256,75 +344,24 @@ Status Feed::Distribute(const shard::ChangeSet& changes, size_t* next, ChangeSin
     uint64_t shared_units = kLateChangeUnits;
     const DecodedChange row{change, has_old ? &old_row : nullptr, has_new ? &new_row : nullptr,
                             late ? &shared_units : nullptr};
-    std::fill(encodings.begin(), encodings.end(), Encodings());
-    size_t encoded = 0;  // bytes
-    const bool is_long = std::max(change.old_row.size(), change.new_row.size()) > most_inline;
-    const auto offer = [&](const std::vector<Shape*>& shapes) {
-      for (Shape* shape : shapes) {
-        // Bound to columns that these rows may not have. Its snapshots hold these changes.
-        if (shape->query->table->schema->version() > schema.version()) continue;
-        const Result<Event> event = shape->costly && shape->IsBehind()
-                                        ? Status(ErrorCode::kNeedsWorker, "read from storage")
-                                        : EventOf(*shape->query, row, &arena);
-        shape->costly = event.code() == ErrorCode::kNeedsWorker;
-        if (shape->costly) {
-          for (RowSubscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
-          continue;
-        }
-        if (!event.ok()) {
-          failing[shape] = {change.seq, event.status()};
-          continue;
-        }
-        if (*event == Event::kNone) continue;
-        if (is_long && ShowsMore(*shape->query, row, most_inline)) {
-          for (RowSubscription* s : shape->subscribers) sink.LeaveToWorker(*s, change.seq - 1);
-          continue;
-        }
-        auto& bodies = encodings[shape->projection].bodies[static_cast<size_t>(*event)];
-        const bool waits = memory.full() && ShowsMore(*shape->query, row, SendMemory::kSmallBytes);
-        const auto failed = failing.find(shape);
-        for (RowSubscription* s : shape->subscribers) {
-          // It gets an error next, and a resume has to begin before the change that it has missed.
-          if (failed != failing.end() && failed->second.first > s->boundary) continue;
-          SharedBytes& body = bodies[static_cast<size_t>(s->serialization)];
-          if (body == nullptr && encoded < kEncodedBytesOfChange && !waits) {
-            body = memory.Share(Encode(*shape->query, row, *event, s->serialization));
-            if (body->size() > SendMemory::kSmallBytes) encoded += body->size();
-          }
-          if (body != nullptr) {
-            sink.Deliver(*s, change.seq, body);
-          } else if (encoded < kEncodedBytesOfChange) {
-            sink.LeaveForLater(*s, change.seq - 1);
-          } else {
-            sink.LeaveToWorker(*s, change.seq - 1);
-          }
-        }
-      }
-    };
-    offer(unindexed_);
+    distribution.BeginChange();
+    distribution.Offer(row, unindexed_);
     for (EqualityIndex& index : indexes_) {
-      if (index.column >= schema.size()) continue;  // of later versions only
+      if (index.column >= changes.table->schema->size()) continue;  // of later versions only
+      const auto offer = [&](const std::string& key) {
+        const auto shapes = key.empty() ? index.by_value.end() : index.by_value.find(key);
+        if (shapes != index.by_value.end()) distribution.Offer(row, shapes->second);
+      };
       std::string new_key, old_key;
       if (has_new) new_key = expr::EqualityKey(new_row.Column(index.column));
       if (has_old) old_key = expr::EqualityKey(old_row.Column(index.column));
-      if (!new_key.empty()) {
-        if (const auto it = index.by_value.find(new_key); it != index.by_value.end())
-          offer(it->second);
-      }
-      if (!old_key.empty() && old_key != new_key) {
-        if (const auto it = index.by_value.find(old_key); it != index.by_value.end())
-          offer(it->second);
-      }
+      offer(new_key);
+      if (old_key != new_key) offer(old_key);
     }
     offered_ = change.seq;
     if (sink.SliceOver()) break;
   }
-  for (const auto& [shape, failure] : failing) {
-    for (RowSubscription* s : shape->subscribers) {
-      // A change that is in the subscriber's snapshot does not count as a failure.
-      if (failure.first > s->boundary) failures->push_back({s, failure.second});
-    }
-  }
+  distribution.ReportFailures(failures);
   return unreadable;
 }
 

@@ -63,6 +63,7 @@ class Feed {
   [[nodiscard]] int64_t offered() const { return offered_; }
 
  private:
+  class Distribution;
   struct Shape {
     SubscriptionQueryPtr query;
     SharedBytes sql;                            // of the first subscriber
