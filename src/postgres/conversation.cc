@@ -1,6 +1,7 @@
 #include "postgres/conversation.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/bytes.h"
 
@@ -24,11 +25,20 @@ std::optional<char> Conversation::Direction::Next(std::string_view* bytes) {
 
 void Conversation::FromClient(std::string_view bytes) {
   while (const std::optional<char> type = client_.Next(&bytes)) {
-    if (*type == 'E') executes_ = true;
+    if (*type == 'E' || *type == 'Q') {
+      extended_ = executes_ = *type == 'E';
+      syncs_ = 0;
+    }
+    if (*type == 'S') ++syncs_;
     // Query, Sync, FunctionCall, and Terminate, after which a client expects nothing.
     if (*type == 'Q' || *type == 'S' || *type == 'F' || *type == 'X') {
       ++owed_;
       executes_ = false;
+    }
+    // CopyDone and CopyFail. The server has skipped each Sync since the COPY began.
+    if ((*type == 'c' || *type == 'f') && std::exchange(takes_rows_, false)) {
+      owed_ -= std::min(owed_, std::exchange(syncs_, 0));
+      executes_ = extended_;
     }
   }
 }
@@ -36,7 +46,9 @@ void Conversation::FromClient(std::string_view bytes) {
 void Conversation::FromServer(std::string_view bytes) {
   while (const std::optional<char> type = server_.Next(&bytes)) {
     after_error_ = *type == 'E';
+    if (*type == 'G') takes_rows_ = true;
     if (*type != 'Z') continue;
+    takes_rows_ = false;
     logged_in_ = true;
     if (owed_ != 0) --owed_;
   }

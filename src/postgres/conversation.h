@@ -18,7 +18,7 @@ class Conversation {
   // Whether the client would read an error now as the reason why its connection ends.
   [[nodiscard]] bool takes_error() const { return !after_error_ && server_.between_messages(); }
   // Whether the server has also answered all that could change data. It may be false for an idle
-  // session: the server skips some messages without an answer, such as a Sync during COPY.
+  // session: the server skips some messages without an answer, such as a Query after an error.
   [[nodiscard]] bool idle() const { return takes_error() && owed_ == 0 && !executes_; }
 
  private:
@@ -36,6 +36,9 @@ class Conversation {
 
   Direction client_, server_;
   uint64_t owed_ = 1;         // ReadyForQuery messages; the first one ends the login
+  uint64_t syncs_ = 0;        // since the last statement
+  bool extended_ = false;     // that statement was an Execute
+  bool takes_rows_ = false;   // the server has begun a COPY from the client
   bool executes_ = false;     // an Execute has no Sync behind it yet
   bool after_error_ = false;  // the server's last message was one, perhaps its own goodbye
   bool logged_in_ = false;

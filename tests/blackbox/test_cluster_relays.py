@@ -13,7 +13,7 @@ import unittest
 from clusters import REACHED, Cluster, until
 from kalamdb import GENEROUS, PASSWORD, Client, SqlError
 from network import Network
-from pgwire import PgServer, Wire, message, psycopg
+from pgwire import SYNC, PgServer, Wire, bind, execute, message, parse, psycopg
 from tlsproxy import Authority
 from uploads import END, address, begin_form, download, insert, part, post_form, staged
 
@@ -172,6 +172,16 @@ class Sessions(Relays):
         self.assertRegex(busy.ask(), "E57014 Z$")
         self.assertIn(b"\0C57P01\0", busy.read()[1])
         self.assertEqual(follower.stop(), 0)
+
+    def test_a_session_is_idle_after_a_copy_during_which_it_has_sent_a_sync(self):
+        _, follower, _ = self.serve()
+        wire = self.wire(follower)
+        for row, end, answer in ((b"1\n", message("c"), "C Z"), (b"no number\n", message("c"), "E22P02 Z"), (b"2\n", message("f", "no"), "E57014 Z")):
+            wire.send(parse("COPY t (id) FROM STDIN"), bind(), execute(), SYNC)  # as libpq does
+            self.assertEqual([wire.read()[0] for _ in range(3)], ["1", "2", "G"])
+            self.assertEqual(wire.ask(message("d", row), end, SYNC), answer)
+        follower.process.terminate()
+        self.assertIn(b"\0C57P01\0", wire.read()[1])
 
     def test_without_a_leader_a_client_is_sent_to_its_next_host(self):
         leader, follower, other = self.serve()
