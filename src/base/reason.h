@@ -65,6 +65,7 @@ enum class Reason : unsigned char {
   kCardinality,  // more than one row where one is expected
   kReadOnlyTransaction,
   kActiveTransaction,
+  kTransactionExpired,
   kStalePlan,        // a prepared statement would give other columns than its client was told
   kAccountChanged,   // the token would no longer be accepted
   kNothingStored,    // an object store has refused the request, or never got it

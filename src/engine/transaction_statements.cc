@@ -21,8 +21,10 @@ Status NoTransaction(std::string_view statement) {
 Status Lost(const OpenTransaction& t, std::string_view action) {
   switch (t.end.load()) {
     case OpenTransaction::End::kTimedOut:
-      return InvalidOperation(fmt::format(
-          "cannot {} transaction '{}' because it timed out and was aborted", action, t.id));
+      return InvalidOperation(
+          fmt::format("cannot {} transaction '{}' because it timed out and was aborted", action,
+                      t.id),
+          Reason::kTransactionExpired);
     case OpenTransaction::End::kKilled:
       return InvalidOperation(
           fmt::format("cannot {} transaction '{}' because it was aborted", action, t.id));

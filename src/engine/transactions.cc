@@ -89,10 +89,12 @@ Result<TransactionPtr> TransactionBook::Take(const std::string& id, const std::s
   const std::lock_guard lock(mutex_);
   const auto found = open_.find(id);
   if (found == open_.end() || !found->second->lasting || found->second->owner != owner) {
-    return NotFound(
+    return Status(
+        ErrorCode::kNotFound,
         fmt::format("Transaction '{}' not found: it has ended, perhaps by a timeout, a restart or "
                     "a change of the leader",
-                    id));
+                    id),
+        Reason::kTransactionExpired);
   }
   OpenTransaction& t = *found->second;
   if (t.taken) {

@@ -101,6 +101,8 @@ std::string_view StateOfReason(Reason reason) {
       return "25006";
     case Reason::kActiveTransaction:
       return kTransactionOpen;
+    case Reason::kTransactionExpired:
+      return "25P03";
     case Reason::kNone:
     case Reason::kAccountChanged:
     case Reason::kNothingStored:

@@ -2,7 +2,8 @@
 import struct
 import unittest
 
-from pgwire import SYNC, PgTest, Wire, bind, execute, message, parse
+from clusters import until
+from pgwire import SYNC, PgServer, PgTest, Wire, bind, execute, message, parse
 
 
 class TestSessions(PgTest):
@@ -24,6 +25,17 @@ class TestSessions(PgTest):
         self.assertEqual(self.rows("SELECT schemaname FROM pg_policies"), [("y",)])
         self.assertEqual(self.counts(), [0, 2])
         self.assertEqual(self.value("SHOW search_path"), "z")
+
+    def test_a_block_that_was_idle_for_too_long_says_so(self):
+        with PgServer(top="transaction_timeout_secs = 1\n") as server, server.pg() as soon, server.pg() as late:
+            for db in (late, soon):
+                db.execute("BEGIN; SELECT 1")
+            root = server.login()
+            for db, left in ((soon, "state = 'open_read'"), (late, "TRUE")):
+                until(lambda: not root.rows("SELECT 1 FROM system.transactions WHERE " + left), "it times out")
+                self.assertEqual(self.state("SELECT 1", db=db), "25P03")
+                db.execute("ROLLBACK")
+                self.assertEqual(db.execute("SELECT 1").fetchone(), (1,))
 
     def test_what_follows_such_a_statement_is_all_or_nothing(self):
         self.assertEqual(self.state("SET LOCAL search_path = y; DROP POLICY IF EXISTS q ON t; DELETE FROM t; SELECT 1 / 0"), "22012")
