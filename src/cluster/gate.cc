@@ -182,6 +182,8 @@ Status Gate::Enqueue(std::string_view body, Reply reply) {
   contact.address = sender.address;
   contact.heard = Now();
   if (!reply) contact.answered = contact.heard;
+  const bool is_one_way = !reply && leads && published_.leader == 0;
+  contact.one_way_answers = is_one_way ? contact.one_way_answers + 1 : 0;
   if (!envelope.follows()) contact.committed = envelope.reached;
   if (envelope.leader == sender.id) read_barrier_->OnLeader(envelope.confirms, envelope.reached);
   // A stamp from before a restart of this machine may lie ahead of its clock.

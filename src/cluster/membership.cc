@@ -64,7 +64,7 @@ std::vector<Replica> Membership::Judge(const Consensus& replica, uint64_t commit
     // Replacing a lost voter takes priority over a request to drain a node.
     if (gone && member.votes) drained_.clear();
     if (gone) drained_.erase(member.id);
-    const bool ready = contact.traits.log_version != 0 && HasAnswered(contact, now) &&
+    const bool ready = contact.traits.log_version != 0 && Follows(contact, now) &&
                        HasLog(replica.match(member.id), committed) &&
                        replica.KnowsMembers(member.id) && !contact.progress.stalled();
     replicas.push_back({member.id, contact.traits.zone, member.votes,
@@ -101,7 +101,7 @@ uint64_t Membership::Successor(const Consensus& replica, const Contacts& contact
   for (const Member& member : contacts.members()) {
     const Contacts::Contact* const contact = contacts.Find(member.id);
     if (!member.votes || member.id == options_.id || contact == nullptr) continue;
-    if (!HasAnswered(*contact, now) || contact->progress.stalled()) continue;
+    if (!Follows(*contact, now) || contact->progress.stalled()) continue;
     // A new leader applies all entries before it answers.
     const std::pair reached(contact->progress.applied(), replica.match(member.id));
     if (reached < most) continue;

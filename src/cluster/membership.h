@@ -35,9 +35,9 @@ class Membership {
   [[nodiscard]] bool IsGone(const Contacts::Contact& contact, int64_t now) const {
     return now >= std::max(contact.answered, leads_since_) + Contacts::kGoneMillis;
   }
-  // Whether it has not answered for the time of an election, although this node has led that long.
+  // Whether it does not follow, although this node has led for the time of an election.
   [[nodiscard]] bool IsSilent(const Contacts::Contact& contact, int64_t now) const {
-    return !HasAnswered(contact, now) && now > leads_since_ + options_.election_millis;
+    return !Follows(contact, now) && now > leads_since_ + options_.election_millis;
   }
   // Adds the nodes that asked to join, as standbys, and corrects addresses. False: nothing changed.
   bool Enroll(const Contacts::Joining& joining, std::vector<Member>* members) const;
@@ -52,8 +52,8 @@ class Membership {
                                    uint64_t least, int64_t now) const;
 
  private:
-  // Within the time of an election.
-  [[nodiscard]] bool HasAnswered(const Contacts::Contact& contact, int64_t now) const {
+  // Whether it has confirmed this leader within the time of an election.
+  [[nodiscard]] bool Follows(const Contacts::Contact& contact, int64_t now) const {
     return now <= contact.confirms + options_.election_millis;
   }
 

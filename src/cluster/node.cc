@@ -13,6 +13,8 @@ namespace {
 
 // Followers learn of a commit with the next entry. If none comes so soon, a heartbeat tells them.
 constexpr int64_t kAnnounceMillis = 3;
+// A node without a leader asks the others once or twice a second.
+constexpr uint32_t kSuspiciousOneWayAnswers = 8;
 
 }  // namespace
 
@@ -255,6 +257,14 @@ void Node::OnAnswer(uint64_t id, std::string_view traits, std::string_view body)
     if (taken.code() == ErrorCode::kInvalidInput)
       logger_->Repeated(LogLevel::kWarn, "cluster", "an answer is refused: {}", taken.message());
     return;
+  }
+  if (gate_.WithContacts([id](Contacts& contacts) { return contacts[id].one_way_answers; }) ==
+      kSuspiciousOneWayAnswers) {
+    logger_->Warn(
+        "cluster",
+        "node {} leads and answers, but its requests do not arrive here: it may not reach "
+        "{}, and its log says why",
+        id, options_.address);
   }
   // Doing the work here saves a switch of threads in every commit. It must not wait for the lock,
   // because the holder may be waiting for the end of this thread.

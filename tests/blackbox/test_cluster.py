@@ -237,8 +237,32 @@ class TestCluster(unittest.TestCase):
         cluster.ways[hidden - 1].__exit__()
         until(lambda: cluster.members()[hidden] == ("learner", "offline"), "it loses its vote")
         self.assertNotEqual(cluster.members()[standby][0], "learner")
+        until(lambda: "its requests do not arrive here" in log_of(cluster.nodes[hidden - 1]), "it says so itself")
+        self.assertEqual(sum("do not arrive" in log_of(node) for node in cluster.nodes), 1)
         with cluster.ways[hidden - 1]:
             cluster.settle()
+
+    def test_the_secret_is_changed_node_by_node(self):
+        cluster = self.enterContext(Cluster(3))
+        cluster.settle()
+        leader = cluster.leader()
+        former = leader.login()
+        former.sql("CREATE NAMESPACE app; CREATE SHARED TABLE app.t (id INT PRIMARY KEY)")
+        first, second = (node for node in cluster.nodes if node is not leader)
+
+        def restart(node):
+            node.stop()
+            node.env["KALAMDB_JWT_SECRET"] = "another-secret-of-the-tests-that-is-long-enough"
+            node.start()
+        restart(first)
+        former.sql("INSERT INTO app.t VALUES (1)")  # the first node misses it
+        restart(second)
+        cluster.leader(without=leader).login().sql("INSERT INTO app.t VALUES (2)")
+        restart(leader)
+        cluster.settle()
+        self.assertEqual(former.post({"sql": "SELECT 1"})[0], 401)
+        cluster.hand_to(leader)
+        self.assertEqual(leader.login().value("SELECT sum(id)::int FROM app.t"), 3)
 
 
 if __name__ == "__main__":
