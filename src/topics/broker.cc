@@ -485,7 +485,7 @@ std::vector<GroupProgress> Broker::GroupsOf(std::string_view topic) const {
 
 size_t Broker::memory_bytes() const {
   const std::lock_guard lock(mutex_);
-  size_t bytes = (waiting_ + ready_.size()) * sizeof(Poll);
+  size_t bytes = (waiting_ + ready_.size() + delayed_.size()) * sizeof(Poll);
   for (const auto& [id, topic] : topics_) bytes += topic.state.memory_bytes();
   return bytes;
 }
