@@ -78,9 +78,7 @@ std::vector<query::ResultColumn> AnalyticalPlan::ExpectedColumns() const {
 
 bool AnalyticalPlan::stale() const {
   bool stale = false;
-  ForEachTable([&stale](const catalog::TableInfo& table) {
-    stale = stale || table.stale.load(std::memory_order_acquire);
-  });
+  ForEachTable([&stale](const catalog::TableInfo& table) { stale = stale || table.IsStale(); });
   return stale;
 }
 

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "base/status.h"
+#include "catalog/table.h"
 
 namespace kalamdb::catalog {
 
@@ -14,6 +15,10 @@ namespace kalamdb::catalog {
 inline Status TableChanged(std::string_view table = {}) {
   return {ErrorCode::kRetry,
           table.empty() ? "a table changed" : fmt::format("{}: the table changed", table)};
+}
+
+inline Status CheckNotStale(const TableInfo& table) {
+  return table.IsStale() ? TableChanged(table.qualified()) : Status();
 }
 
 // `event` is a sentence in the past tense, such as "table t got an index".

@@ -294,6 +294,7 @@ struct TableInfo : TableOutline {
   // Only USER and STREAM tables have one: ordinary accounts can make no others.
   mutable DefinitionCharge charge;
 
+  [[nodiscard]] bool IsStale() const { return stale.load(std::memory_order_acquire); }
   [[nodiscard]] const Schema* version(uint32_t v) const {
     return v >= 1 && v <= versions.size() ? versions[v - 1].get() : nullptr;
   }

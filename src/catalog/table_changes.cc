@@ -28,10 +28,6 @@ TableOutline WithoutReferencesOf(TableOutline table, const TableOutline& other) 
   return table;
 }
 
-Status CheckNotStale(const TableInfo& table) {
-  return table.stale.load(std::memory_order_acquire) ? TableChanged(table.qualified()) : Status();
-}
-
 bool SameVersionAndColumns(const Schema& a, const Schema& b) {
   if (a.version() != b.version()) return false;
   std::string x, y;

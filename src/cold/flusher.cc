@@ -178,7 +178,7 @@ Result<Flushed> Flusher::Flush(const catalog::TablePtr& table, const FlushRule& 
   while (more) {
     const storage::SnapshotPtr snapshot = deps_.store->GetSnapshot();
     // The snapshot may have rows of a later version of the table.
-    if (table->stale.load(std::memory_order_acquire)) return catalog::TableChanged();
+    KDB_RETURN_IF_ERROR(catalog::CheckNotStale(*table));
     std::vector<NewSegment> written;
     uint64_t rows = 0;
     more = false;

@@ -42,8 +42,7 @@ class InsertPlan final : public DmlPlan {
   }
   [[nodiscard]] const SelectPlan* source() const override { return source_.get(); }
   [[nodiscard]] bool stale() const override {
-    return table_->stale.load(std::memory_order_acquire) ||
-           (source_ != nullptr && source_->stale());
+    return table_->IsStale() || (source_ != nullptr && source_->stale());
   }
   [[nodiscard]] size_t memory_bytes() const override { return memory_; }
   Status Explain(Explanation* out) const override {

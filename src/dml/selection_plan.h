@@ -29,8 +29,7 @@ class RowSelectionPlan final : public DmlPlan {
   [[nodiscard]] bool needs_snapshot() const override { return !keyed_ || table_->row_security; }
   [[nodiscard]] const SelectPlan* source() const override { return selection_.get(); }
   [[nodiscard]] bool stale() const override {
-    return table_->stale.load(std::memory_order_acquire) ||
-           (selection_ != nullptr && selection_->stale());
+    return table_->IsStale() || (selection_ != nullptr && selection_->stale());
   }
   [[nodiscard]] size_t memory_bytes() const override { return memory_; }
   Status Explain(Explanation* out) const override {

@@ -23,7 +23,7 @@ constexpr int64_t kRequestPauseMillis = 250;
 
 // Whether a DDL statement has come since the query was bound.
 bool IsOutdated(const SubscriptionQuery& query, const query::Sources& sources) {
-  return query.table->stale.load(std::memory_order_acquire) || query.ViewsChanged(sources);
+  return query.table->IsStale() || query.ViewsChanged(sources);
 }
 
 bool WaitsToCatchUp(const SubscriptionPtr& s) {

@@ -46,7 +46,7 @@ void PageScheduler::Start(const RowSubscriptionPtr& s, PageRequest request,
   }
   // Checked after the snapshot was taken: the snapshot can hold a row of a newer table version only
   // if the flag is set.
-  if (s->query->table->stale.load(std::memory_order_acquire)) {
+  if (s->query->table->IsStale()) {
     return AwaitRebinder(s, std::move(request), std::move(snapshot));
   }
   request.query = purpose == PagePurpose::kEmptied ? s->emptied->query : s->query;

@@ -52,7 +52,7 @@ struct SubscriptionQuery {
   // Whether the DDL statement that made `version` of the table concerns this query. One that began
   // after the statement is bound to that version already, or to a newer one.
   [[nodiscard]] bool Precedes(const catalog::TableInfo& version) const {
-    return table.get() != &version && table->stale.load(std::memory_order_acquire) &&
+    return table.get() != &version && table->IsStale() &&
            table->schema->version() <= version.schema->version();
   }
   // Whether one of its views has another definition now.

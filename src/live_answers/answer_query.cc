@@ -150,9 +150,8 @@ std::string DescribeBareName(std::string_view table) {
 
 bool AnswerQuery::IsStale(const catalog::Catalog& catalog) const {
   return (views_version && *views_version != catalog.views_version()) ||
-         std::any_of(tables.begin(), tables.end(), [](const catalog::TablePtr& table) {
-           return table->stale.load(std::memory_order_acquire);
-         });
+         std::any_of(tables.begin(), tables.end(),
+                     [](const catalog::TablePtr& table) { return table->IsStale(); });
 }
 
 Result<AnswerQueryPtr> BindAnswer(const query::Sources& sources, query::AnalyticalEngine* analytics,

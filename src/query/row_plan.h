@@ -35,7 +35,7 @@ class RowPlan final : public SelectPlan {
   [[nodiscard]] const std::vector<ResultColumn>& columns() const override { return columns_; }
   [[nodiscard]] bool analytical() const override { return false; }
   [[nodiscard]] bool stale() const override {
-    return scan_.table != nullptr && scan_.table->stale.load(std::memory_order_acquire);
+    return scan_.table != nullptr && scan_.table->IsStale();
   }
   void ForEachTable(const TableVisitor& visit) const override {
     if (scan_.table != nullptr) visit(*scan_.table);

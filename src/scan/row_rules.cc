@@ -172,9 +172,8 @@ Status RowRules::RefuseSystemColumns(const Schema& schema, std::string_view only
 }
 
 bool RowRules::stale() const {
-  return std::any_of(looked_up_.begin(), looked_up_.end(), [](const LookedUpTable& other) {
-    return other.table->stale.load(std::memory_order_acquire);
-  });
+  return std::any_of(looked_up_.begin(), looked_up_.end(),
+                     [](const LookedUpTable& other) { return other.table->IsStale(); });
 }
 
 Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo& table,
@@ -182,7 +181,7 @@ Status RowRules::CheckSnapshot(const Sources& sources, const catalog::TableInfo&
   const storage::Snapshot* const snapshot = context.view.snapshot();
   if (snapshot == nullptr) return {};
   // A table becomes stale before any snapshot shows its next version.
-  const bool newest = !table.stale.load(std::memory_order_acquire);
+  const bool newest = !table.IsStale();
   if (newest && snapshot->moment().sequence >= fits_since_.load(std::memory_order_relaxed))
     return {};
   const auto too_old = [&](std::string_view why) -> Status {

@@ -97,7 +97,7 @@ void RowWriter::Shrink(size_t max_bytes) {
 
 Status RowWriter::Add(RowCommand* rows, uint32_t index) {
   const catalog::TableInfo& table = *rows->table;
-  if (table.stale.load(std::memory_order_acquire)) return catalog::TableChanged(table.qualified());
+  KDB_RETURN_IF_ERROR(catalog::CheckNotStale(table));
   if (rows->watched != 0 && rows->watched != table.watch.WatchAndCount()) {
     return {
         ErrorCode::kConflict,

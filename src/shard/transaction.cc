@@ -90,9 +90,7 @@ Status Transaction::Write(TopicWrite write) {
 
 Status Transaction::WritePart(RowCommand* part, WorkMeter* work, CommandOutcome* outcome) {
   const catalog::TableInfo& table = *part->table;
-  if (table.stale.load(std::memory_order_acquire)) {
-    return catalog::TableChanged(table.qualified());
-  }
+  KDB_RETURN_IF_ERROR(catalog::CheckNotStale(table));
   if (table.kind == TableKind::kStream) return InternalError("events are not staged");
   const auto [known, is_new] = parts_.try_emplace(storage::OwnerPrefix(table.id, part->owner));
   if (is_new) {
@@ -220,7 +218,7 @@ Status Transaction::Follow(TableId id, const catalog::TablePtr& table, const Sto
     const catalog::TablePtr before = std::exchange(at->second.table, table);
     if (before == nullptr || table == nullptr) continue;
     // The rows know nothing of the rules that somebody else has made since.
-    if (before->stale.load(std::memory_order_acquire)) return TableChangedSinceBegin(*table);
+    if (before->IsStale()) return TableChangedSinceBegin(*table);
     if (table->last_index == before->last_index) continue;
     KDB_RETURN_IF_ERROR(
         Reindex({table.get(), at->second.owner, at->first, nullptr}, before->last_index, stop));
