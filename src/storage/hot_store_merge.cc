@@ -52,8 +52,10 @@ rocksdb::ColumnFamilyMetaData HotStore::Impl::FilesOf(Family family) const {
 void HotStore::MergeSmallFiles() {
   for (size_t i = 0; i < impl_->families.size(); ++i) {
     const auto family = static_cast<Family>(i);
-    for (const FileRun& run : RunsOfSmallFiles(impl_->FilesOf(family), kTinyFiles, {})) {
-      // StoreHealth hears of a failure, and the next call tries again.
+    const std::vector<FileRun> runs = RunsOfSmallFiles(impl_->FilesOf(family), kTinyFiles, {});
+    // StoreHealth hears of a failure, and the next call tries again.
+    if (!runs.empty() && !FlushMemtables().ok()) return;
+    for (const FileRun& run : runs) {
       if (!impl_->Compact({family, run.first_key, run.last_key}, nullptr).ok()) return;
     }
   }
@@ -64,8 +66,7 @@ uint64_t HotStore::Impl::RowsFlushedUpTo() const {
 }
 
 std::optional<FileRun> HotStore::Impl::RowFilesToMerge() const {
-  // RocksDB would flush a memtable that overlaps the run, and nothing ends its wait for a flush that
-  // fails.
+  // Under load a flush would not keep the memtables away from the run, as Compact needs.
   if (rows_range_deleted_at > RowsFlushedUpTo()) return {};
   uint64_t free_bytes = 0;
   if (health->stopped() || !env->GetFreeSpace(db->GetName(), &free_bytes).ok() ||

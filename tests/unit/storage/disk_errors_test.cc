@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <functional>
+#include <future>
 #include <random>
 #include <thread>
 
@@ -129,6 +130,20 @@ TEST_F(DiskErrors, AFullDiskRefusesWritesUntilThereIsRoom) {
   // The write that failed is gone for good.
   ASSERT_TRUE(Open().ok());
   EXPECT_EQ(Get("a") + Get("b") + Get("c"), "1none3");
+}
+
+TEST_F(DiskErrors, AMergeOfSmallFilesDoesNotWaitForAFullDisk) {
+  for (char key = 'a'; key <= 'z'; ++key) {
+    ASSERT_TRUE(Put({&key, 1}, "1").ok());
+    ASSERT_TRUE(store_->FlushMemtables().ok());
+  }
+  ASSERT_TRUE(Put("c", "2").ok());  // it lies among the files
+  disk_.fs->SetFull(true);
+  std::future<void> merged = std::async(std::launch::async, [this] { store_->MergeSmallFiles(); });
+  EXPECT_EQ(merged.wait_for(std::chrono::seconds(20)), std::future_status::ready);
+  disk_.fs->SetFull(false);
+  ASSERT_TRUE(PutUntilTaken("d", "2").ok());
+  EXPECT_EQ(Get("c"), "2");
 }
 
 // Whichever step of a write, of a flush or of a new log is the first that fails, and however the
