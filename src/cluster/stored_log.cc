@@ -1,6 +1,9 @@
 #include "cluster/stored_log.h"
 
+#include <pthread.h>
+
 #include <algorithm>
+#include <system_error>
 
 #include "base/bytes.h"
 
@@ -20,6 +23,10 @@ std::string EntryKey(uint64_t index) {
   std::string key(1, kEntryPrefix);
   AppendBigEndian64(&key, index);
   return key;
+}
+
+storage::KeyRange EntriesUpTo(uint64_t index) {
+  return {Family::kMeta, EntryKey(0), EntryKey(index + 1)};
 }
 
 Status NoEntry(uint64_t index) {
@@ -43,6 +50,7 @@ Result<std::unique_ptr<StoredLog>> StoredLog::Open(const std::string& directory,
   storage::StoreOptions options;
   options.log = log;
   options.env = env;
+  options.holds_log = true;
   options.max_open_files = 64;
   options.max_background_jobs = 1;
   options.block_cache_bytes = 256 << 10;
@@ -70,7 +78,7 @@ Status StoredLog::ReadState() {
   if (named) state_.history = ByteReader(value).Varint();
   state_.last = state_.base.index;
   storage::Iterator entries =
-      store_->NewIterator(Family::kMeta, std::string(1, kEntryPrefix), kBehindEntries, nullptr);
+      store_->NewIterator(Family::kMeta, EntryKey(state_.last + 1), kBehindEntries, nullptr);
   entries.SeekToLast();
   KDB_RETURN_IF_ERROR(entries.status());
   if (entries.Valid()) state_.last = LoadBigEndian64(entries.key().data() + 1);
@@ -178,9 +186,9 @@ uint64_t StoredLog::LastIndexBeforeTail(uint64_t bytes) const {
 
 Status StoredLog::Reclaim(uint64_t base, std::atomic<bool>* stopped) {
   storage::ReclaimRequest request;
-  request.ranges = {{Family::kMeta, EntryKey(0), EntryKey(base + 1)}};
+  request.ranges = {EntriesUpTo(base)};
   request.deleted_by = store_->LastWrite();
-  request.thorough = true;
+  request.closed = request.thorough = true;
   request.stopped = stopped;
   return store_->Reclaim(request).status();
 }
@@ -198,6 +206,7 @@ Status StoredLog::Bind(storage::HotStore* store, std::string_view key, std::stri
 }
 
 Result<LogEntry> StoredLog::Read(uint64_t index) const {
+  if (index <= state_.base.index) return NoEntry(index);
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool found,
                        store_->Get(Family::kMeta, EntryKey(index), nullptr, &value));
@@ -207,6 +216,7 @@ Result<LogEntry> StoredLog::Read(uint64_t index) const {
 }
 
 Status StoredLog::Scan(uint64_t first, const Visit& visit) const {
+  if (first <= state_.base.index) return NoEntry(first);
   storage::Iterator it =
       store_->NewIterator(Family::kMeta, EntryKey(first), kBehindEntries, nullptr);
   it.SeekToFirst();
@@ -221,6 +231,7 @@ Status StoredLog::Scan(uint64_t first, const Visit& visit) const {
 
 Status StoredLog::ReleaseMemory() {
   if (store_->IsWorthFlushing()) KDB_RETURN_IF_ERROR(store_->FlushMemtables());
+  store_->MergeSmallFiles();
   store_->ReleaseMemory();
   return {};
 }
@@ -232,9 +243,25 @@ Status StoredLog::SetBase(const LogBase& base) {
   state.base = base;
   state.last = std::max(state.last, base.index);
   storage::WriteBatch batch;
-  batch.DeleteRange(Family::kMeta, EntryKey(0), EntryKey(base.index + 1));
   while (!marks_.empty() && marks_.front().index <= base.index) marks_.pop_front();
-  return WriteState(state, &batch);
+  KDB_RETURN_IF_ERROR(WriteState(state, &batch));
+  BeginDroppingCutFiles();
+  return {};
+}
+
+// On a thread of its own, because commits wait for the caller. The next cut deletes what this one
+// has left, for whatever reason.
+void StoredLog::BeginDroppingCutFiles() {
+  if (dropping_.valid() && dropping_.wait_for(std::chrono::seconds(0)) != std::future_status::ready)
+    return;
+  try {
+    dropping_ = std::async(std::launch::async, [this, cut = EntriesUpTo(state_.base.index)] {
+      pthread_setname_np(pthread_self(), "kdb-log-cut");
+      (void)store_->DropFiles(cut);  // the store reports an error of its disk itself
+    });
+  } catch (const std::system_error&) {
+    // The system has no thread to spare.
+  }
 }
 
 }  // namespace kalamdb::cluster

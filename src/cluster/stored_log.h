@@ -5,9 +5,13 @@
 //   kMeta, "s"                        -> the state: varints term, vote, base index, term and index
 //                                        of its members, and the members behind their length
 //   kMeta, "e" index, 8 bytes, big-endian -> an entry: varint term, 1 byte kind, data
+//
+// Entries up to the base may still be in the store, and are never read. A cut deletes only whole
+// files, because RocksDB would rewrite the entire log to apply the deletion of a range.
 #pragma once
 
 #include <deque>
+#include <future>
 #include <memory>
 #include <string>
 
@@ -53,6 +57,7 @@ class StoredLog final : public ReplicaLog {
  private:
   explicit StoredLog(std::unique_ptr<storage::HotStore> store) : store_(std::move(store)) {}
   Status ReadState();
+  void BeginDroppingCutFiles();
   void EstimateMarks();
   void MarkIfDue(uint64_t index);
   // Writes `state` together with `batch`, synced.
@@ -66,6 +71,7 @@ class StoredLog final : public ReplicaLog {
   };
   uint64_t written_ = 0;  // bytes, from the base at the time of Open
   std::deque<Mark> marks_;
+  std::future<void> dropping_;  // uses store_; the destructor waits for it
 };
 
 }  // namespace kalamdb::cluster

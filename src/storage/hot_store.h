@@ -27,6 +27,9 @@ struct StoreOptions {
   size_t write_buffer_bytes[kFamilies] = {1 << 20, 4 << 20, 2 << 20, 4 << 20};
   int max_background_jobs = 2;
   int max_open_files = 512;  // at least 20; RocksDB's tables alone
+  // For a log in kMeta: its keys ascend and share their first byte, and few other keys change. A
+  // full file of such keys is then not written again. Remove old ones with DropFiles.
+  bool holds_log = false;
   // Opens a store whose write-ahead log is missing or damaged: what was written from there on is
   // lost, and said in the log.
   bool accept_lost_writes = false;
@@ -198,6 +201,9 @@ class HotStore {
   // it takes to rewrite the files that the ranges share with others. Skips ranges that are not
   // worth a rewrite, unless `thorough` is set.
   Result<Reclaimed> Reclaim(const ReclaimRequest& request);
+  // Deletes files that hold nothing but keys of the range, without reading them. Other keys of the
+  // range stay, and deleted ones may come back: so nobody may read the range any more. Blocks.
+  Status DropFiles(const KeyRange& range);
   // Name and value pairs for system.stats and /metrics/memory.
   [[nodiscard]] std::vector<std::pair<std::string, uint64_t>> Stats() const;
   [[nodiscard]] size_t MemtableBytes() const;

@@ -112,8 +112,8 @@ struct HotStore::Impl {
   bool AddFamilyFor(const WriteBatch& batch);
   // What the ranges take in files, deleted or not.
   [[nodiscard]] uint64_t FileBytes(const std::vector<KeyRange>& ranges) const;
-  // Deletes files that hold nothing but keys of the range.
-  Status DropFiles(const KeyRange& range);
+  // The caller flushes first, or knows that no memtable has keys of the range. Otherwise RocksDB
+  // flushes it, and waits until the disk takes that file.
   Status Compact(const KeyRange& range, std::atomic<bool>* stopped);
   [[nodiscard]] rocksdb::ColumnFamilyMetaData FilesOf(Family family) const;
   [[nodiscard]] uint64_t RowsFlushedUpTo() const;

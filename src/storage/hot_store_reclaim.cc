@@ -64,13 +64,14 @@ uint64_t HotStore::Impl::FileBytes(const std::vector<KeyRange>& ranges) const {
   return sum;
 }
 
-Status HotStore::Impl::DropFiles(const KeyRange& range) {
-  rocksdb::ColumnFamilyHandle* const family = families.Find(range.family);
+Status HotStore::DropFiles(const KeyRange& range) {
+  rocksdb::ColumnFamilyHandle* const family = impl_->families.Find(range.family);
   if (family == nullptr) return {};
   const rocksdb::Slice begin = ToSlice(range.begin);
   const rocksdb::Slice end = ToSlice(range.end);
   const rocksdb::RangePtr keys(&begin, &end);
-  return ToStatus(rocksdb::DeleteFilesInRanges(db.get(), family, &keys, 1, false), "delete files");
+  return ToStatus(rocksdb::DeleteFilesInRanges(impl_->db.get(), family, &keys, 1, false),
+                  "delete files");
 }
 
 Status HotStore::Impl::Compact(const KeyRange& range, std::atomic<bool>* stopped) {
@@ -102,7 +103,7 @@ Result<Reclaimed> HotStore::Reclaim(const ReclaimRequest& request) {
   if (before > request.at_most_bytes) return Reclaimed{};
   if (request.closed) {
     for (const KeyRange& range : request.ranges) {
-      KDB_RETURN_IF_ERROR(impl_->DropFiles(range));
+      KDB_RETURN_IF_ERROR(DropFiles(range));
       // A file that went may have held the deletion of keys that are in others.
       Iterator left = NewIterator(range.family, range.begin, range.end, nullptr);
       left.SeekToFirst();

@@ -6,6 +6,7 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/merge_operator.h>
+#include <rocksdb/sst_partitioner.h>
 #include <rocksdb/table.h>
 #include <rocksdb/table_properties.h>
 
@@ -28,6 +29,8 @@ constexpr uint64_t kLevelBaseBytes = 32 << 20;
 // rewritten each time. So that level is small as well.
 constexpr uint64_t kIndexTargetFileBytes = 2 << 20;
 constexpr uint64_t kIndexLevelBaseBytes = 8 << 20;
+// No log gets so large, so its files go from level 0 straight to the last level.
+constexpr uint64_t kLogLevelBaseBytes = uint64_t{1} << 40;
 // A family that is seldom written would keep old logs alive for ever; beyond this it is flushed.
 constexpr uint64_t kMaxLogBytes = 32 << 20;
 // A new table file, and a log that is seldom synced, go to the disk in steps of this size. All at
@@ -186,6 +189,12 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(Family family, const StoreOptions
   cf.max_bytes_for_level_base = kLevelBaseBytes;
   cf.num_levels = kLevels;
   if (family != Family::kMeta) cf.sst_partitioner_factory = NewLongKeyPartitioning();
+  if (family == Family::kMeta && options.holds_log) {
+    // RocksDB moves a file down unchanged if it overlaps no other. A file with both the log's
+    // newest keys and the keys behind them would overlap every later one.
+    cf.sst_partitioner_factory = rocksdb::NewSstPartitionerFixedPrefixFactory(1);
+    cf.max_bytes_for_level_base = kLogLevelBaseBytes;
+  }
   cf.level_compaction_dynamic_level_bytes = true;
   cf.compression = family == Family::kMeta ? rocksdb::kNoCompression : rocksdb::kLZ4Compression;
 

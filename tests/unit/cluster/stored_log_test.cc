@@ -3,11 +3,22 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 
 #include "../storage/unsynced_env.h"
 
 namespace kalamdb::cluster {
 namespace {
+
+// What this process has written so far.
+uint64_t WrittenBytes() {
+  std::ifstream io("/proc/self/io");
+  uint64_t bytes = 0;
+  for (std::string name; io >> name >> bytes && name != "wchar:";) {
+  }
+  return bytes;
+}
 
 class StoredLogTest : public testing::Test {
  protected:
@@ -17,6 +28,17 @@ class StoredLogTest : public testing::Test {
     auto log = StoredLog::Open(path_, nullptr);
     EXPECT_TRUE(log.ok()) << log.status().message();
     return log.Take();
+  }
+  // Of the files with this extension.
+  [[nodiscard]] std::vector<std::string> Contents(std::string_view extension = {}) const {
+    std::vector<std::string> contents;
+    for (const auto& entry : std::filesystem::directory_iterator(path_)) {
+      if (!entry.path().string().ends_with(extension)) continue;
+      std::ostringstream bytes;
+      bytes << std::ifstream(entry.path(), std::ios::binary).rdbuf();
+      contents.push_back(std::move(bytes).str());
+    }
+    return contents;
   }
   const std::string path_ = testing::TempDir() + "stored_log_" +
                             testing::UnitTest::GetInstance()->current_test_info()->name() +
@@ -95,6 +117,62 @@ TEST_F(StoredLogTest, KnowsItsSizeAfterAStart) {
   EXPECT_EQ(log->LastIndexBeforeTail(40 * kMebibyte), 0U);
   EXPECT_EQ(log->LastIndexBeforeTail(20 * kMebibyte), 2U);
   EXPECT_GT(log->LastIndexBeforeTail(5 * kMebibyte), 10U);
+}
+
+TEST_F(StoredLogTest, WritesAnEntryTwiceAndDeletesItAfterItsCut) {
+  constexpr uint64_t kEntryBytes = 128 << 10, kEntries = 800, kKept = 240, kPerCut = 40;
+  const std::string data(kEntryBytes, 'x');
+  const EntryView entries[] = {{1, EntryKind::kRecord, data}};
+  const uint64_t before = WrittenBytes();
+  {
+    const auto log = Open();
+    ASSERT_TRUE(log->Begin({0, 1, 0, "m"}, 1, 1, /*history=*/7).ok());
+    for (uint64_t index = 1; index <= kEntries; ++index) {
+      ASSERT_TRUE(log->Append(index, entries).ok());
+      if (index > kKept && index % kPerCut == 0) {
+        ASSERT_TRUE(log->SetBase({index - kKept, 1, 0, "m"}).ok());
+      }
+    }
+  }
+  // Once to the write-ahead log and once to a file. The files beside a cut are merged.
+  EXPECT_LT(WrittenBytes() - before, 4 * kEntries * kEntryBytes);
+  uint64_t stored = 0;
+  for (const std::string& file : Contents(".sst")) stored += file.size();
+  EXPECT_LT(stored, (kKept + 7 * kPerCut) * kEntryBytes);
+  const auto log = Open();
+  EXPECT_EQ(log->state().last, kEntries);
+  EXPECT_EQ(log->Read(kEntries - kKept).code(), ErrorCode::kNotFound);
+  uint64_t kept = 0;
+  EXPECT_TRUE(log->Scan(kEntries - kKept + 1, [&](const EntryView&) { return ++kept != 0; }).ok());
+  EXPECT_EQ(kept, kKept);
+}
+
+TEST_F(StoredLogTest, ReclaimLeavesNoByteOfTheEntriesThatWereCut) {
+  const auto log = Open();
+  ASSERT_TRUE(log->Begin({1, 1, 1, "m"}, 1, 1, /*history=*/7).ok());
+  const EntryView entries[] = {{1, EntryKind::kRecord, "a secret"},
+                               {1, EntryKind::kRecord, "what stays"}};
+  ASSERT_TRUE(log->Append(2, entries).ok());
+  ASSERT_TRUE(log->SetBase({2, 1, 1, "m"}).ok());
+  const auto has = [this](std::string_view text) {
+    return std::ranges::any_of(Contents(), [&](const std::string& s) { return s.contains(text); });
+  };
+  ASSERT_TRUE(has("a secret"));
+  ASSERT_TRUE(log->Reclaim(2, nullptr).ok());
+  EXPECT_FALSE(has("a secret"));
+  EXPECT_TRUE(has("what stays"));
+}
+
+TEST_F(StoredLogTest, ManyQuietStepsLeaveFewFiles) {
+  const auto log = Open();
+  ASSERT_TRUE(log->Begin({0, 1, 0, "m"}, 1, 1, /*history=*/7).ok());
+  const std::string data(40 << 10, 'x');
+  const EntryView entries[] = {{1, EntryKind::kRecord, data}};
+  for (uint64_t index = 1; index <= 60; ++index) {
+    ASSERT_TRUE(log->Append(index, entries).ok());
+    ASSERT_TRUE(log->ReleaseMemory().ok());
+  }
+  EXPECT_LT(Contents(".sst").size(), 30U);
 }
 
 TEST_F(StoredLogTest, PowerLossLogDurability) {
