@@ -132,8 +132,11 @@ class RowPlanner {
     }
     ScanSpec& scan = plan_->scan_;
     if (select_.order_by.empty()) return DefaultOrder();
+    std::unordered_set<const expr::Expr*> keys;
     for (const sql::OrderItem& item : select_.order_by) {
       KDB_ASSIGN_OR_RETURN(ExprPtr bound, BindOrderItem(*item.expr));
+      // An output that is named again changes no order, and would multiply the work for each row.
+      if (!keys.insert(bound.get()).second) continue;
       const TypeKind kind = bound->type().kind;
       if (kind != TypeKind::kNull && !IsComparable(kind, kind)) return NeedsAnalytics("this order");
       plan_->sort_exprs_.emplace_back(std::move(bound));

@@ -39,6 +39,28 @@ Status CheckLengths(Tokens tokens) {
   return {};
 }
 
+// The tokens that belong to no row of a VALUES list. A query within such a row counts again.
+size_t CountBesideValues(TokenCursor cursor) {
+  enum class Place : uint8_t { kElsewhere, kBetweenRows, kInRow };
+  std::vector<Place> places = {Place::kElsewhere};  // one for each open parenthesis
+  size_t count = 0;
+  for (; !cursor.AtEnd(); cursor.Skip()) {
+    Place& place = places.back();
+    if (cursor.IsSymbol('(')) {
+      places.push_back(place == Place::kElsewhere ? Place::kElsewhere : Place::kInRow);
+    } else if (cursor.IsSymbol(')')) {
+      if (places.size() > 1) places.pop_back();
+    } else if (cursor.Is("VALUES") && cursor.IsSymbol('(', 1)) {
+      place = Place::kBetweenRows;
+    } else if (place == Place::kBetweenRows ? !cursor.IsSymbol(',')
+                                            : cursor.Is("SELECT") || cursor.Is("ORDER")) {
+      place = Place::kElsewhere;
+    }
+    count += places.back() == Place::kElsewhere;
+  }
+  return count;
+}
+
 }  // namespace
 
 Status UnsupportedStatement(std::string_view statement) {
@@ -51,7 +73,8 @@ Status UnsupportedStatement(std::string_view statement) {
 
 Result<ParsedQuery> ParseQuery(std::string_view text, Tokens tokens, Dialect dialect) {
   // Each takes up to a kilobyte of tree. Only values to insert are ever that many.
-  if (tokens.size() > kMaxTokens && !TokenCursor(text, tokens).Is("INSERT")) {
+  if (const TokenCursor all(text, tokens);
+      tokens.size() > kMaxTokens && (!all.Is("INSERT") || CountBesideValues(all) > kMaxTokens)) {
     return InvalidSql(fmt::format("A statement may have {} words and signs", kMaxTokens));
   }
   KDB_RETURN_IF_ERROR(CheckLengths(tokens));

@@ -49,6 +49,16 @@ class GrammarBounds(unittest.TestCase):
     def test_long_runs_of_signs(self):
         self.refused("INSERT INTO t VALUES " + ",".join(["(" + "+" * 2400 + "1)"] * 20), "signs in a row")
 
+    def test_only_the_rows_of_an_insert_may_have_more_tokens(self):
+        many = ",".join("1" * 60000)
+        for form in ("SELECT 1 ORDER BY %s", "VALUES (1) RETURNING %s", "VALUES (1) ORDER BY %s", "VALUES ((SELECT 1 GROUP BY %s))",
+                     "VALUES (((VALUES (1)) ORDER BY %s))", "VALUES (1) ON CONFLICT (a) DO UPDATE SET a = 1 WHERE a IN (%s)", "SELECT 1 AS values, %s"):
+            self.refused("INSERT INTO t " + form % many, "words and signs")
+        self.root.sql("CREATE TABLE t (a INT) WITH (TYPE = 'SHARED')")
+        rows = ",".join(["(abs(1))"] * 15000)
+        for form in ("VALUES %s ON CONFLICT DO NOTHING", "SELECT a FROM (VALUES %s) v(a) WHERE a = 1"):
+            self.assertNotIn("words and signs", str(self.root.post({"sql": "INSERT INTO t " + form % rows})))
+
 
 if __name__ == "__main__":
     unittest.main()
