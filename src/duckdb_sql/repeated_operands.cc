@@ -18,6 +18,8 @@ bool SeesOuterQuery(const Scope& scope) {
 
 bool IsSubquery(const sql::Expr& e) { return e.kind == sql::ExprKind::kSubquery; }
 
+bool IsNullIf(const sql::Expr& e) { return e.kind == sql::ExprKind::kCall && e.name == "nullif"; }
+
 bool IsVolatileCall(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kCall &&
          expr::VolatilityOf(e.name, e.args.size()) == expr::Volatility::kPerRow;
@@ -42,8 +44,13 @@ bool IsVolatile(const sql::Expr& e) {
   });
 }
 
+bool GrowsInDuckdb(const sql::Expr& e) {
+  constexpr size_t kMostDoublings = 2;
+  return sql::CountNodes(e, IsNullIf) > kMostDoublings;
+}
+
 bool MayRepeat(const std::string& sql, const sql::Expr& operand) {
-  return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand);
+  return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand) && !GrowsInDuckdb(operand);
 }
 
 std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& operand) {

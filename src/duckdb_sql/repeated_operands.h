@@ -20,6 +20,8 @@ bool HasSubquery(const sql::Expr& e);
 bool JoinsSubquery(const sql::Select& select);
 // Whether a second evaluation would give another value, or have another effect.
 bool IsVolatile(const sql::Expr& e);
+// Whether DuckDB may make it far larger than its text, by copying the operands of NULLIF.
+bool GrowsInDuckdb(const sql::Expr& e);
 // Whether `sql`, which was written for `operand`, may simply be written again.
 bool MayRepeat(const std::string& sql, const sql::Expr& operand);
 

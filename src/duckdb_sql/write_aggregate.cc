@@ -182,8 +182,14 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
       if (!args[i].column) args[i].sql = Guarded(guard, args[i], *e.args[i]);
     }
   }
-  // No delimiter is an empty one.
   if (e.name == "string_agg" && args.size() == 2 && !args[1].text_value) {
+    if (sql::AnyNode(*e.args[1], [](const sql::Expr& part) {
+          return part.kind == sql::ExprKind::kColumn || part.subquery != nullptr;
+        })) {
+      return NotImplemented(
+          "string_agg with a delimiter that is not constant: aggregate delimiter || value");
+    }
+    // No delimiter is an empty one.
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
   }
   const bool percentile = e.name.starts_with("percentile_") && e.within_group &&

@@ -1,4 +1,5 @@
 // Queries: SELECT, VALUES, set operations and GROUP BY.
+#include <ranges>
 #include <utility>
 
 #include "base/ascii.h"
@@ -66,6 +67,35 @@ std::optional<DataType> TypeOfBoth(const std::optional<DataType>& a,
 // An item of the select list as a key. DuckDB would read a bare integer there as a position.
 std::string NoPosition(const std::string& item) {
   return item.find_first_not_of("()-0123456789") == std::string::npos ? "(0 + " + item + ")" : item;
+}
+
+// The output that a key of GROUP BY names, from 1; 0: the key is an expression of its own.
+Result<size_t> OutputOfGroupKey(const sql::Expr& key, const Scope& scope,
+                                const std::vector<ScopeColumn>& columns) {
+  if (key.whole_number()) return sql::Ordinal(key, columns.size(), "GROUP BY");
+  return GroupedOutputPosition(key, scope, columns);
+}
+
+// DuckDB takes every expression that is spelled like a key of a grouping set for that key, and makes
+// it NULL in subtotals. So outputs that such keys name get a spelling of their own if they are
+// constants, or equal each other.
+Status SetGroupingKeysApart(const sql::Select& select, const Scope& scope,
+                            const std::vector<ScopeColumn>& columns, std::vector<Fragment>* items) {
+  std::set<size_t> positions;
+  for (const sql::GroupItem& group : select.group_by) {
+    for (const sql::ExprPtr& key : group.sets | std::views::join) {
+      KDB_ASSIGN_OR_RETURN(const size_t position, OutputOfGroupKey(*key, scope, columns));
+      if (position != 0) positions.insert(position);
+    }
+  }
+  std::set<std::string> spellings;
+  for (const size_t position : positions) {
+    Fragment& item = (*items)[position - 1];
+    const bool is_constant = !columns[position - 1].uses_own && !item.column;
+    if (is_constant || !spellings.insert(item.sql).second)
+      item.sql = fmt::format("(CASE WHEN {} > 0 THEN {} END)", position, item.sql);
+  }
+  return {};
 }
 
 // Whether the rows come from one sort, and meet no join or group before the windows.
@@ -355,6 +385,7 @@ Result<SqlWriter::Query> SqlWriter::WriteSelect(const sql::Select& select, const
   KDB_RETURN_IF_ERROR(WriteItems(select, rows, scope, &items, &query.columns));
   level.in_select_list = false;
   NameOutputs(&query.columns);
+  KDB_RETURN_IF_ERROR(SetGroupingKeysApart(select, scope, query.columns, &items));
   // ORDER BY and HAVING may use outputs by name; what they then mean is the expression.
   std::vector<ScopeColumn> outputs = query.columns;
   for (size_t i = 0; i < outputs.size(); ++i) outputs[i].sql = items[i].sql;
@@ -451,10 +482,6 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
                                const std::vector<ScopeColumn>& columns, std::string* sql,
                                std::string* sets) {
   if (select.group_by.empty()) return Status::Ok();
-  auto output_of = [&](const sql::Expr& e) -> Result<size_t> {
-    if (e.whole_number()) return sql::Ordinal(e, items.size(), "GROUP BY");
-    return GroupedOutputPosition(e, scope, columns);
-  };
   if (CountGroupingSets(select.group_by) > kMostGroupingSets) {
     return InvalidSql(fmt::format("too many grouping sets (maximum {})", kMostGroupingSets));
   }
@@ -462,7 +489,7 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
     const sql::GroupItem& group = select.group_by[i];
     *sql += i > 0 ? ", " : " GROUP BY ";
     if (group.kind == sql::GroupItem::Kind::kExpr) {
-      KDB_ASSIGN_OR_RETURN(size_t position, output_of(*group.expr));
+      KDB_ASSIGN_OR_RETURN(size_t position, OutputOfGroupKey(*group.expr, scope, columns));
       if (position != 0) {
         *sql += std::to_string(position);
         continue;
@@ -478,10 +505,10 @@ Status SqlWriter::WriteGroupBy(const sql::Select& select, Scope& scope,
     for (size_t s = 0; s < group.sets.size(); ++s) {
       *sql += s > 0 ? ", (" : "(";
       for (size_t k = 0; k < group.sets[s].size(); ++k) {
-        KDB_ASSIGN_OR_RETURN(size_t position, output_of(*group.sets[s][k]));
+        KDB_ASSIGN_OR_RETURN(size_t position, OutputOfGroupKey(*group.sets[s][k], scope, columns));
         std::string text;
         if (position != 0) {
-          text = NoPosition(items[position - 1].sql);
+          text = items[position - 1].sql;
           size_.expressions += 1 + text.size() / kBytesPerExpression;
           KDB_RETURN_IF_ERROR(size_.Check());
         } else if (sql::AnyNode(*group.sets[s][k],

@@ -123,6 +123,12 @@ class TestTimeouts(unittest.TestCase):
         self.assert_times_out("SELECT %s FROM d.t" % ", ".join(["count(DISTINCT $1)"] * 60), params=[long])
         self.assert_times_out("SELECT id FROM d.t ORDER BY %s LIMIT 1" % ", ".join(["CASE WHEN n = 0 THEN $1 END"] * 60), params=[long])
 
+    def test_an_expression_costs_no_more_than_its_text(self):
+        long = "concat(%s)" % ",".join("n" * 20000)
+        for key in "x1":
+            self.assertEqual(len(self.root.rows("SELECT %s x FROM d.t WHERE id < 3 ORDER BY %s LIMIT 1" % (long, ",".join(key * 20000)))), 1)
+        self.assertEqual(self.root.rows("SELECT %sn%s FROM d.t GROUP BY n" % ("nullif(" * 40, ", 7)" * 40)), [[0]])
+
     def test_an_ordinary_user_reads_why(self):
         u = self.server.login("u", "pw")
         self.assert_times_out(JOIN, client=u)

@@ -126,6 +126,35 @@ SELECT id, (SELECT max(id) FROM dept) AS last FROM emp WHERE id = 1 GROUP BY id,
 statement error GROUP BY
 SELECT id, name FROM emp GROUP BY ROLLUP (id)
 
+# An output that is a key is NULL in subtotals. What is only spelled like it is not.
+query
+SELECT 2024 y, dept, count(*) FROM emp WHERE dept = 1 GROUP BY ROLLUP (y, dept) ORDER BY 1, 2
+----
+2024|1|2
+2024|NULL|2
+NULL|NULL|2
+
+query
+SELECT 'Ann' k, 'Ann' l, count(*) FROM emp GROUP BY ROLLUP (k), name HAVING name = 'Ann' ORDER BY k
+----
+Ann|Ann|1
+NULL|Ann|1
+
+query
+SELECT dept x, dept y, count(*) FROM emp WHERE dept = 1 GROUP BY ROLLUP (x, y) ORDER BY 1, 2
+----
+1|1|2
+1|NULL|2
+NULL|NULL|2
+
+query
+SELECT *, dept + 1 FROM (SELECT dept FROM emp) e GROUP BY ROLLUP (1) HAVING dept = 1
+----
+1|2
+
+statement error delimiter that is not constant
+SELECT string_agg(name, id::text) FROM emp
+
 # The bound of a frame may lie beyond the type of its key.
 query
 SELECT n, count(*) OVER (ORDER BY n RANGE BETWEEN 10 PRECEDING AND 10 FOLLOWING)

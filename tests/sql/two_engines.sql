@@ -36,10 +36,10 @@ SELECT count(*) FROM (SELECT DISTINCT ON (1) 2, x FROM t) s
 1
 
 query
-SELECT 2, count(*) FROM t GROUP BY ROLLUP (1)
+SELECT 2, count(*) FROM t GROUP BY ROLLUP (1) ORDER BY 1
 ----
 2|3
-2|3
+NULL|3
 
 query
 SELECT json_build_object('a', array_agg(id ORDER BY id)), json_object_agg(k, x ORDER BY k) FILTER (WHERE k IS NOT NULL) FROM t
