@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/withheld_errors.h"
 #include "catalog/conflicts.h"
 #include "engine/transaction_statements.h"
 
@@ -52,9 +53,10 @@ Status CheckTableFits(const catalog::TableInfo& table, const query::RunContext& 
 }
 
 // The error for a RETURNING that fails after the commit. Every other error means "not written".
-Status WrittenWithoutAnswer(const Status& why) {
-  return {ErrorCode::kOutcomeUnknown,
-          fmt::format("the rows were written, but RETURNING failed: {}", why.message())};
+Status WrittenWithoutAnswer(const Status& why, Role reader) {
+  const std::string_view withheld = WithheldAs(why, reader);
+  return {ErrorCode::kOutcomeUnknown, fmt::format("the rows were written, but RETURNING failed: {}",
+                                                  withheld.empty() ? why.message() : withheld)};
 }
 
 }  // namespace
@@ -201,7 +203,9 @@ Result<StatementResult> StatementSteps::Finish(const query::PreparedDml& prepare
   if (!prepared.returning())
     return StatementResult(RowsChanged{prepared.kind, prepared.ChangedRows(outcome)});
   if (Status bad = prepared.EmitRows(context, outcome.rows, rows); !bad.ok()) {
-    return session_.transaction || outcome.rows.empty() ? bad : WrittenWithoutAnswer(bad);
+    return session_.transaction || outcome.rows.empty()
+               ? bad
+               : WrittenWithoutAnswer(bad, session_.request.role);
   }
   return StatementResult(RowsGiven{});
 }

@@ -293,6 +293,14 @@ class TestSight(unittest.TestCase):
         answer = self.ann.post({"sql": "COMMIT", "transaction": transaction})[1]
         self.assertIn("a row of r.bills changed", answer["error"]["message"])
 
+    def test_an_error_in_returning_quotes_no_value(self):
+        self.root.sql("CREATE TABLE r.logins (id INT PRIMARY KEY, password_hash TEXT) WITH (TYPE = 'SHARED'); CREATE POLICY every ON r.logins USING (true);"
+                      "INSERT INTO r.logins VALUES (1, 'secret')")
+        for client in (self.ann, self.root):
+            error = client.error("DELETE FROM r.logins WHERE id = 1 RETURNING password_hash::int")
+            self.assertEqual((error.code, "secret" in error.message), ("OUTCOME_UNKNOWN", client is self.root))
+            self.root.sql("INSERT INTO r.logins VALUES (1, 'secret')")
+
     def test_live_queries_follow_views_of_one_table(self):
         self.root.sql("CREATE TABLE r.tasks (id BIGINT PRIMARY KEY, title TEXT, done BOOLEAN) WITH (TYPE = 'USER')")
         self.root.sql("CREATE VIEW r.todo AS SELECT id, title FROM r.tasks WHERE NOT done")
