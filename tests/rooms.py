@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks that each room includes only headers of the rooms that src/CMakeLists.txt lets it call.
+"""Checks that each room includes only headers of the rooms that src/CMakeLists.txt lets it call, also through other headers.
 
 The linker alone does not: it sees no call of an inline function, and the server links all rooms at once.
 """
@@ -26,8 +26,14 @@ def reachable(room):
     return {room}.union(*map(offered, CALLS[room]))
 
 
+@functools.cache
+def included(path):
+    """The rooms whose headers the file reads."""
+    names = re.findall(r'^#include "((\w+)/.+)"', path.read_text(), re.M)
+    headers = [(ROOT / "src" / name, room) for name, room in names if room in CALLS and (ROOT / "src" / name).exists()]
+    return {room for _, room in headers}.union(*(included(header) for header, _ in headers))
+
+
 faults = ["%s includes a header of %s" % (path.relative_to(ROOT), other)
-          for room in CALLS for path in sorted((ROOT / "src" / room).iterdir())
-          for other in re.findall(r'^#include "(\w+)/', path.read_text(), re.M)
-          if other in CALLS and other not in reachable(room)]
+          for room in CALLS for path in sorted((ROOT / "src" / room).iterdir()) for other in sorted(included(path) - reachable(room))]
 sys.exit("\n".join(faults) or 0)

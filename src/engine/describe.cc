@@ -72,15 +72,6 @@ Result<std::vector<DataType>> ParametersOf(const StatementSteps& steps,
 
 }  // namespace
 
-Value NullParameter(const DataType& type) {
-  if (type.kind == TypeKind::kBoolean || type.kind == TypeKind::kBytes) {
-    return Value(Datum::Null(type.kind));
-  }
-  if (IsInteger(type.kind)) return Value(Datum::Null(TypeKind::kBigInt));
-  if (IsFloating(type.kind)) return Value(Datum::Null(TypeKind::kDouble));
-  return Value(Datum::Null(TypeKind::kText));
-}
-
 Result<Description> DescribeStatement(const StatementSteps& steps, const sql::Statement& written) {
   const SqlRequest& request = steps.session().request;
   Description described;

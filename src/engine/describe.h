@@ -14,9 +14,6 @@ struct Description {
   std::vector<query::ResultColumn> columns;  // empty: it gives no rows
 };
 
-// A NULL of the kind that the values of such a parameter have.
-Value NullParameter(const DataType& type);
-
 // Nothing is changed, and no more is read than DuckDB needs to know its types.
 // Worker threads only.
 Result<Description> DescribeStatement(const StatementSteps& steps, const sql::Statement& written);

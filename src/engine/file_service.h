@@ -3,18 +3,22 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <semaphore>
 #include <span>
 #include <string>
 
+#include "auth/authenticator.h"
+#include "base/memory_budget.h"
 #include "cold/uploads.h"
-#include "engine/deps.h"
 #include "engine/sql_service.h"
 #include "sql/file_placeholders.h"
 #include "sql/statement.h"
 #include "workers/workers.h"
 
 namespace kalamdb::engine {
+
+struct EngineDeps;
 
 // By the name of their placeholder.
 using StagedFiles = std::map<std::string, cold::StagedFile>;
@@ -35,7 +39,8 @@ struct FileReader {
 // Thread-safe. Calls block.
 class FileService {
  public:
-  explicit FileService(const EngineDeps& deps) : deps_(deps) {}
+  explicit FileService(const EngineDeps& deps);
+  ~FileService();
 
   // Whether the request may write to the table of its statement, as far as that can be told without
   // rows. kInvalidInput: it is not one INSERT or UPDATE, or the table takes no files.
@@ -71,7 +76,7 @@ class FileService {
   Result<catalog::TablePtr> FindTable(std::string_view ns, std::string_view name,
                                       std::string_view what) const;
 
-  const EngineDeps deps_;
+  const std::unique_ptr<const EngineDeps> deps_;
   // Long texts are parsed one at a time. Half of the threads for uploads may wait for that.
   mutable std::counting_semaphore<> long_texts_{workers::kUploadThreads / 2};
 };

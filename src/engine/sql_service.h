@@ -60,6 +60,16 @@ struct SqlRequest {
   std::vector<DataType> declared;
 };
 
+// A NULL of the kind that the values of such a parameter have.
+inline Value NullParameter(const DataType& type) {
+  if (type.kind == TypeKind::kBoolean || type.kind == TypeKind::kBytes) {
+    return Value(Datum::Null(type.kind));
+  }
+  if (IsInteger(type.kind)) return Value(Datum::Null(TypeKind::kBigInt));
+  if (IsFloating(type.kind)) return Value(Datum::Null(TypeKind::kDouble));
+  return Value(Datum::Null(TypeKind::kText));
+}
+
 // auth::Users::CheckStillAdmits for the request's account.
 Status CheckAccount(auth::Users* users, const SqlRequest& request);
 

@@ -7,7 +7,7 @@
 #include "base/bytes.h"
 #include "base/int128.h"
 #include "base/json_text.h"
-#include "engine/describe.h"
+#include "engine/sql_service.h"
 #include "expr/json_scan.h"
 #include "postgres/messages.h"
 #include "sql/lexer.h"
