@@ -7,6 +7,7 @@
 #include "postgres/words.h"
 #include "sql/column_spec.h"
 #include "sql/lexer.h"
+#include "sql/own_statements.h"
 #include "sql/token_cursor.h"
 #include "sql/transaction_statements.h"
 #include "types/convert.h"
@@ -152,9 +153,11 @@ Parsed ParseSet(TokenCursor* cursor) {
 }
 
 Parsed ParseShow(TokenCursor* cursor) {
-  KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(cursor));
-  if (!cursor->AtEnd() || IsAmong(name, "tables namespaces storages manifest export"))
+  // SHOW ALL lists the settings of the session.
+  if (sql::BeginsShow(*cursor) && !cursor->Is("ALL") && !cursor->IsSymbol('.', 1))
     return LeaveToEngine();
+  KDB_ASSIGN_OR_RETURN(std::string name, ParseSettingName(cursor));
+  if (!cursor->AtEnd()) return LeaveToEngine();
   return Is(ShowSetting{std::move(name)});
 }
 
@@ -498,9 +501,8 @@ Parsed ParseListen(TokenCursor* cursor) {
   return Is(Listen{std::move(channel)});
 }
 
-// A namespace may be called "namespace".
 Parsed ParseUseStatement(TokenCursor* cursor) {
-  if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("NAMESPACE");
+  sql::SkipWordAfterUse(cursor);
   return ParseUse(cursor);
 }
 

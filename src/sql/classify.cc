@@ -176,8 +176,7 @@ class Classifier {
     if (cursor_.Is("DESCRIBE") || cursor_.Is("DESC")) return Describe();
     if (cursor_.Accept("EXPLAIN")) return ParseExplain();
     if (cursor_.Accept("USE")) {
-      // A namespace may be called "namespace".
-      if (cursor_.Peek(1).kind != TokenKind::kEnd) cursor_.Accept("NAMESPACE");
+      SkipWordAfterUse(&cursor_);
       return ParseUseNamespace(cursor_);
     }
     if (cursor_.AcceptAll({"EXPORT", "USER", "DATA"})) {
@@ -259,10 +258,7 @@ class Classifier {
   Parsed Show() {
     if (cursor_.Is("ALL")) KDB_RETURN_IF_ERROR(Check(kInternals, "SHOW ALL"));
     if (cursor_.Is("COLUMNS")) KDB_RETURN_IF_ERROR(Check(kInternals, "SHOW COLUMNS"));
-    for (std::string_view what : {"TABLES", "CREATE", "NAMESPACES", "STORAGES", "STATS", "MANIFEST",
-                                  "ALL", "COLUMNS", "EXPORT"}) {
-      if (cursor_.Is(what)) return ParseShow(cursor_);
-    }
+    if (BeginsShow(cursor_)) return ParseShow(cursor_);
     return std::nullopt;
   }
 

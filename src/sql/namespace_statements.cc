@@ -117,6 +117,10 @@ Result<StatementVariant> ParseAlterNamespace(TokenCursor cursor) {
   return StatementVariant(std::move(alter));
 }
 
+void SkipWordAfterUse(TokenCursor* cursor) {
+  if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("NAMESPACE");
+}
+
 Result<StatementVariant> ParseUseNamespace(TokenCursor cursor) {
   UseNamespace use;
   if (std::optional<std::string> quoted = cursor.String()) {

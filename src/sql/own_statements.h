@@ -59,6 +59,8 @@ Result<StatementVariant> ParseDropType(TokenCursor cursor);
 Result<StatementVariant> ParseCreateNamespace(TokenCursor cursor);
 Result<StatementVariant> ParseDropNamespace(TokenCursor cursor);
 Result<StatementVariant> ParseAlterNamespace(TokenCursor cursor);
+// Skips the word NAMESPACE, unless it is the name.
+void SkipWordAfterUse(TokenCursor* cursor);
 Result<StatementVariant> ParseUseNamespace(TokenCursor cursor);
 
 // --- user_statements.cc
@@ -67,6 +69,8 @@ Result<StatementVariant> ParseAlterUser(TokenCursor cursor);
 Result<StatementVariant> ParseDropUser(TokenCursor cursor);
 
 // --- show_statements.cc
+// Whether a word that ParseShow knows stands there.
+bool BeginsShow(const TokenCursor& after_show);
 Result<StatementVariant> ParseShow(TokenCursor cursor);
 Result<StatementVariant> ParseDescribeTable(TokenCursor cursor);
 Result<StatementVariant> ParseDescribeColumns(TokenCursor cursor);

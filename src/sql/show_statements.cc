@@ -41,6 +41,14 @@ Result<StatementVariant> OfTable(TokenCursor cursor) {
 
 }  // namespace
 
+bool BeginsShow(const TokenCursor& after_show) {
+  for (std::string_view what : {"TABLES", "CREATE", "NAMESPACES", "STORAGES", "ALL", "MANIFEST",
+                                "STATS", "COLUMNS", "EXPORT"}) {
+    if (after_show.Is(what)) return true;
+  }
+  return false;
+}
+
 Result<StatementVariant> ParseShow(TokenCursor cursor) {
   if (cursor.Accept("TABLES")) return ParseShowTables(cursor);
   if (cursor.AcceptAll({"CREATE", "TABLE"})) return OfTable<ShowCreateTable>(cursor);
