@@ -65,12 +65,12 @@ Result<SettingsPtr> Block::Change(const SettingsPtr& current, const SetSetting& 
 }
 
 Status Block::Queue(Notify notification) {
-  if (notifications_.size() >= kMostNotifications)
-    return LimitExceeded(
-        fmt::format("a transaction may send {} notifications", kMostNotifications));
   for (const auto& earlier : notifications_) {
     if (earlier.first == notification) return {};
   }
+  if (notifications_.size() >= kMostNotifications)
+    return LimitExceeded(
+        fmt::format("a transaction may send {} notifications", kMostNotifications));
   MemoryShare memory;
   KDB_RETURN_IF_ERROR(account_->Hold(
       &memory, sizeof notification + kMostChannelBytes + notification.payload.size()));

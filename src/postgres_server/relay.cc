@@ -178,7 +178,10 @@ class LeaderEnd final : public RelayEnd {
   [[nodiscard]] ClientEnd* client() const { return static_cast<ClientEnd*>(other_); }
 
   void Pass(std::string_view bytes) override { client()->SendAnswer(bytes); }
-  void ChooseWait() override { other_ == nullptr&& blocked() ? Close() : RelayEnd::ChooseWait(); }
+  void ChooseWait() override {
+    if (other_ == nullptr && blocked()) return Close();
+    RelayEnd::ChooseWait();
+  }
   // A leader that is paused or cut off closes nothing. One that has handed its lead over gets one
   // more period, to send its last answer and its own goodbye.
   void OnReadDeadline(DeadlineClass) override {
