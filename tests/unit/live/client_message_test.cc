@@ -128,6 +128,8 @@ TEST(ClientMessages, RefuseWhatIsNone) {
           R"({"type":"subscribe","subscription":{"id":"a","sql":"S","options":{"batch_size":-1}}})",
           R"({"type":"subscribe","subscription":{"id":"a","sql":"S","options":{"last_rows":4294967296}}})",
           R"({"type":"subscribe","subscription":{"id":"a","sql":"S","options":{"from":1.5}}})",
+          R"({"type":"subscribe","subscription":{"id":"a","sql":"S","replaces":1}})",
+          R"({"type":"ping","reply":"yes"})",
           R"({"type":"next_batch"})",
           R"({"type":"next_batch","subscription_id":"a","last_seq_id":"12x"})",
           R"({"type":"authenticate","method":"basic","token":"t"})",
