@@ -23,9 +23,6 @@ namespace kalamdb::server {
 
 namespace {
 
-constexpr std::string_view kSnowflakeCounter = "snowflake";
-constexpr std::string_view kRestoredCounter = "restored";
-
 // What an earlier run left of spilled queries and batches.
 void CleanTemporary(const std::string& path, bool changes_role) {
   std::error_code error;
@@ -198,8 +195,8 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
   counters = std::make_unique<shard::Counters>(store.get(), executor.get());
   KDB_ASSIGN_OR_RETURN(row_counts, shard::RowCounts::Open(store.get(), executor.get()));
   KDB_ASSIGN_OR_RETURN(const bool rewound, NoteRewind());
-  KDB_ASSIGN_OR_RETURN(int64_t mark,
-                       catalog::ReadCounter(*store, catalog::CounterKey(kSnowflakeCounter)));
+  KDB_ASSIGN_OR_RETURN(
+      int64_t mark, catalog::ReadCounter(*store, catalog::CounterKey(catalog::kSnowflakeCounter)));
   // The server may have issued ids that this data does not know.
   if (rewound)
     mark = std::max(mark, SnowflakeFloor(runtime_.clock.WallMillis() + IdSource::kMostAheadMillis));
@@ -209,8 +206,9 @@ Status DataLayer::Open(std::unique_ptr<storage::HotStore> kept, shard::CommitObs
 }
 
 Result<bool> DataLayer::NoteRewind() {
-  KDB_ASSIGN_OR_RETURN(restored_millis,
-                       catalog::ReadCounter(*store, catalog::CounterKey(kRestoredCounter)));
+  KDB_ASSIGN_OR_RETURN(
+      restored_millis,
+      catalog::ReadCounter(*store, catalog::CounterKey(catalog::kRestoredCounter)));
   const std::string mark = runtime_.data.Path(storage::part::kRewound);
   struct stat file{};
   const bool marked = ::stat(mark.c_str(), &file) == 0;
@@ -223,7 +221,7 @@ Result<bool> DataLayer::NoteRewind() {
   if (rewound) {
     // A token may be of an account, or from before a logout, that this data does not know.
     KDB_RETURN_IF_ERROR(WriteCounter(catalog::kOldestTokenCounter, restored_millis / 1000 + 1));
-    KDB_RETURN_IF_ERROR(WriteCounter(kRestoredCounter, restored_millis));
+    KDB_RETURN_IF_ERROR(WriteCounter(catalog::kRestoredCounter, restored_millis));
   }
   // A mark that stays only makes clients log in and load once more.
   if (marked) ::unlink(mark.c_str());
@@ -269,7 +267,8 @@ Status DataLayer::WriteCounter(std::string_view name, int64_t number) {
 
 void DataLayer::ReserveIds(int64_t mark) {
   shard::Command command;
-  command.meta.emplace().batch.Put(storage::Family::kMeta, catalog::CounterKey(kSnowflakeCounter),
+  command.meta.emplace().batch.Put(storage::Family::kMeta,
+                                   catalog::CounterKey(catalog::kSnowflakeCounter),
                                    catalog::EncodeCounter(mark));
   command.done = [this](const shard::CommandOutcome& outcome) {
     if (outcome.status.ok()) return;

@@ -209,7 +209,7 @@ Result<UserPtr> Users::FindLinked(const ExternalLink& link) {
 }
 
 Status Users::LinkOldAccounts() {
-  const std::string done = catalog::CounterKey("linked_accounts");
+  const std::string done = catalog::CounterKey(catalog::kLinkedAccountsMark);
   std::string value;
   KDB_ASSIGN_OR_RETURN(const bool linked, impl_->store->Get(Family::kMeta, done, nullptr, &value));
   if (linked) return {};

@@ -1,6 +1,7 @@
 #include "catalog/counter_record.h"
 
 #include "base/bytes.h"
+#include "catalog/meta_keys.h"
 
 namespace kalamdb::catalog {
 
@@ -20,6 +21,23 @@ Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view key
 Result<int64_t> DecodeCounter(std::string_view value) {
   if (value.size() != sizeof(int64_t)) return Corruption("a stored counter is damaged");
   return LoadFixed<int64_t>(value.data());
+}
+
+Result<uint64_t> ReadLeastSegmentNumber(const storage::HotStore& store) {
+  std::string value;
+  KDB_ASSIGN_OR_RETURN(
+      const bool found,
+      store.Get(storage::Family::kMeta, CounterKey(kSegmentNumberCounter), nullptr, &value));
+  ByteReader in(value);
+  const uint64_t number = found ? in.Varint() : 0;
+  if (!in.ok()) return Corruption("the number of the next segment is damaged");
+  return number;
+}
+
+void PutLeastSegmentNumber(uint64_t number, storage::WriteBatch* batch) {
+  std::string value;
+  AppendVarint(&value, number);
+  batch->Put(storage::Family::kMeta, CounterKey(kSegmentNumberCounter), value);
 }
 
 }  // namespace kalamdb::catalog

@@ -16,4 +16,8 @@ Result<int64_t> DecodeCounter(std::string_view value);
 Result<int64_t> ReadCounter(const storage::HotStore& store, std::string_view key,
                             const storage::Snapshot* snapshot = nullptr);
 
+// The record of kSegmentNumberCounter; 0: there is none.
+Result<uint64_t> ReadLeastSegmentNumber(const storage::HotStore& store);
+void PutLeastSegmentNumber(uint64_t number, storage::WriteBatch* batch);
+
 }  // namespace kalamdb::catalog

@@ -38,13 +38,8 @@
 //                                          -> nothing: a dropped FILE column still holds files
 //   'W' position in a cluster's log, 8 bytes big-endian
 //                                          -> an order to reclaim space (cluster/reclaim_order.h)
-//   'C' counter name                       -> 8 bytes little-endian; "segment_number": a varint;
-//                                             "tickets": cluster/ticket.h
+//   'C' counter name                       -> see the names at CounterKey
 //   'R' table id, 4 bytes big-endian       -> saved row count (shard/row_counts.h)
-//
-// Counters: "table_id" the highest table id ever used, "snowflake" the high-water mark of
-// SNOWFLAKE_ID(), "shard/<name>" the last _seq of a shard: written in every batch of the shard, so
-// that a snapshot tells exactly up to which _seq it sees that shard.
 #pragma once
 
 #include <optional>
@@ -125,12 +120,31 @@ struct ColumnOfKey {
 std::optional<ColumnOfKey> ReadDroppedFileColumnKey(std::string_view key);
 std::string OpenJobKey(std::string_view order);
 std::string FinishedJobKey(std::string_view order);
+
+// `name` is one of these. The value is a number (counter_record.h), unless its comment differs.
 std::string CounterKey(std::string_view name);
+// The highest table id ever used.
 inline constexpr std::string_view kTableIdCounter = "table_id";
+// The high-water mark of SNOWFLAKE_ID().
+inline constexpr std::string_view kSnowflakeCounter = "snowflake";
+// With the name of a shard: its last _seq. Every batch of the shard writes it, so a snapshot tells
+// exactly up to which _seq it sees that shard.
+inline constexpr std::string_view kShardCounterPrefix = "shard/";
+// How far the store has applied the log of a cluster. Every record of that log writes it.
+inline constexpr std::string_view kLogPositionCounter = "log_position";
 // The Unix time of the last restore. Tokens from before it may name accounts that it has replaced.
 inline constexpr std::string_view kOldestTokenCounter = "oldest_token";
-// The least number that a new file of a part without segments may have.
+// When the data was last restored or rewound, in Unix milliseconds.
+inline constexpr std::string_view kRestoredCounter = "restored";
+// A varint: the least number that a new file of a part without segments may have.
 inline constexpr std::string_view kSegmentNumberCounter = "segment_number";
+// Their values are drawn in shard/given_keys.h, shard/row_counts.h and cluster/ticket.h.
+inline constexpr std::string_view kGivenKeysRecord = "given_keys", kRowCountsRecord = "row_counts",
+                                  kTicketsRecord = "tickets";
+// Their values do not matter. They say that data of an earlier version has been converted.
+inline constexpr std::string_view kLinkedAccountsMark = "linked_accounts",
+                                  kPurgeQueueMark = "purge_queue";
+
 std::string RowCountKey(TableId id);
 inline constexpr std::string_view kReclaimOrderPrefix = "W";
 std::string ReclaimOrderKey(uint64_t position);

@@ -9,7 +9,7 @@ namespace {
 
 // A store that applies the record has then reached this entry of the log.
 void PutPosition(uint64_t index, shard::CommitRecord* record) {
-  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(shard::kLogPosition),
+  record->writes().Put(storage::Family::kMeta, catalog::CounterKey(catalog::kLogPositionCounter),
                        catalog::EncodeCounter(static_cast<int64_t>(index)));
 }
 
@@ -26,7 +26,7 @@ Status Node::CheckPosition(uint64_t position) {
 Status Node::Open(storage::HotStore* store) {
   {
     const std::lock_guard lock(mutex_);
-    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(shard::kLogPosition),
+    KDB_RETURN_IF_ERROR(log_->Bind(store, catalog::CounterKey(catalog::kLogPositionCounter),
                                    catalog::EncodeCounter(kFirstIndex)));
     if (!duties_.Serves(Duty::kLead)) return {};
   }

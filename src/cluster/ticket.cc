@@ -13,7 +13,7 @@
 namespace kalamdb::cluster {
 namespace {
 
-std::string MarksKey() { return catalog::CounterKey("tickets"); }
+std::string MarksKey() { return catalog::CounterKey(catalog::kTicketsRecord); }
 
 // A record without marks comes from an older server, and proves nothing.
 bool WasTakenBefore(const Ticket& ticket, std::string_view serialized) {

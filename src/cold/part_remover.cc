@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cold/file_remover.h"
 #include "cold/segment.h"
@@ -37,14 +37,8 @@ Status RemoveSegments(const RemovalDeps& deps, const std::string& begin, const s
   catalog::MetaChange change;
   // A table id is never reused, but an owner id may be: its new files must get other names.
   const bool whole_tables = begin.size() == storage::TablePrefix(0).size();
-  const std::string counter = catalog::CounterKey(catalog::kSegmentNumberCounter);
-  std::string least;
-  KDB_RETURN_IF_ERROR(store.Get(Family::kMeta, counter, nullptr, &least).status());
-  if (!whole_tables && (least.empty() || ByteReader(least).Varint() < number)) {
-    least.clear();
-    AppendVarint(&least, number);
-    change.batch.Put(Family::kMeta, counter, least);
-  }
+  KDB_ASSIGN_OR_RETURN(const uint64_t least, catalog::ReadLeastSegmentNumber(store));
+  if (!whole_tables && least < number) catalog::PutLeastSegmentNumber(number, &change.batch);
   change.batch.DeleteRange(Family::kMeta, first, last);
   change.batch.DeleteRange(Family::kMeta, catalog::SupersededPrefix(begin),
                            catalog::SupersededPrefix(end));

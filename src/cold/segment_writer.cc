@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/local_files.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "cold/segment_paths.h"
 #include "shard/shard_map.h"
@@ -125,14 +126,8 @@ void NameSegment(std::string_view scope, const Segment& segment, storage::WriteB
 Result<uint64_t> NextNumber(const FlushDeps& deps, const storage::Snapshot* snapshot,
                             std::string_view scope) {
   // Of files that were deleted with their part: readers and backups may still know their names.
-  std::string least;
-  KDB_RETURN_IF_ERROR(deps.store
-                          ->Get(storage::Family::kMeta,
-                                catalog::CounterKey(catalog::kSegmentNumberCounter), nullptr,
-                                &least)
-                          .status());
-  ByteReader counter(least);
-  uint64_t next = std::max(deps.first_number, least.empty() ? 0 : counter.Varint());
+  KDB_ASSIGN_OR_RETURN(const uint64_t least, catalog::ReadLeastSegmentNumber(*deps.store));
+  uint64_t next = std::max(deps.first_number, least);
   KDB_RETURN_IF_ERROR(ForEachSegment(*deps.store, snapshot, scope,
                                      [&](std::string_view, const Segment& segment) -> Result<bool> {
                                        next = std::max(next, segment.number + 1);

@@ -16,7 +16,7 @@ std::optional<size_t> RangeOf(std::string_view key) {
   return (static_cast<size_t>(key[0] & 0x7f) << 4) | (static_cast<unsigned char>(key[1]) >> 4);
 }
 
-std::string RecordKey() { return catalog::CounterKey("given_keys"); }
+std::string RecordKey() { return catalog::CounterKey(catalog::kGivenKeysRecord); }
 
 }  // namespace
 

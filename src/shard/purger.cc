@@ -18,7 +18,7 @@ constexpr size_t kQueuedBytesOfStep = 64 << 10;
 }  // namespace
 
 Status Purger::QueueOldTombstones(const std::atomic<bool>& stopped) {
-  const std::string mark = catalog::CounterKey("purge_queue");
+  const std::string mark = catalog::CounterKey(catalog::kPurgeQueueMark);
   std::string ignored;
   KDB_ASSIGN_OR_RETURN(const bool done, store_->Get(Family::kMeta, mark, nullptr, &ignored));
   if (done) return {};

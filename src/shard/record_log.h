@@ -12,10 +12,6 @@
 
 namespace kalamdb::shard {
 
-// The counter (catalog::CounterKey) that says how far the store has applied the log. Every record
-// of a cluster writes it.
-inline constexpr std::string_view kLogPosition = "log_position";
-
 // 0: it has applied nothing of a log.
 Result<uint64_t> ReadLogPosition(const storage::HotStore& store);
 

@@ -18,7 +18,7 @@ using storage::Family;
 
 constexpr size_t kNumberBytes = sizeof(int64_t);
 
-std::string PositionsKey() { return catalog::CounterKey("row_counts"); }
+std::string PositionsKey() { return catalog::CounterKey(catalog::kRowCountsRecord); }
 
 RowCount Sum(const RowCount& a, const RowCount& b) {
   return {a.rows + b.rows, a.tombstones + b.tombstones};

@@ -23,7 +23,9 @@ std::string ShardName(int shard) {
   return fmt::format("shared-{:02}", shard - storage::kUserShards - 1);
 }
 
-std::string ShardCounterKey(int shard) { return catalog::CounterKey("shard/" + ShardName(shard)); }
+std::string ShardCounterKey(int shard) {
+  return catalog::CounterKey(std::string(catalog::kShardCounterPrefix) + ShardName(shard));
+}
 
 Result<int64_t> SnapshotBoundary(const storage::HotStore& store, const storage::Snapshot& snapshot,
                                  const catalog::TableInfo& table, std::string_view owner) {
