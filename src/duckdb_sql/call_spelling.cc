@@ -75,8 +75,7 @@ Result<Fragment> WriteNullIf(const sql::Expr& e, Args args, const Scope& scope) 
   }
   RepeatedOperands operands(e, scope);
   for (size_t i = 0; i < 2; ++i) operands.Lift(&args[i].sql, *asts[i]);
-  if (IsVolatile(*asts[0]) || GrowsInDuckdb(*asts[0]))
-    args[0].sql = operands.Add(args[0].sql, *asts[0]);
+  if (MustNotBeCopied(*asts[0])) args[0].sql = operands.Add(args[0].sql, *asts[0]);
   const Fragment& value = args[0];
   std::string sql = operands.Wrap(fmt::format("nullif({}, {})", value.sql, args[1].sql));
   if (value.interval) return Fragment::Interval(std::move(sql));

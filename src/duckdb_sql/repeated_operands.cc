@@ -18,7 +18,15 @@ bool SeesOuterQuery(const Scope& scope) {
 
 bool IsSubquery(const sql::Expr& e) { return e.kind == sql::ExprKind::kSubquery; }
 
-bool IsNullIf(const sql::Expr& e) { return e.kind == sql::ExprKind::kCall && e.name == "nullif"; }
+// How many calls of NULLIF lie within each other.
+int NullIfDepth(const sql::Expr& e) {
+  int depth = 0;
+  sql::AnyChild(e, [&](const sql::Expr& child) {
+    depth = std::max(depth, NullIfDepth(child));
+    return false;
+  });
+  return depth + (e.kind == sql::ExprKind::kCall && e.name == "nullif" ? 1 : 0);
+}
 
 bool IsVolatileCall(const sql::Expr& e) {
   return e.kind == sql::ExprKind::kCall &&
@@ -44,20 +52,20 @@ bool IsVolatile(const sql::Expr& e) {
   });
 }
 
-bool GrowsInDuckdb(const sql::Expr& e) {
-  constexpr size_t kMostDoublings = 2;
-  return sql::CountNodes(e, IsNullIf) > kMostDoublings;
+bool MustNotBeCopied(const sql::Expr& e) {
+  constexpr int kMostDoublings = 4;
+  return IsVolatile(e) || NullIfDepth(e) > kMostDoublings;
 }
 
 bool MayRepeat(const std::string& sql, const sql::Expr& operand) {
-  return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand) && !GrowsInDuckdb(operand);
+  return sql.size() <= kMaxRepeatedBytes && !IsVolatile(operand);
 }
 
 std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& operand) {
-  if (MayRepeat(sql, operand) || SeesOuterQuery(scope_)) return sql;
-  // A volatile operand takes its own subqueries out of the body.
-  const size_t taken =
-      lifted_.empty() && IsVolatile(operand) ? sql::CountNodes(operand, IsSubquery) : 0;
+  const bool is_single = MustNotBeCopied(operand);
+  if ((!is_single && sql.size() <= kMaxRepeatedBytes) || SeesOuterQuery(scope_)) return sql;
+  // Such an operand takes its own subqueries out of the body.
+  const size_t taken = lifted_.empty() && is_single ? sql::CountNodes(operand, IsSubquery) : 0;
   if (sql::CountNodes(operation_, IsSubquery) > taken) return sql;
   // The position tells the operands apart, and the length the values that are nested in them. A
   // counter would not do: GROUP BY recognises an expression by its text.
@@ -66,7 +74,7 @@ std::string RepeatedOperands::Add(const std::string& sql, const sql::Expr& opera
 
 void RepeatedOperands::Lift(std::string* sql, const sql::Expr& operand) {
   if (!lifts_)
-    lifts_ = IsVolatile(operation_) && (SeesOuterQuery(scope_) || HasSubquery(operation_));
+    lifts_ = MustNotBeCopied(operation_) && (SeesOuterQuery(scope_) || HasSubquery(operation_));
   // A bare value stays, so that it takes the type of what it meets.
   if (!*lifts_ || operand.kind == sql::ExprKind::kLiteral || operand.kind == sql::ExprKind::kParam)
     return;

@@ -20,8 +20,8 @@ bool HasSubquery(const sql::Expr& e);
 bool JoinsSubquery(const sql::Select& select);
 // Whether a second evaluation would give another value, or have another effect.
 bool IsVolatile(const sql::Expr& e);
-// Whether DuckDB may make it far larger than its text, by copying the operands of NULLIF.
-bool GrowsInDuckdb(const sql::Expr& e);
+// Whether it is volatile, or nests NULLIF deeply: DuckDB doubles its size at each such level.
+bool MustNotBeCopied(const sql::Expr& e);
 // Whether `sql`, which was written for `operand`, may simply be written again.
 bool MayRepeat(const std::string& sql, const sql::Expr& operand);
 
@@ -36,7 +36,7 @@ class RepeatedOperands {
   // What stands for `sql`, which was written for `operand`: a name, or `sql` itself.
   std::string Add(const std::string& sql, const sql::Expr& operand);
   // An operation that computes all its operands anyway calls this for each of them, before Add. If
-  // one is volatile and Add could not name it, all move out of the body, and `sql` becomes a name.
+  // one must not be copied and Add could not name it, all move out of the body, and `sql` becomes a name.
   void Lift(std::string* sql, const sql::Expr& operand);
   // Defines the names around `body`, and forgets them.
   std::string Wrap(std::string body);

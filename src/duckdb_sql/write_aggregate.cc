@@ -187,7 +187,8 @@ Result<Fragment> SqlWriter::WriteAggregate(const sql::Expr& e, const expr::Funct
           return part.kind == sql::ExprKind::kColumn || part.subquery != nullptr;
         })) {
       return NotImplemented(
-          "string_agg with a delimiter that is not constant: aggregate delimiter || value");
+          "string_agg with a delimiter that is not constant: write string_agg(delimiter || value, "
+          "'')");
     }
     // No delimiter is an empty one.
     args[1].sql = fmt::format("coalesce({}, '')", args[1].sql);
