@@ -1,5 +1,6 @@
 #include "engine/session.h"
 
+#include <chrono>
 #include <mutex>
 
 #include "base/process_memory.h"
@@ -7,6 +8,22 @@
 #include "sql/parser.h"
 
 namespace kalamdb::engine {
+
+namespace {
+
+// Waits for at most as long as a statement may take.
+Status AwaitTurnToParse(const EngineDeps& deps, const SqlRequest& request,
+                        std::unique_lock<std::timed_mutex>* lock) {
+  constexpr std::chrono::milliseconds kBetweenChecks{200};
+  StopToken stop;
+  stop.LimitTime(deps.clock, deps.config->execution.handler_timeout_seconds);
+  if (request.timeout_millis != 0) stop.LimitForClient(deps.clock, request.timeout_millis);
+  stop.WatchServer(deps.stopping);
+  while (!lock->try_lock_for(kBetweenChecks)) KDB_RETURN_IF_ERROR(stop.Check());
+  return stop.Check();
+}
+
+}  // namespace
 
 Scope CallerOf(const SqlRequest& request) {
   return {.user = request.user,
@@ -27,7 +44,8 @@ Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlReques
   std::unique_lock long_text(
       IsTrusted(request.role) ? pools.long_texts_of_trusted : pools.long_texts_of_users,
       std::defer_lock);
-  if (text.size() > workers::Workers::kLongText) long_text.lock();
+  if (text.size() > workers::Workers::kLongText)
+    KDB_RETURN_IF_ERROR(AwaitTurnToParse(deps, request, &long_text));
   const auto check = [&](const sql::Heading& heading) {
     return CheckRightToSend(heading, request.role);
   };

@@ -27,7 +27,7 @@ struct Workers {
 
   // Held while a long text is parsed: its tree takes over a hundred times as much memory.
   // Services and administrators do not wait for the texts of users.
-  std::mutex long_texts_of_users, long_texts_of_trusted;
+  std::timed_mutex long_texts_of_users, long_texts_of_trusted;
   static constexpr size_t kLongText = 64 << 10;  // bytes; a longer text is long
 
   WorkerPool statements;  // of ordinary accounts, by account

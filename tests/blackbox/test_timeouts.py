@@ -9,6 +9,7 @@ import struct
 import tempfile
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from kalamdb import BINARIES, GENEROUS, Live, Server
 
@@ -127,7 +128,19 @@ class TestTimeouts(unittest.TestCase):
         long = "concat(%s)" % ",".join("n" * 20000)
         for key in "x1":
             self.assertEqual(len(self.root.rows("SELECT %s x FROM d.t WHERE id < 3 ORDER BY %s LIMIT 1" % (long, ",".join(key * 20000)))), 1)
-        self.assertEqual(self.root.rows("SELECT %sn%s FROM d.t GROUP BY n" % ("nullif(" * 40, ", 7)" * 40)), [[0]])
+        for query, innermost in (("%s", "n"), ("%s", "(SELECT 0)"), ("(SELECT %s)", "n")):
+            nested = "nullif(" * 40 + innermost + ", 7)" * 40
+            self.assertEqual(self.root.rows("SELECT %s FROM d.t GROUP BY n" % (query % nested)), [[0]])
+
+    def test_a_long_text_waits_for_its_turn_no_longer_than_it_may_run(self):
+        long = "INSERT INTO d.t (id) VALUES (0 IN (%s))" % ",".join("1" * 500000)
+        names = ["long%d" % i for i in range(16)]
+        for name in names:
+            self.root.sql("CREATE USER %s WITH PASSWORD 'pw' ROLE user" % name)
+        clients = [self.server.login(name, "pw") for name in names]
+        with ThreadPoolExecutor(len(clients)) as pool:
+            errors = list(pool.map(lambda client: client.error(long).message, clients))
+        self.assertTrue(any(message.startswith("the statement exceeded") for message in errors), errors)  # it never ran
 
     def test_an_ordinary_user_reads_why(self):
         u = self.server.login("u", "pw")
