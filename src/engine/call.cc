@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/characters.h"
+#include "base/withheld_errors.h"
 #include "binder/relations.h"
 #include "engine/execute_as.h"
 #include "engine/explain.h"
@@ -240,10 +241,11 @@ void Call::FailTransaction() {
 
 void Call::BreakOff(Status status) {
   if (session.took_effect) {
+    deps.log->Error("sql", "an answer for user {} broke off: {}", request.user, status.message());
     status = Status(ErrorCode::kOutcomeUnknown,
                     fmt::format("the request, or a part of it, may have taken effect; its answer "
                                 "failed: {}",
-                                status.message()));
+                                MessageFor(status, request.role)));
   }
   Fail(status, /*running=*/true, current + 1, "");
 }

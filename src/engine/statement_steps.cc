@@ -54,9 +54,8 @@ Status CheckTableFits(const catalog::TableInfo& table, const query::RunContext& 
 
 // The error for a RETURNING that fails after the commit. Every other error means "not written".
 Status WrittenWithoutAnswer(const Status& why, Role reader) {
-  const std::string_view withheld = WithheldAs(why, reader);
-  return {ErrorCode::kOutcomeUnknown, fmt::format("the rows were written, but RETURNING failed: {}",
-                                                  withheld.empty() ? why.message() : withheld)};
+  return {ErrorCode::kOutcomeUnknown,
+          fmt::format("the rows were written, but RETURNING failed: {}", MessageFor(why, reader))};
 }
 
 }  // namespace

@@ -197,10 +197,11 @@ Status LocalExecutor::Impl::ApplyAgreed(const CommitRecord& record) {
   const BusyStep step(options.record_log);
   const Status applied = applier->WriteAgreed(record, options.record_log);
   if (applied.ok()) return {};
+  log->Repeated(LogLevel::kError, "shard", "a committed record cannot be applied: {}",
+                applied.message());
   options.record_log->OnBehind();
   return {ErrorCode::kOutcomeUnknown,
-          fmt::format("the cluster may have the write, and this node cannot apply it: {}",
-                      applied.message())};
+          "the cluster may have the write, and this node cannot apply it"};
 }
 
 void LocalExecutor::Impl::EndOldestFlight(const Status& committed) {
