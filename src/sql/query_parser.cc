@@ -47,7 +47,8 @@ size_t CountBesideValues(TokenCursor cursor) {
   for (; !cursor.AtEnd(); cursor.Skip()) {
     Place& place = places.back();
     if (cursor.IsSymbol('(')) {
-      places.push_back(place == Place::kElsewhere ? Place::kElsewhere : Place::kInRow);
+      const bool is_counted = place == Place::kElsewhere || cursor.Is("WITH", 1);
+      places.push_back(is_counted ? Place::kElsewhere : Place::kInRow);
     } else if (cursor.IsSymbol(')')) {
       if (places.size() > 1) places.pop_back();
     } else if (cursor.Is("VALUES") && cursor.IsSymbol('(', 1)) {

@@ -52,7 +52,8 @@ class GrammarBounds(unittest.TestCase):
     def test_only_the_rows_of_an_insert_may_have_more_tokens(self):
         many = ",".join("1" * 60000)
         for form in ("SELECT 1 ORDER BY %s", "VALUES (1) RETURNING %s", "VALUES (1) ORDER BY %s", "VALUES ((SELECT 1 GROUP BY %s))",
-                     "VALUES (((VALUES (1)) ORDER BY %s))", "VALUES (1) ON CONFLICT (a) DO UPDATE SET a = 1 WHERE a IN (%s)", "SELECT 1 AS values, %s"):
+                     "VALUES (((VALUES (1)) ORDER BY %s))", "VALUES (1) ON CONFLICT (a) DO UPDATE SET a = 1 WHERE a IN (%s)", "SELECT 1 AS values, %s",
+                     "VALUES ((WITH w (%s) AS (TABLE t) TABLE w))"):
             self.refused("INSERT INTO t " + form % many, "words and signs")
         self.root.sql("CREATE TABLE t (a INT) WITH (TYPE = 'SHARED')")
         rows = ",".join(["(abs(1))"] * 15000)
