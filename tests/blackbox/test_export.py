@@ -87,6 +87,12 @@ class Export(unittest.TestCase):
             self.assertEqual(boss.get(owner.dicts("SHOW EXPORT")[0]["download_url"])[0], status)
         wait_for(lambda: len(self.root.rows("SELECT 1 FROM system.audit_log WHERE action LIKE 'EXECUTE_AS_USER%' AND ip_address = '127.0.0.1'")) == 2)
 
+    def test_downloads_for_another_account_count_as_statements(self):
+        with Server("[rate_limit]\nmax_queries_per_sec = 5\n") as server:
+            root = server.login()
+            own, other = ({root.get("/v1/exports/%s/none" % user)[0] for _ in range(40)} for user in ("root", "ann"))
+            self.assertEqual((429 in own, 429 in other), (False, True))
+
     def test_an_archive_stays_until_the_next_one_is_complete(self):
         ann = self.person("ann")
         self.root.sql("CREATE TABLE app.notes (id INT PRIMARY KEY) WITH (TYPE = 'USER')")

@@ -37,6 +37,10 @@ class TestSessions(PgTest):
                 db.execute("ROLLBACK")
                 self.assertEqual(db.execute("SELECT 1").fetchone(), (1,))
 
+    def test_a_repeated_notification_does_not_count_for_the_limit(self):
+        self.db.execute("BEGIN;" + "".join("NOTIFY news, '%d';" % i for i in [*range(256), 0]))
+        self.assertEqual(self.state("NOTIFY news, 'one more'"), "54000")
+
     def test_what_follows_such_a_statement_is_all_or_nothing(self):
         self.assertEqual(self.state("SET LOCAL search_path = y; DROP POLICY IF EXISTS q ON t; DELETE FROM t; SELECT 1 / 0"), "22012")
         self.assertEqual(self.counts(), [2, 2])
