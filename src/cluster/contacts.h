@@ -32,7 +32,8 @@ class Contacts {
     // Likewise, when it last answered a request. A node that cannot be reached is still heard, but
     // gets no entries. So a leader goes by this time.
     int64_t answered = -1;
-    // Its answers as the leader since its last request, while this node knew no leader.
+    // How often in a row it has answered as the leader, although none of its requests has arrived
+    // and so this node follows nobody.
     uint32_t one_way_answers = 0;
     uint64_t committed = 0;  // entries, as far as it said
     int64_t stamp = 0;       // of the newest request that was worked on, by its clock

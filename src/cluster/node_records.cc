@@ -104,7 +104,7 @@ bool Node::IsCommitted(uint64_t index, uint64_t term) const {
 Result<Node::Proposal> Node::Append(std::string data) {
   const uint64_t term = replica_->term();
   if (!duties_.MayPropose(term)) {
-    return Status(ErrorCode::kUnavailable, "another node of the cluster leads; retry");
+    return Status(ErrorCode::kUnavailable, "this node does not lead the cluster; retry");
   }
   proposed_bytes_ += data.size();
   const Result<uint64_t> index = replica_->Propose(EntryKind::kRecord, std::move(data), Now());

@@ -230,7 +230,7 @@ Result<size_t> PresentInSteps(const Deps& deps, const catalog::TablePtr& table, 
                                   .words = write.words};
     writes += cost.writes();
     // The table may have been dropped, which only a step notices.
-    if (writes < shard::kBackgroundWrites && !current->stale) return Status();
+    if (writes < shard::kBackgroundWrites && !current->IsStale()) return Status();
     writes = 0;
     return submit();
   };

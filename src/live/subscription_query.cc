@@ -245,7 +245,8 @@ Binding BindTo(const query::Sources& sources, const catalog::TablePtr& table,
     auto guard = std::make_shared<Guard>(Guard{sources, std::string(who.user), who.role, {}});
     const auto rules = query::RowRules::Of(sources, *table);
     // A version that was replaced may name a table that is gone. The next version is bound anew.
-    if (!rules.ok() && !table->stale) return Refusal::Failed(MessageFor(rules.status(), who.role));
+    if (!rules.ok() && !table->IsStale())
+      return Refusal::Failed(MessageFor(rules.status(), who.role));
     if (rules.ok() && *rules != nullptr) guard->looked_up = (*rules)->looked_up();
     query->guard = std::move(guard);
   }

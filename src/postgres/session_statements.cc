@@ -502,7 +502,7 @@ Parsed ParseListen(TokenCursor* cursor) {
 }
 
 Parsed ParseUseStatement(TokenCursor* cursor) {
-  sql::SkipWordAfterUse(cursor);
+  sql::SkipNamespaceKeyword(cursor);
   return ParseUse(cursor);
 }
 

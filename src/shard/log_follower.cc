@@ -18,7 +18,7 @@ void LogFollower::Start() {
 }
 
 void LogFollower::Submit(Command command) {
-  if (command.done) command.done(Refusal("another node of the cluster leads; retry"));
+  if (command.done) command.done(Refusal("this node does not lead the cluster; retry"));
 }
 
 void LogFollower::Stop() {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "catalog/counter_record.h"
 #include "catalog/meta_keys.h"
 #include "shard/shard_map.h"
 #include "storage/keys.h"
@@ -48,15 +49,9 @@ Result<std::unique_ptr<RowCounts>> RowCounts::Open(storage::HotStore* store,
   for (int i = 0; i < kShards; ++i) {
     counts->position_keys_.push_back(ShardCounterKey(i));
   }
-  std::string newest;
-  KDB_ASSIGN_OR_RETURN(
-      const bool has_tables,
-      store->Get(Family::kMeta, catalog::CounterKey(catalog::kTableIdCounter), nullptr, &newest));
-  if (has_tables && newest.size() != kNumberBytes)
-    return Corruption("the table counter is damaged");
-  if (has_tables) {
-    counts->newest_before_ = static_cast<TableId>(LoadFixed<int64_t>(newest.data()));
-  }
+  KDB_ASSIGN_OR_RETURN(const int64_t newest,
+                       catalog::ReadCounter(*store, catalog::CounterKey(catalog::kTableIdCounter)));
+  counts->newest_before_ = static_cast<TableId>(newest);
 
   std::string saved;
   KDB_ASSIGN_OR_RETURN(const bool found,

@@ -176,7 +176,7 @@ class Classifier {
     if (cursor_.Is("DESCRIBE") || cursor_.Is("DESC")) return Describe();
     if (cursor_.Accept("EXPLAIN")) return ParseExplain();
     if (cursor_.Accept("USE")) {
-      SkipWordAfterUse(&cursor_);
+      SkipNamespaceKeyword(&cursor_);
       return ParseUseNamespace(cursor_);
     }
     if (cursor_.AcceptAll({"EXPORT", "USER", "DATA"})) {

@@ -117,7 +117,7 @@ Result<StatementVariant> ParseAlterNamespace(TokenCursor cursor) {
   return StatementVariant(std::move(alter));
 }
 
-void SkipWordAfterUse(TokenCursor* cursor) {
+void SkipNamespaceKeyword(TokenCursor* cursor) {
   if (cursor->Peek(1).kind != TokenKind::kEnd) cursor->Accept("NAMESPACE");
 }
 

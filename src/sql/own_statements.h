@@ -60,7 +60,7 @@ Result<StatementVariant> ParseCreateNamespace(TokenCursor cursor);
 Result<StatementVariant> ParseDropNamespace(TokenCursor cursor);
 Result<StatementVariant> ParseAlterNamespace(TokenCursor cursor);
 // Skips the word NAMESPACE, unless it is the name.
-void SkipWordAfterUse(TokenCursor* cursor);
+void SkipNamespaceKeyword(TokenCursor* cursor);
 Result<StatementVariant> ParseUseNamespace(TokenCursor cursor);
 
 // --- user_statements.cc

@@ -66,7 +66,7 @@ uint64_t HotStore::Impl::RowsFlushedUpTo() const {
 }
 
 std::optional<FileRun> HotStore::Impl::RowFilesToMerge() const {
-  // Under load a flush would not keep the memtables away from the run, as Compact needs.
+  // Writes go on meanwhile, so this does not flush. It takes only runs that no memtable overlaps.
   if (rows_range_deleted_at > RowsFlushedUpTo()) return {};
   uint64_t free_bytes = 0;
   if (health->stopped() || !env->GetFreeSpace(db->GetName(), &free_bytes).ok() ||
