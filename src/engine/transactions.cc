@@ -208,6 +208,7 @@ jobs::RecurringType TransactionTimeouts(TransactionBook* book) {
   type.name = "transaction_timeout";
   type.prefix = "TT";
   type.parameters = "{}";
+  type.round_millis = std::clamp<int64_t>(book->timeout_micros() / 1000, 1, type.round_millis);
   type.run = [book](jobs::JobContext&) -> Result<jobs::RecurringOutcome> {
     const TransactionBook::Expired expired = book->ExpireIdle();
     jobs::RecurringOutcome outcome;

@@ -116,6 +116,9 @@ class TransactionBook {
     int64_t next_millis = INT64_MAX;
   };
   Expired ExpireIdle();
+  [[nodiscard]] int64_t timeout_micros() const {
+    return static_cast<int64_t>(deps_.config->transaction_timeout_secs) * 1'000'000;
+  }
 
   struct Info {
     std::string id, owner;
@@ -129,9 +132,6 @@ class TransactionBook {
   [[nodiscard]] std::vector<Info> List() const;
 
  private:
-  [[nodiscard]] int64_t timeout_micros() const {
-    return static_cast<int64_t>(deps_.config->transaction_timeout_secs) * 1'000'000;
-  }
   // Checks the limits on multi-request transactions and gives `t` its memory budget. The caller
   // holds the lock.
   Status TakePlace(OpenTransaction* t);
