@@ -75,23 +75,27 @@ TEST(Depth, WhatIsTooDeepIsRefused) {
   }
 }
 
-// An INSERT has no limit of tokens, so only the depth protects the stack.
+// These stay within the limit of tokens, so only the depth protects the stack.
 TEST(Depth, EveryWayToGrowDeepIsCounted) {
   for (const std::string& query : {
-           "SELECT 1" + Repeat(" BETWEEN 1 AND 1 IS NULL", 40000),
-           "SELECT " + Repeat("(", 200) + "1" + Repeat(Repeat("+1", 2000) + ")", 200),
+           "SELECT 1" + Repeat(" BETWEEN 1 AND 1 IS NULL", 15000),
+           "SELECT " + Repeat("(", 24) + "1" + Repeat(Repeat("+1", 2000) + ")", 24),
            "SELECT " + Repeat("(", 350) + "a" + Repeat(")" + Repeat("[1]", 64), 350),
            "SELECT a" + Repeat("::char(2)", 2000),
-           "SELECT E''\n'\\'' " + Repeat("+1", 400000) + " --'",
-           "SELECT E'' -- '\n''\r'\\'' " + Repeat("+1", 400000) + " --'",
-           Repeat("(", 30) + "SELECT 1" + Repeat(Repeat(" UNION SELECT 1", 2000) + ")", 30),
-           Repeat("SELECT 1 AS case" + Repeat(" UNION SELECT 1", 1000) + " AS end UNION ", 60) +
+           "SELECT E''\n'\\'' " + Repeat("+1", 45000) + " --'",
+           "SELECT E'' -- '\n''\r'\\'' " + Repeat("+1", 45000) + " --'",
+           Repeat("(", 15) + "SELECT 1" + Repeat(Repeat(" UNION SELECT 1", 2000) + ")", 15),
+           Repeat("SELECT 1 AS case" + Repeat(" UNION SELECT 1", 1000) + " AS end UNION ", 30) +
                "SELECT 1",
        }) {
     const Status refused = ParseStatement("INSERT INTO t " + query).status();
     EXPECT_NE(refused.message().find(std::to_string(kMaxTreeDepth)), std::string::npos)
         << query.substr(0, 40) << ": " << refused.message();
   }
+  // A row of an INSERT has no limit of tokens.
+  const Status row =
+      ParseStatement("INSERT INTO t VALUES (1" + Repeat("+1", 400000) + ")").status();
+  EXPECT_TRUE(row.message().contains(std::to_string(kMaxTreeDepth))) << row.message();
   EXPECT_EQ(CodeOf("SELECT 1 WHERE true" + Repeat(" AND a BETWEEN 1 AND 2", 10000)),
             ErrorCode::kOk);
   EXPECT_EQ(CodeOf("SELECT E'a'\n'\\'', 'b'\n'\\'"), ErrorCode::kOk);
