@@ -252,10 +252,8 @@ void Call::BreakOff(Status status) {
 
 void Call::Limit(int64_t since, bool for_client) {
   stop.emplace();
-  stop->LimitTime(deps.clock, deps.config->execution.handler_timeout_seconds);
-  if (request.timeout_millis != 0) stop->LimitForClient(deps.clock, request.timeout_millis);
+  LimitAsStatement(deps, request, &*stop);
   stop->Extend(since - deps.clock->MonotonicMicros());
-  stop->WatchServer(deps.stopping);
   if (listed != nullptr) stop->WatchKill(&listed->killed());
   if (for_client || RulesOf(request.dialect).cancels_writes) stop->WatchClient(answer->gone());
 }

@@ -16,14 +16,18 @@ Status AwaitTurnToParse(const EngineDeps& deps, const SqlRequest& request,
                         std::unique_lock<std::timed_mutex>* lock) {
   constexpr std::chrono::milliseconds kBetweenChecks{200};
   StopToken stop;
-  stop.LimitTime(deps.clock, deps.config->execution.handler_timeout_seconds);
-  if (request.timeout_millis != 0) stop.LimitForClient(deps.clock, request.timeout_millis);
-  stop.WatchServer(deps.stopping);
+  LimitAsStatement(deps, request, &stop);
   while (!lock->try_lock_for(kBetweenChecks)) KDB_RETURN_IF_ERROR(stop.Check());
   return stop.Check();
 }
 
 }  // namespace
+
+void LimitAsStatement(const EngineDeps& deps, const SqlRequest& request, StopToken* stop) {
+  stop->LimitTime(deps.clock, deps.config->execution.handler_timeout_seconds);
+  if (request.timeout_millis != 0) stop->LimitForClient(deps.clock, request.timeout_millis);
+  stop->WatchServer(deps.stopping);
+}
 
 Scope CallerOf(const SqlRequest& request) {
   return {.user = request.user,

@@ -40,4 +40,7 @@ Result<sql::Statement> ParseAndTranslate(const EngineDeps& deps, const SqlReques
                                          std::string_view text, Translator::Input input,
                                          MemoryClaim* memory, Translator::Use* use = nullptr);
 
+// Makes `stop` end when the server stops, or after the time that a statement of the request may take.
+void LimitAsStatement(const EngineDeps& deps, const SqlRequest& request, StopToken* stop);
+
 }  // namespace kalamdb::engine
