@@ -11,7 +11,6 @@ std::string_view WithoutValues(Reason reason) {
   switch (reason) {
     case Reason::kIndexValueTooLong:
     case Reason::kActiveTransaction:
-    case Reason::kTransactionExpired:
     case Reason::kRowTooExpensive:
       return {};  // their messages quote no value
     case Reason::kTsQuerySyntax:

@@ -6,7 +6,7 @@
 // _seq. Otherwise, for example after a crash, each table is counted when its count is first needed.
 //
 //   kMeta, catalog::RowCountKey(table)       -> era, rows, tombstones
-//   kMeta, CounterKey(kRowCountsRecord) -> era, last _seq of each shard
+//   kMeta, CounterKey(kRowCountsRecord)      -> era, last _seq of each shard
 //   each number in 8 bytes, little-endian
 //
 // A start that does not trust the counts begins a new era. Counts of an earlier era are ignored,
